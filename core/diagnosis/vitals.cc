@@ -1,6 +1,7 @@
 // The findings about a Broker that answers and refuses nothing, and yet is sick.
 #include <algorithm>
 
+#include "core/base/slowness.h"
 #include "core/diagnosis/diagnoser.h"
 
 namespace rq::diagnosis {
@@ -17,23 +18,28 @@ std::optional<Finding> Diagnoser::judge_stall(const BrokerReport& broker) const 
                "brokers");
 }
 
-// These are the limits by which the proxy judges publishes. Brokers that are all equally slow are none of them sick.
+// The proxy judges publishes in the same way. Brokers that are all equally slow are none of them sick. One that has been idle has
+// only older samples, which say nothing about how it would do now.
 std::optional<Finding> Diagnoser::judge_speed(const BrokerReport& broker) const {
-  constexpr std::uint64_t kSlowUs = 20'000, kSlowFactor = 5;
-  const auto sync_us = [](const BrokerReport& one) { return one.health == nullptr ? 0 : one.health->vitals.recent_sync_us; };
-  if (sync_us(broker) <= kSlowUs || stalled_.contains(broker.name)) return std::nullopt;
-  std::vector<std::uint64_t> others;
-  for (const BrokerReport& other : brokers_)
-    if (&other != &broker && sync_us(other) > 0) others.push_back(sync_us(other));
-  if (others.empty()) return std::nullopt;
-  std::ranges::sort(others);
-  const std::uint64_t median_us = others[(others.size() - 1) / 2];
-  if (sync_us(broker) / kSlowFactor <= median_us) return std::nullopt;
+  constexpr std::uint64_t kSamePeriodSeconds = 20;
+  const auto sync_us = [](const BrokerReport& one) {
+    return one.health == nullptr
+               ? 0
+               : static_cast<std::int64_t>(std::min<std::uint64_t>(one.health->vitals.recent_sync_us, INT32_MAX));
+  };
+  if (sync_us(broker) == 0 || stalled_.contains(broker.name)) return std::nullopt;
+  std::int64_t fastest_us = sync_us(broker);
+  for (const BrokerReport& other : brokers_) {
+    if (sync_us(other) > 0 &&
+        other.health->vitals.sync_age_seconds <= broker.health->vitals.sync_age_seconds + kSamePeriodSeconds)
+      fastest_us = std::min(fastest_us, sync_us(other));
+  }
+  if (sync_us(broker) * kMicrosecond <= slowness::threshold_ns(fastest_us * kMicrosecond)) return std::nullopt;
   return about(broker, kWarning, "broker_slow",
-               say("its disk takes {} ms for a sync, and those of the others about {} ms; check the limits and burst credits of "
+               say("its disk takes {} ms for a sync, and the fastest other one {} ms; check the limits and burst credits of "
                    "its volume",
-                   "其磁盘同步一次需要 {} 毫秒，而其他 Broker 约为 {} 毫秒；请检查其存储卷的限额和突发额度",
-                   sync_us(broker) / 1'000, std::max<std::uint64_t>(1, median_us / 1'000)),
+                   "其磁盘同步一次需要 {} 毫秒，而最快的其他 Broker 为 {} 毫秒；请检查其存储卷的限额和突发额度",
+                   sync_us(broker) / 1'000, std::max<std::int64_t>(1, fastest_us / 1'000)),
                "brokers");
 }
 

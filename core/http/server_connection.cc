@@ -254,7 +254,7 @@ std::optional<Arrived> Server::Connection::take_gone() {
 // --- what it decides
 
 void Server::Connection::hold(std::int64_t ns) {
-  RQ_CHECK(phase_ == Phase::asked && asked_ == What::head);
+  RQ_CHECK(phase_ == Phase::asked && (asked_ == What::head || asked_ == What::late));
   phase_ = Phase::held;
   ++shared_.held;
   arm(ns);

@@ -17,6 +17,7 @@ void Balancer::on_stored(Port port, const Broker& broker, const Publish& publish
   // A Broker can reject one Topic and accept another. A running backoff therefore stays, or each rejection would start a new one.
   if (!record->in_backoff(port, now)) record->backoff[index(port)].length_ns = 0;
   record->storing_until = now + kSuspectNs;
+  if (publish.bytes > kSmallBytes) record->committing_until = std::min(record->committing_until, now + kGiveUpNs);
   // A small publish that was pipelined behind a large one has taken that one's time.
   if (pipeline != nullptr && publish.bytes > kSmallBytes) pipeline->large_stored_at = now;
   if (!ejects_ || publish.bytes > kSmallBytes || (pipeline != nullptr && publish.sent_at < pipeline->large_stored_at)) return;

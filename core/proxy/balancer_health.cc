@@ -79,7 +79,10 @@ void Balancer::on_check_answered(const Broker& broker, const BrokerInfo& info, I
   checked.stalled_ms = info.stalled_ms;
   checked.reports_commits = info.committing_bytes.has_value();
   const auto waited_ms = static_cast<std::int64_t>(std::min<std::uint64_t>(info.stalled_ms.value_or(0), INT32_MAX));
-  allow_for(*record, info.committing_bytes.value_or(0), now + -waited_ms * kMillisecond);
+  const Instant progress_at = now + -waited_ms * kMillisecond;
+  // The time that a commit has earned ends with it. The publishes that waited behind it then get the usual time.
+  if (checked.reports_commits) record->committing_until = std::min(record->committing_until, progress_at + kGiveUpNs);
+  allow_for(*record, info.committing_bytes.value_or(0), progress_at);
   judge(now);
 }
 

@@ -12,8 +12,7 @@
 //     needs no fsync, so a producer that retries at once would otherwise take more CPU than it did while it succeeded.
 //  I6 A connection that makes the balancer's trial sends one publish there, and stays only if that Broker is well afterwards.
 //  I7 Each Broker gets the client's AUTH, and the client only the first reply. A connection that no other Broker takes stays
-//  where
-//     it is. It is spent once that Broker has gone, or after a denial when a tunnel would close.
+//     where it is. It is spent once that Broker has gone, or after a denial when a tunnel would close.
 #pragma once
 
 #include <cstdint>
@@ -55,6 +54,7 @@ struct Outcome {
 class Router {
  public:
   static constexpr std::int64_t kRoundNs = 500 * kMillisecond;  // between attempts while no Broker is usable
+  static constexpr std::uint32_t kTlsDialsMax = 32;             // at once, of all clients
   static constexpr std::int64_t kRepeatedAuthNs = 10 * kSecond;
   static constexpr std::int64_t kFloodNs = kSecond, kFloodPauseNs = 10 * kMillisecond;
 
@@ -152,6 +152,7 @@ class Router {
   void adopt_next(Instant now);
   void move_voluntarily(Instant now);
   void end_move();
+  std::optional<Instant> turn_to_dial(Instant now);
   bool accepts(const Publish& publish) const;
   bool search(Publish* publish, Instant now);
   bool wait_for_broker(Publish* publish, Instant now);

@@ -48,7 +48,8 @@ struct TcpContext {
   ChunkPool chunks;
   Random ages;
   TcpCounters counters;
-  bool auth_required = false;  // by the latest reply of a Broker to IDENTIFY
+  std::uint32_t tls_dials = 0;  // connections to Brokers that have not finished their TLS handshake
+  bool auth_required = false;   // by the latest reply of a Broker to IDENTIFY
 };
 
 }  // namespace rq::proxy

@@ -90,6 +90,7 @@ class Upstream {
   std::string cause_;
   End how_ = End::failed;
   bool garbled_ = false, followed_ = false;
+  bool dials_tls_ = handshake_.tls;
 };
 
 }  // namespace rq::proxy

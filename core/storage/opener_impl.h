@@ -49,6 +49,7 @@ class Opener::Impl {
   BrokerImage partial_;  // read-only, beside faults
   std::uint64_t topics_done_ = 0;
   std::uint64_t topics_total_ = 0;
+  bool fresh_ = false;  // no FORMAT yet
 
  private:
   enum class Phase : std::uint8_t {
@@ -192,7 +193,6 @@ class Opener::Impl {
   std::vector<std::string> outbox_;
   bool parents_ = false;
   std::vector<std::string> temporaries_;
-  bool fresh_ = false;  // no FORMAT yet
   Compatibility compatibility_;
   bool compatibility_changes_ = false;
   std::unique_ptr<JournalRecovery> journal_;

@@ -105,6 +105,7 @@ struct Vitals {
   std::string ahead_topic{};
   std::uint64_t loop_cpu_us = 0, loop_busy_percent = 0;  // of its event loop: since the start, and in the last ten seconds
   std::uint64_t advised_io_threads = 0;                  // The loop is saturated, and so many network threads would help.
+  std::uint64_t sync_age_seconds = 0;                    // how far the later half of the samples behind recent_sync_us goes back
 };
 
 // What may keep clients out of a Broker that is otherwise well.

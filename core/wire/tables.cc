@@ -255,6 +255,7 @@ constexpr Field<Vitals> kVitalsFields[] = {
     field<&Vitals::stalled_seconds>("stalled_seconds", kIfSet),
     field<&Vitals::disk_wait_seconds>("disk_wait_seconds", kIfSet),
     field<&Vitals::recent_sync_us>("recent_sync_us", kIfSet),
+    field<&Vitals::sync_age_seconds>("sync_age_seconds", kIfSet),
     field<&Vitals::returned_empty>("returned_empty", kIfSet),
     field<&Vitals::topics_ahead>("topics_ahead", kIfSet),
     field<&Vitals::ahead_seconds>("ahead_seconds", kIfSet),

@@ -241,6 +241,18 @@ TEST(HttpConnections, ARequestThatCameWhileOpeningIsServedWhenItOpensInTime) {
   EXPECT_EQ(parse_reply(client.raw(), true)->status, 200);
 }
 
+TEST(HttpConnections, ARequestWaitsForTheSlowOpeningOfANewDirectory) {
+  BrokerHarness h;
+  h.disk().faults.latency_ns_min = h.disk().faults.latency_ns_max = 150 * kMillisecond;
+  h.boot();
+  Client& client = h.client();
+  ASSERT_TRUE(client.connect(h.http_address(), ""));
+  client.send("GET /stats?format=json HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n");
+  EXPECT_FALSE(client.wait_closed(2'500));
+  ASSERT_TRUE(client.wait_closed(57'000));
+  EXPECT_EQ(parse_reply(client.raw(), true)->status, 200);
+}
+
 TEST(HttpConnections, AStorageFaultIsToldUntilTheProcessEnds) {
   BrokerHarness h;
   ASSERT_TRUE(h.start());

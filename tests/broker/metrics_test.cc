@@ -96,6 +96,7 @@ const Names kGauges = {
     "storage_stalled",
     "storage_wait_seconds",
     "storage_recent_sync_seconds",
+    "storage_recent_sync_age_seconds",
     "returned_empty",
     "timestamps_ahead_seconds",
     "publish_group_max_requests",

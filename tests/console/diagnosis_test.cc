@@ -41,6 +41,16 @@ TEST_F(Incidents, ASlowDiskIsNamedUnlessAllAreSlow) {
   EXPECT_EQ(findings(), "");
 }
 
+TEST(SpeedDiagnosis, TheFastestBrokerOfTheSamePeriodIsTheMeasure) {
+  wire::Health slow, fast;
+  slow.vitals = {.recent_sync_us = 100'000, .sync_age_seconds = 8};
+  fast.vitals = {.recent_sync_us = 1'000, .sync_age_seconds = 9};
+  const diagnosis::BrokerReport reports[] = {{"a", &slow}, {"b", &slow}, {"c", &slow}, {"d", &fast}};
+  EXPECT_EQ(diagnosis::diagnose(reports, {}, {}).at(0).code, "broker_slow");
+  fast.vitals.sync_age_seconds = 100;
+  EXPECT_TRUE(diagnosis::diagnose(reports, {}, {}).empty());
+}
+
 TEST(LoopDiagnosis, ASaturatedLoopIsNamedOnlyIfNetworkThreadsWouldHelp) {
   wire::Health health;
   health.vitals.loop_busy_percent = 95;

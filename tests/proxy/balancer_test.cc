@@ -153,6 +153,16 @@ TEST_P(Judging, ALargeCommitEarnsFourSecondsForEachMebibyteUpToAMinute) {
   EXPECT_TRUE(balancer.verdict_on(all[0]).ends_tunnels);
 }
 
+TEST_P(Judging, AHangAfterALargeCommitGetsNoneOfItsTime) {
+  list(3);
+  answer(0, std::nullopt, 20 << 20);
+  balancer.on_waiting(all[1], {"", 20 << 20, now});
+  balancer.on_stored(GetParam(), all[1], {"", 20 << 20, now}, now);
+  pass(4);
+  answer(0, 4'000, 100);
+  for (const std::size_t i : {0u, 1u}) EXPECT_EQ(balancer.on_waiting(all[i], {}).at_least - now, 6 * kSecond);
+}
+
 TEST_P(Judging, RepeatedHangsAreSlownessUnlessAllHaveThemAndOneHangIsNot) {
   list(2);
   const auto stutter = [&](int times, std::int64_t other_ms) {

@@ -161,6 +161,17 @@ TEST_P(Secured, SubMakesATunnelOrNamesDiscoveryAndOtherErrorsAreTheBrokers) {
   EXPECT_EQ(auth(log_in()).payload, "E_INVALID AUTH already set");
 }
 
+TEST_P(Secured, AStormOfTlsClientsTakesTurns) {
+  add();
+  begin({.ends_tls = true}, 1 << 20);
+  real[0].process().stand_still(kSecond);
+  for (int i = 0; i < 50; ++i)
+    connect().send(sim::identify_command(fmt::format(R"({{"feature_negotiation":true,"tls_v1":{}}})", GetParam())));
+  world.run_for(500 * kMillisecond);
+  EXPECT_EQ(connections_to(0), GetParam() ? Router::kTlsDialsMax : 50u);
+  for (sim::Client& client : clients) EXPECT_EQ(client.answer(1'500).type, 0);
+}
+
 TEST_P(Secured, ClearTextBehindIdentifyIsNoCommandOfATlsClient) {
   add([](auto& security) { security.auth_http_addresses.clear(); });
   begin({.ends_tls = true}, 1 << 20);

@@ -111,6 +111,10 @@ void HttpApi::serve() {
         on_bad_body(*exchange, arrived->status);
         break;
       case What::late:
+        if (env_.engine.has_new_directory() && !std::exchange(exchange->held_again, true)) {
+          server_.hold(exchange->id, kFirstOpeningWaitNs - kOpeningWaitNs);
+          break;
+        }
         RQ_SOMETIMES(true, "http.opening_took_too_long");
         respond_closing(*exchange, still_opening());
         break;

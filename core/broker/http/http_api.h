@@ -65,6 +65,8 @@ struct HttpApiEnv {
 class HttpApi {
  public:
   static constexpr std::int64_t kOpeningWaitNs = 2 * kSecond;
+  // A script that has started a new Broker waits only for /ping, and a slow machine needs longer than that for the journal.
+  static constexpr std::int64_t kFirstOpeningWaitNs = 60 * kSecond;
   static constexpr std::uint64_t kReservedConnections = 64;       // for probes, beyond limits.max_http_connections
   static constexpr std::uint64_t kOutputBytesMax = 256ull << 20;  // of http::Server; beyond it statistics are refused
 
@@ -99,6 +101,7 @@ class HttpApi {
     std::string operation;                         // for the log: what the management operation under way concerns
     std::uint64_t users_generation = 0;            // of the users that admitted it; 0 if it is not a user's
     std::unique_ptr<AuditLog::Entry> audit;
+    bool held_again = false;
   };
   // What a request deletes; without a Channel it is the Topic.
   struct RemovedName {

@@ -65,6 +65,7 @@ wire::Vitals VitalsWatch::vitals() const {
   if (stalled_at_) out.stalled_seconds = static_cast<std::uint64_t>((now_ - *stalled_at_) / kSecond);
   out.disk_wait_seconds = static_cast<std::uint64_t>(waited_ns() / kSecond);
   out.recent_sync_us = disk_.recent_sync_us();
+  out.sync_age_seconds = disk_.sync_age_seconds();
   out.returned_empty = returned_empty_at_ && now_ - *returned_empty_at_ < kLossNs;
   out.loop_cpu_us = loop_.time().total_us();
   out.loop_busy_percent = loop_.busy_percent();

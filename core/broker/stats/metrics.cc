@@ -112,6 +112,8 @@ void put_vitals(MetricsText& out, const wire::Vitals& vitals) {
   out.gauge("rustqueue_storage_wait_seconds", "For how long the disk has made no progress.", vitals.disk_wait_seconds);
   out.seconds("rustqueue_storage_recent_sync_seconds", "Median of the latest small syncs; 0 if there were too few.",
               vitals.recent_sync_us);
+  out.gauge("rustqueue_storage_recent_sync_age_seconds", "How far the latest eight samples of that median go back.",
+            vitals.sync_age_seconds);
   out.gauge("rustqueue_returned_empty", "1 for an hour after a start without the data that discovery knew.",
             vitals.returned_empty ? 1 : 0);
   out.gauge("rustqueue_timestamps_ahead_seconds", "How far the newest timestamp is in the future, from a minute on.",

@@ -35,6 +35,7 @@ class Engine {
   EngineState state() const;
   const storage::Fault* fault() const;  // null unless faulted
   std::uint64_t recovered_topics() const, recoverable_topics() const;
+  bool has_new_directory() const;  // open() has found nothing to recover.
   // Releases what is in flight, syncs logs, writes checkpoints and manifests, leaves the clean marker. state() becomes stopped,
   // or faulted. Call when no consumer is left; further calls are answered with Code::exiting.
   void stop();
