@@ -51,7 +51,7 @@ TEST_F(Process, B_01_CapabilitiesAreWrittenWhateverTheConfigurationSays) {
   Program program({"--capabilities-output", scratch.path("out")}, {{"RUSTQUEUE_CONFIG", broken}});
   EXPECT_EQ(program.wait(), 0) << program.err();
   const boost::json::object object = boost::json::parse(read_text(scratch.path("out"))).as_object();
-  EXPECT_EQ(object.size(), 9u);
+  EXPECT_EQ(object.size(), 10u);
   EXPECT_TRUE(object.at("binary_version").is_string());
   EXPECT_EQ(object.at("data_format").as_int64(), 7);
   EXPECT_EQ(object.at("minimum_reader_feature_level").as_int64(), 1);
@@ -61,6 +61,7 @@ TEST_F(Process, B_01_CapabilitiesAreWrittenWhateverTheConfigurationSays) {
   EXPECT_EQ(object.at("maximum_batch_bytes").as_int64(), 134'217'728);
   EXPECT_EQ(object.at("websocket_ttl_live_v1").as_bool(), true);
   EXPECT_EQ(object.at("kodo_gateway_v1").as_bool(), true);
+  EXPECT_EQ(object.at("users_file_v1").as_bool(), true);
 }
 
 TEST_F(Process, B_02_TheExampleFileIsValidAndCheckingTouchesNothing) {
