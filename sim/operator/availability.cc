@@ -47,10 +47,12 @@ class Availability final : public Part {
   void audit() override { has_clients_ = false; }
 
  private:
-  static constexpr std::int64_t kPublishNs = 10 * kSecond;  // the polls of discovery and the proxy, a probe, and the endpoints
+  static constexpr std::int64_t kPublishNs = 10 * kSecond;  // the polls of discovery and the proxy, and a probe
   static constexpr std::int64_t kDeliverNs = 45 * kSecond;  // also two lookups, or a lease
 
   Instant now() { return site_.world().now(); }
+  // The injected delays with which Kubernetes tells of a recovery.
+  std::int64_t lag_ns() const { return (site_.plan().endpoint_lag_ms + site_.plan().api_lag_ms) * kMillisecond; }
   bool any_troubled(std::initializer_list<std::string> parts, Instant since) {
     return std::ranges::any_of(parts, [&](const std::string& part) { return site_.excuses.troubled(part, since, now()); });
   }
@@ -58,7 +60,7 @@ class Availability final : public Part {
   bool demands_publish(Instant sent) {
     using namespace troubled;
     // Without discovery a proxy keeps its Brokers, so only what was troubled meanwhile is excused for longer.
-    Instant since = sent + -kPublishNs;
+    Instant since = sent + -(kPublishNs + lag_ns());
     while (site_.excuses.troubled(kDiscovery, since, since + kPublishNs)) since = since + -kPublishNs;
     if (any_troubled({kProxy, kGateway, kObjects}, since)) return false;
     if (any_troubled({kDiscovery}, since) && any_troubled({kProxyConnections}, since)) return false;
