@@ -17,7 +17,7 @@ namespace rq::sim::ops {
 Site::Site(World& world, const Plan& plan)
     : world_(world),
       plan_(plan),
-      ledger_({.bootstrap_ns = plan.bootstrap_s * kSecond, .dead_letter_suffix = ".DLQ", .moves_may_wait = plan.console == 2}),
+      ledger_({.bootstrap_ns = plan.bootstrap_s * kSecond, .dead_letter_suffix = ".DLQ"}),
       timetable_(world, calm),
       k8s_(world),
       caller_(world, world.make_disk("inspector"), "inspector") {

@@ -57,7 +57,7 @@ class SpecTopics final : public Part {
   void audit() override {
     if (site_.plan().declared == 0) return;
     for (const std::string& pod : site_.broker_pods())
-      site_.count("dead letters", static_cast<std::int64_t>(site_.ledger().of(pod).totals().moved));
+      site_.count("dead letters", static_cast<std::int64_t>(site_.ledger().of(pod).totals().letters));
     if (!site_.wait([this] { return lack_at_rest().empty(); }, 120 * kSecond)) site_.fail("T2: " + lack_at_rest());
   }
 
