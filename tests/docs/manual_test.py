@@ -116,7 +116,7 @@ def test_production_limits(tree):
     with sandbox.terminal(broker % "", tree, "disk_pressure_on"):
         disk = json.loads(request(4151, "GET", "/v1/observe/head")[1])["disk"]
         assert (disk["high_watermark_percent"], disk["low_watermark_percent"], disk["min_free_bytes"]) == (85, 75, 10 << 30), disk
-    variables = " ".join(re.findall(r"RUSTQUEUE_(?:DISK|MIN_FREE)_\w+=\d+", (ROOT / "docs/install.md").read_text()))
+    variables = " ".join(re.findall(r"RUSTQUEUE_(?:DISK|MIN_FREE)_\w+=\d+", (ROOT / "docs/reference/configuration.md").read_text()))
     with sandbox.terminal(broker % variables, tree, "serving"):
         has_development_disk_limits(4151)
         assert sandbox.paste("curl -d hello 'http://127.0.0.1:4151/pub?topic=greetings'", tree) == "OK", "the publish failed"

@@ -20,13 +20,12 @@ GENERATED = "<!-- The rest is generated from rustqueued.example.toml by `python3
 FLAGS = "docs/reference/nsqd-flags.md"
 FLAGS_GENERATED = "<!-- The rest is generated from core/flags/table.cc by `python3 -m tests.lint.reference --fix`. -->\n"
 NOT_METRICS = {"rustqueue_console_session"}  # a cookie
+NOT_FINDINGS = {"last_resort", "timed_out"}  # a field of a finding, and a proxy's reason to avoid a Broker
 LIVE_FEED_CODES = {"E_AUTH_FAILED", "E_WS_CAPACITY"}  # described with the live feed
-
 
 def differences(page, documented, actual):
     yield from ("%s lacks %s" % (page, name) for name in sorted(set(actual) - set(documented)))
     yield from ("%s has %s, which the code does not" % (page, name) for name in sorted(set(documented) - set(actual)))
-
 
 def example_settings():
     """Yields (section, key, value, description, variable). The description is the comment above the key."""
@@ -45,7 +44,6 @@ def example_settings():
             else:
                 comment.append(line)
 
-
 def configuration_page():
     # The example shows a value to copy for keys that are unset by default, and the image's volume as the data directory.
     defaults = dict(re.findall(r'^ +\{"([a-z_.]+)", "(.*)", "\w*"\},', text("tests/broker/config_table_test.cc"), re.M))
@@ -59,7 +57,6 @@ def configuration_page():
         page += "| `%s` | %s | %s%s |\n" % (key, shown, description, " Environment: `%s`." % variable if variable else "")
     return page + topics_file_tables()
 
-
 def topics_file_tables():
     page = "\n## Topics file\n\nThe keys of an entry of the [topics file](../operations/topics.md), and then those of a Channel in it.\n"
     for table in re.findall(r"k\w+Settings\[\] = \{(.*?)^\};", text("core/declared/settings.cc"), re.S | re.M):
@@ -70,12 +67,10 @@ def topics_file_tables():
             page += "| `%s` | `%s` | %s |\n" % (key, field, "".join(re.findall(r'"([^"]*)"', about)).replace("*", "`*`"))
     return page
 
-
 def chart_keys():
     """The chart refuses every other key of queue.brokerConfig."""
     keys = "".join((section + "." + key).lstrip(".") + "\n" for section, key, *_ in example_settings())
     return "# The keys of the Broker. `python3 -m tests.lint.reference --fix` writes this file.\n" + keys
-
 
 def settings():
     def named(key, variable):
@@ -88,16 +83,13 @@ def settings():
         if text(name) != wanted:
             yield "%s is out of date: run python3 -m tests.lint.reference --fix" % name
 
-
 def http_pages():
     """The routes for users, and those that the programs call on each other."""
     return text(HTTP_API) + text(INTERNAL_API)
 
-
 def flag_rows():
     """(name, default, effect, key, meaning) of each flag of nsqd."""
     return re.findall(r'\{"([a-z0-9-]+)", Type::\w+, "([^"]*)", Effect::(\w+), "([\w.]*)",\s+"([^"]*)"\}', text("core/flags/table.cc"))
-
 
 def flags_page():
     odd = dict(re.findall(r'^ +\{"([a-z0-9-]+)", "(\w+)"\},', text("core/flags/table.cc"), re.M))
@@ -109,13 +101,11 @@ def flags_page():
         page += "| `-%s` | %s | %s | %s%s |\n" % (name, "`%s`" % default if default else "", ours, meaning, in_file)
     return page
 
-
 def flags():
     if len(flag_rows()) != len(re.findall(r'", Type::', text("core/flags/table.cc"))):
         yield "core/flags/table.cc has a row that this script cannot read"
     if text(FLAGS) != flags_page():
         yield "%s is out of date: run python3 -m tests.lint.reference --fix" % FLAGS
-
 
 def routes():
     """A route with an argument in its path is compared by its prefix, since the code has no table of its methods."""
@@ -124,7 +114,6 @@ def routes():
     actual += re.findall(r'k\w+Prefix = "(/[^"]*)"', source)
     rows = re.findall(r"^\| `([A-Z]+) (/[^`]*)` \|", http_pages(), re.M)
     return differences(HTTP_API, [path.split("{")[0] if "{" in path else "%s %s" % (method, path) for method, path in rows], actual)
-
 
 def error_codes():
     sources = "".join(text(name) for name in cpp("core") if re.match(r"core/broker/http/(http_|json_body|native_json)", name))
@@ -135,10 +124,8 @@ def error_codes():
     in_tables = re.findall(r"^\| \d{3}[\d, ]* \| (.*?) \|", http_pages(), re.M)
     yield from ("%s has %s, which the code does not" % (HTTP_API, code) for code in re.findall(r"`(\w+)`", " ".join(in_tables)) if code not in actual)
 
-
 def exported_metrics():
     return {name for source in cpp("core") for name in re.findall(r'"(rustqueue_[a-z0-9_]+)"', text(source))} - NOT_METRICS
-
 
 def metrics_in_pages(exported):
     for page in (name for name in tracked() if name.startswith("docs/") and name.endswith(".md")):
@@ -146,11 +133,17 @@ def metrics_in_pages(exported):
             if name not in exported | NOT_METRICS and re.sub(r"_(bucket|sum|count)$", "", name) not in exported:
                 yield "%s names %s, which no program exports" % (page, name)
 
+def cured(page, heading):
+    """The names in the first column of a section's table."""
+    section = text(page).partition("\n## %s\n" % heading)[2].partition("\n## ")[0]
+    return re.findall(r"`(\w+)`", " ".join(re.findall(r"^\| (.*?) \|", section, re.M)))
 
-def alerts():
-    actual = re.findall(r"^- alert: (\w+)", text("helm/rustqueue/templates/_alerts.tpl"), re.M)
-    return differences(RUNBOOK, re.findall(r"^(?:### |\| `)(RustQueue[A-Z]\w+)", text(RUNBOOK), re.M), actual)
-
+def findings_and_alerts():
+    """A code is a string in snake case in the sources of the diagnosis. Only `paused` is a single word."""
+    sources = "".join(text(name) for name in cpp("core") if name.startswith(("core/diagnosis/", "core/ctl/inspect/doctor")))
+    codes = set(re.findall(r'"(paused|[a-z]+(?:_[a-z]+)+)"', sources)) - NOT_FINDINGS | {"cluster_not_ready"}  # the Console's own
+    alerts = re.findall(r"^- alert: (\w+)", text("helm/rustqueue/templates/_alerts.tpl"), re.M)
+    return differences(RUNBOOK, cured(RUNBOOK, "Findings and alerts") + cured("docs/operations/kodo.md", "Alerts"), [*codes, *alerts])
 
 if "--fix" in sys.argv[1:]:
     (ROOT / CONFIGURATION).write_text(configuration_page())
@@ -163,5 +156,5 @@ report.check("the HTTP reference lists every route", routes())
 report.check("the HTTP reference lists every error code", error_codes())
 report.check("the metrics reference lists every metric", differences(METRICS, re.findall(r"^\| `(rustqueue_\w+)` \|", text(METRICS), re.M), exported))
 report.check("every metric that a page names exists", metrics_in_pages(exported))
-report.check("the runbook has an entry for every alert", alerts())
+report.check("the runbook has a cure for every finding and alert", findings_and_alerts())
 report.end()
