@@ -126,7 +126,7 @@ def replaced(test: Any) -> None:
     publish = "curl -s -m 2 -d later '%s' 'http://rustqueue-proxy:4151%s'" % (url(LEAVING, path), path)
     test.clients.shell("(for i in $(seq 3000); do [ -e /tmp/enough ] && break; %s; sleep 0.2; done) >/tmp/delays 2>&1 &" % publish)
     upgrade(test, RENAMED, replaces_it=True)
-    test.queue.ctl("--proxied", "rollout", "status", "--for", "rollout", "--timeout", "1m")
+    test.queue.ctl("rollout", "status", "--for", "rollout", "--timeout", "1m")
     after = until("it tells its last due time", last_due, 60, 1)
     answers = test.clients.shell("touch /tmp/enough; cat /tmp/delays")
     need("OK" in answers and "E_DRAINING" in answers, "the producers got %s" % answers[-200:])
