@@ -53,7 +53,8 @@ std::optional<http::Response> HttpApi::check_credential(Exchange& exchange) {
     if (const AuthGrants::Ref owner = directory.find(UserDirectory::Kind::secret, digest))
       env_.auth.log_denial(server_.peer(exchange.id), owner->identity(), "HTTP needs the user's token, not the secret");
     else if (is_publish(route))
-      env_.auth.log_denial(server_.peer(exchange.id), "", token.empty() ? "a publish has no token" : "a publish has an unknown token");
+      env_.auth.log_denial(server_.peer(exchange.id), "",
+                           token.empty() ? "a publish has no token" : "a publish has an unknown token");
     keys += ",security.users_file";
   }
   if (verdict == TokenClasses::Verdict::unavailable) return http::error_response(503, "E_AUTH_UNAVAILABLE");
