@@ -479,7 +479,8 @@ spec:
         description: Its messages wait, and the proxy uses the other Brokers. Check its volume and the kernel log of its Node. A restart does not help.
     - alert: RustQueueBrokerSlow
       expr: rustqueue_storage_recent_sync_seconds{namespace="prod",service="rustqueue-brokers"} > 0.02 and rustqueue_storage_recent_sync_seconds{namespace="prod",service="rustqueue-brokers"}
-        > 5 * scalar(min(rustqueue_storage_recent_sync_seconds{namespace="prod",service="rustqueue-brokers"} > 0))
+        > 5 * scalar(min(rustqueue_storage_recent_sync_seconds{namespace="prod",service="rustqueue-brokers"} > 0 unless
+        rustqueue_storage_recent_sync_age_seconds{namespace="prod",service="rustqueue-brokers"} > 120))
       for: 5m
       labels:
         severity: warning

@@ -89,7 +89,7 @@ void run(const std::string& scenario) {
   if (scenario == "seeds_with_long_unsynced_ends") {
     RunOptions options;
     options.overrides =
-        "journal=0 power_loss_ms=1000 pipeline=16 segment_bytes=100000 ack_mode=1 relaxed_ms=500 relaxed_messages=2500";
+        "journal=0 bulk_ms=0 power_loss_ms=1000 pipeline=16 segment_bytes=100000 ack_mode=1 relaxed_ms=500 relaxed_messages=2500";
     for (std::uint64_t seed = 1; seed <= 20; ++seed) EXPECT_EQ(run_seed(seed, options).failure, "") << "seed " << seed;
     return;
   }
