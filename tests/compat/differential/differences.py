@@ -15,7 +15,7 @@ from tests.compat.differential.random_checks import alike, asked_for_the_body, b
 EVERYWHERE = [
     ("answer", "the version names the product", r"1\.3\.0\+rustqueue\.[0-9.]+", "1.3.0"),
     ("answer", "the text form of /stats names its own compiler", r"built w/\S+\)", "built w/X)"),
-    ("more", "keys of this Broker behind nsqd's", r', "(name|mode)": "[^"]*"|, "(memory_depth|timeouts_since_finish|requeues_since_finish|requeuing_seconds|last_finish_ts|unready_seconds|ready_seconds|last_finish_seconds|lost_consumers|first_lost_seconds|last_lost_seconds|unanswered_seconds|node_id|data_format)": [0-9]+|, "blocked_by_ack_window": (true|false)|, "outcomes": \{[^}]*\}', ""),
+    ("more", "keys of this Broker behind nsqd's", r', "(name|mode)": "[^"]*"|, "(memory_depth|timeouts_since_finish|requeues_since_finish|requeuing_seconds|last_finish_ts|unready_seconds|ready_seconds|last_finish_seconds|lost_consumers|first_lost_seconds|last_lost_seconds|unanswered_seconds|node_id|data_format|committing_bytes)": [0-9]+|, "blocked_by_ack_window": (true|false)|, "outcomes": \{[^}]*\}', ""),
     ("answer", "a text beside the code of an error", r', "detail": "[^"]*"', ""),
     ("answer", "empty lists instead of null", r'"(topics|clients|producers)": null', r'"\1": []'),
     ("answer", "an empty list is a list also alone (/config/nsqlookupd_tcp_addresses)", r"^null$", "[]"),
