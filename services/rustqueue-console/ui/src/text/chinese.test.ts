@@ -11,7 +11,7 @@ const source = (name: string) => readFileSync(new URL(name, CORE), "utf8");
 const all = (text: string, pattern: RegExp) => [...text.matchAll(pattern)].map((match) => match[1] ?? "");
 const diagnoses = readdirSync(new URL("diagnosis", CORE)).map((name) => source(`diagnosis/${name}`)).join("");
 
-const NAMES = /^(Topic|Channel|Broker|Console|Kubernetes|Operator|Pod|Host|English|fsync|nsqlookupd|[A-Z]+)$/;
+const NAMES = /^(Topic|Channel|Broker|Console|Kubernetes|Operator|Pod|Host|English|fsync|nsqlookupd|[KMG]iB|[A-Z]+)$/;
 /** Values, commands, keys and paths are no words. */
 const english = (text: string) => all(text.replace(/\{.*?\}|`.*?`|[\w./]*[_./][\w./]+/g, " "), /([A-Za-z]{2,})/g).filter((word) => !NAMES.test(word));
 
