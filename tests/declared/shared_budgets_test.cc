@@ -1,5 +1,6 @@
 // The Topic "hog" uses up each budget that Topics share, beside the healthy Topic "calm". letter_space_test.cc does so with the
 // volume, and the simulation of gaps with their memory.
+#include "core/storage/write/space_reserve.h"
 #include "tests/declared/declared_broker.h"
 
 namespace rq::sim {
@@ -185,8 +186,8 @@ TEST(SharedBudgets, AtTheLimitOnConnectionsOnlyNewOnesAreClosedUntilSilentOnesGo
   EXPECT_TRUE(calm.message());
 }
 
-TEST(SharedBudgets, ALargeTailIsSealedBeforeItUsesUpTheIndexCache) {
-  Neighbours b([](broker::Config& c) { c.storage.message_index_cache_bytes = 64 * 25'000; });
+void expect_a_late_index_file_after_13000_messages(const BrokerHarness::Tweak& tweak) {
+  Neighbours b(tweak);
   b.publish_many("hog", 13);
   b.h.disk().faults.latency_ns_min = b.h.disk().faults.latency_ns_max = 10 * kMillisecond;
   const std::string segment = "data/topics/686f67/segments/segment-000000000000000000";
@@ -196,6 +197,15 @@ TEST(SharedBudgets, ALargeTailIsSealedBeforeItUsesUpTheIndexCache) {
   EXPECT_FALSE(b.h.disk().exists(segment + "01.rqidx"));  // No publish has waited for it.
   EXPECT_TRUE(b.calm_flows());
   EXPECT_TRUE(b.h.disk().exists(segment + "01.rqidx"));
+}
+
+TEST(SharedBudgets, ALargeTailIsSealedBeforeItUsesUpTheIndexCache) {
+  expect_a_late_index_file_after_13000_messages([](broker::Config& c) { c.storage.message_index_cache_bytes = 64 * 25'000; });
+}
+
+TEST(SharedBudgets, ALargeTailIsSealedBeforeItsIndexFileOutgrowsTheReserve) {
+  expect_a_late_index_file_after_13000_messages(
+      [](broker::Config& c) { c.storage.max_reserve_bytes = storage::SpaceReserve::kForOpening + 2'000'000; });
 }
 
 }  // namespace

@@ -20,17 +20,20 @@ std::uint64_t body_bytes_of(const Publish& request) {
 }
 
 // After a crash the start writes a late sidecar, and needs room for that.
+std::uint64_t late_sidecar_bytes_max(const Shared& shared) { return shared.reserve.for_replay() / 2; }
+
 bool sidecar_may_be_late(const Shared& shared, const Topic& topic) {
   return shared.committer.has_journal() && !topic.metadata.sealing() &&
-         topic.disk()->active_sidecar_bytes() <= shared.reserve.for_replay() / 2;
+         topic.disk()->active_sidecar_bytes() <= late_sidecar_bytes_max(shared);
 }
 
-// Once the budget of metadata is used up, every Topic waits for a sidecar. So a large tail is sealed while that can still be
-// written behind the publishes: when it holds more than the budget has left.
-bool crowds_metadata(const Shared& shared, const Topic& topic) {
-  return topic.disk()->active_messages() * MetadataBudget::kMessageBytes > shared.metadata.left_for_pages() &&
-         topic.disk()->active_sidecar_bytes() > kLateSidecarBytes && !topic.disk()->owes_sidecar() &&
-         sidecar_may_be_late(shared, topic);
+// Publishes wait for a sidecar that is too large to be late, and for one that the budget of metadata demands. So a large tail is
+// sealed shortly before it comes to either.
+bool outgrows_late_sidecar(const Shared& shared, const Topic& topic) {
+  const storage::TopicLog& log = *topic.disk();
+  if (log.active_sidecar_bytes() <= kLateSidecarBytes || log.owes_sidecar() || !sidecar_may_be_late(shared, topic)) return false;
+  return log.active_sidecar_bytes() > late_sidecar_bytes_max(shared) / 4 * 3 ||
+         log.active_messages() * MetadataBudget::kMessageBytes > shared.metadata.left_for_pages();
 }
 
 }  // namespace
@@ -77,7 +80,7 @@ bool Publisher::can_go_on() const {
 
 bool Publisher::needs_rotation(const Publish& request) const {
   return early_.due() || topic_.disk()->needs_rotation(request.bytes) || topic_.limit.needs_rotation(request.bytes) ||
-         crowds_metadata(shared_, topic_);
+         outgrows_late_sidecar(shared_, topic_);
 }
 
 // False: the request has to wait, and so has everything behind it.
