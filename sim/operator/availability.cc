@@ -16,9 +16,9 @@
 
 #include <algorithm>
 
-#include "sim/cluster/producer_errors.h"
 #include "sim/operator/part.h"
 #include "sim/operator/pod_facts.h"
+#include "sim/operator/producer_errors.h"
 
 namespace rq::sim::ops {
 namespace {
@@ -80,8 +80,7 @@ class Availability final : public Part {
     if (error.text == PublishError::kConnectionEnded && any_troubled({troubled::kProxyConnections}, error.sent_at)) return;
     for (std::int64_t i = 0; i < brokers_ && error.text.find("E_NO_BROKER") == error.text.npos; ++i)
       if (any_troubled({troubled::onset(fmt::format("q-{}", i))}, error.sent_at)) return;
-    error.http ? errors_.on_http_error(error.text, error.sent_at, now())
-               : errors_.on_tcp_error(error.client, error.text, error.sent_at, now());
+    error.http ? errors_.on_http_error(error.text, error.sent_at) : errors_.on_tcp_error(error.client, error.text, error.sent_at);
     if (!errors_.finding().empty())
       site_.fail(fmt::format("O1: {}; it was sent at {} ms", errors_.finding(), error.sent_at.ns / kMillisecond));
   }
@@ -116,7 +115,7 @@ class Availability final : public Part {
     site_.world().at(kSecond, [this] { look(); });
   }
 
-  cluster::ProducerErrors errors_;
+  ProducerErrors errors_;
   std::int64_t brokers_ = 0;  // the most that were ever wanted
   bool has_clients_ = true;
 };

@@ -2,12 +2,13 @@
 // level. The ledger goes on, so the messages that were left are still owed.
 //
 //  R1 Every Broker serves again, at the level that its volume had, also if an operator dies meanwhile.
-//  R2 The queue takes that level.
+//  R2 The queue takes the lowest of those levels. They differ if a Broker has started without room for its journal.
 //  R3 No Broker is replaced or restarted for it.
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <boost/json/serialize.hpp>
+#include <map>
 
 #include "sim/operator/part.h"
 #include "sim/operator/pod_facts.h"
@@ -25,7 +26,8 @@ class Reinstall final : public Part {
     const Object queue = site_.queue();
     if (plan.reinstall == 0 || plan.console == 2 || plan.lost != 0) return;
     if (kube::number_at(*queue, {"spec", "maxMessageBytes"}) > 64 << 20) return;
-    const std::int64_t level = kube::number_at(*queue, {"status", "activeStorageFeatureLevel"}).value();
+    const Levels before = levels();
+    const std::int64_t level = std::ranges::min_element(before, {}, &Levels::value_type::second)->second;
     const std::int64_t brokers = site_.replicas();
     if (!uninstall_and_install(queue->at("spec"))) return;
     const auto serves = [&] { return has_condition(*site_.queue(), "Ready") && site_.replicas() == brokers; };
@@ -33,9 +35,7 @@ class Reinstall final : public Part {
     site_.wait([] { return false; }, 30 * kSecond);
     if (!holds(site_.wait(serves, kStepNs), "R1: the cluster does not stay ready")) return;
     watches_ = false;
-    for (const std::string& pod : site_.broker_pods())
-      holds(site_.broker(pod) != nullptr && std::cmp_equal(site_.broker(pod)->config().storage.feature_level, level),
-            "R1: " + pod + " has another level");
+    holds(level > 0 && levels() == before, "R1: a Broker has another level");
     holds(kube::number_at(*site_.queue(), {"status", "activeStorageFeatureLevel"}) == level, "R2: the queue has another level");
     site_.count(level > 1 ? "reinstalls that adopt a level" : "reinstalls at level 1");
   }
@@ -47,6 +47,16 @@ class Reinstall final : public Part {
 
  private:
   static constexpr std::int64_t kStepNs = 600 * kSecond;
+
+  using Levels = std::map<std::string, std::int64_t>;  // by Pod; 0 if its Broker does not run
+
+  Levels levels() {
+    Levels out;
+    for (const std::string& pod : site_.broker_pods())
+      out[pod] = site_.broker(pod) == nullptr ? 0 : site_.broker(pod)->engine().identity().active_writer_level;
+    RQ_CHECK(!out.empty());
+    return out;
+  }
 
   bool holds(bool condition, std::string_view otherwise) {
     if (!condition) site_.fail(fmt::format("reinstall: {}", otherwise));

@@ -1,10 +1,12 @@
-#include "sim/cluster/producer_errors.h"
+#include "sim/operator/producer_errors.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 
-namespace rq::sim::cluster {
+#include "sim/cluster/availability.h"
+
+namespace rq::sim::ops {
 
 void ProducerErrors::on_crash(const std::function<bool(const std::string&)>& connected, Instant noticed_by) {
   last_crash_noticed_by_ = std::max(last_crash_noticed_by_, noticed_by);
@@ -13,8 +15,8 @@ void ProducerErrors::on_crash(const std::function<bool(const std::string&)>& con
   }
 }
 
-void ProducerErrors::on_tcp_error(const std::string& client_id, std::string_view text, Instant sent_at, Instant now) {
-  if (excused(std::min(sent_at, now)) || names_a_fence(text)) return;
+void ProducerErrors::on_tcp_error(const std::string& client_id, std::string_view text, Instant sent_at) {
+  if (cluster::is_fence_error(text)) return;
   const auto exposed = exposed_.find(client_id);
   // A publish that the Broker had rejected just before its crash is not retried either.
   const bool expected = text.starts_with("E_AMBIGUOUS") || text.starts_with("E_DRAINING");
@@ -22,8 +24,8 @@ void ProducerErrors::on_tcp_error(const std::string& client_id, std::string_view
   find(client_id, text);
 }
 
-void ProducerErrors::on_http_error(std::string_view text, Instant sent_at, Instant now) {
-  if (excused(std::min(sent_at, now)) || (text.starts_with("E_AMBIGUOUS") && sent_at <= last_crash_noticed_by_)) return;
+void ProducerErrors::on_http_error(std::string_view text, Instant sent_at) {
+  if (text.starts_with("E_AMBIGUOUS") && sent_at <= last_crash_noticed_by_) return;
   find("an HTTP producer", text);
 }
 
@@ -31,4 +33,4 @@ void ProducerErrors::find(std::string_view who, std::string_view text) {
   if (finding_.empty()) finding_ = fmt::format("{} saw \"{}\", and no fault explains it", who, text);
 }
 
-}  // namespace rq::sim::cluster
+}  // namespace rq::sim::ops
