@@ -125,8 +125,8 @@ void Diagnoser::judge_dead_letters(const DeadLetters& letters) {
                   {fmt::format("peek {}{}{}", letters.stored_in, via ? " " : "", letters.via),
                    fmt::format("topic delete {}", letters.stored_in)});
   report("dead_letters", letters.topic, letters.channel, letters.count,
-         say("it has {0} in {1}; see why, and fix the consumer before a `dead-letters redrive`", "{1} 中有 {0}", count,
-             letters.stored_in),
+         say("it has {0} in {1}; find the cause in the consumer's log, and fix it before a `dead-letters redrive`",
+             "{1} 中有 {0}", count, letters.stored_in),
          {fmt::format("dead-letters list {} {}{}{}", letters.topic, letters.channel, via ? " --via " : "", letters.via)});
 }
 

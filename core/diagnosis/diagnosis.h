@@ -42,7 +42,7 @@ struct Options {
 inline constexpr std::string_view kCritical = "critical", kWarning = "warning";  // An outage or a loss is critical.
 
 struct Finding {
-  std::string_view severity, code;  // docs/operations/console.md lists the codes
+  std::string_view severity, code;  // docs/operations/runbook.md lists the codes
   std::string subject;              // a Broker, a Topic or "topic/channel"
   std::string detail;               // in English
   std::string topic{}, channel{};   // of the subject, if it has them

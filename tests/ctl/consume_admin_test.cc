@@ -55,7 +55,7 @@ TEST_F(Administered, ABusyWorkerDrawsNothingHoweverItsMessageIsTaken) {
   for (const auto& way : ways) {
     std::string said;
     EXPECT_EQ(drawn_after(way, &said), 0) << "way " << &way - ways;
-    EXPECT_TRUE(has(said, " is lost")) << "way " << &way - ways << ": " << said;
+    EXPECT_TRUE(has(said, " was taken back")) << "way " << &way - ways << ": " << said;
   }
   bugs.set({"consume_stays_ready_while_busy"});
   EXPECT_GT(drawn_after(empty), 0);

@@ -81,7 +81,7 @@ TEST_F(Consuming, ARunBeyondTheBrokersLimitIsReportedAndNotRepeated) {
   fill(1);
   meanwhile = [&](sim::ProgramProcess& process, const Result& so_far) {
     world.run_for(907 * kSecond);
-    EXPECT_TRUE(has(so_far.err, "is lost: the Broker takes a message back after 15m0s (queue.max_message_timeout_ms)"))
+    EXPECT_TRUE(has(so_far.err, "was taken back: the Broker delivers a message again after 15m0s (queue.max_message_timeout_ms)"))
         << so_far.err;
     world.run_for(300 * kSecond);
     interrupt(process);

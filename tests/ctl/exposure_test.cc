@@ -28,11 +28,13 @@ TEST(Exposures, NothingIsSaidOfAClusterThatIsClosedOrTooOldToSay) {
 }
 
 TEST(Exposures, EachOpenWayIsNamedWithItsSetting) {
-  EXPECT_EQ(warnings_for({"tls", "verifies_certificates", "live_feed"}),
-            (Warnings{"NSQ clients can skip their certificate by not using TLS on 1 of 1 Brokers; set security.tls.required",
-                      "anyone can publish over HTTP on 1 of 1 Brokers; set security.publish_token_file",
-                      "anyone can empty and delete Topics over HTTP on 1 of 1 Brokers; set security.admin_token_file",
-                      "anyone can read live feeds on 1 of 1 Brokers; set security.auth_http_addresses"}));
+  EXPECT_EQ(
+      warnings_for({"tls", "verifies_certificates", "live_feed"}),
+      (Warnings{
+          "NSQ clients can skip their certificate by not using TLS on 1 of 1 Brokers; set security.tls.required",
+          "anyone can publish over HTTP on 1 of 1 Brokers; set security.users_file or security.publish_token_file",
+          "anyone can empty and delete Topics over HTTP on 1 of 1 Brokers; set security.users_file or security.admin_token_file",
+          "anyone can read live feeds on 1 of 1 Brokers; set security.users_file or security.auth_http_addresses"}));
   EXPECT_EQ(warnings_for({"auth", "publish_token", "admin_token"}, "{}"),
             Warnings{"NSQ clients can send their AUTH secret in clear text on 1 of 1 Brokers; set queue.requireCredentials"});
   EXPECT_EQ(warnings_for({"tls", "tls_required", "publish_token", "admin_token"}, "{}"),

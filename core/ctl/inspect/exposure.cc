@@ -35,10 +35,12 @@ constexpr Opening kOpenings[] = {
      "NSQ clients can send their AUTH secret in clear text", "security.tls.required"},
     {[](const Access& it) { return !it.auth && !it.verifies; }, "NSQ clients can publish and consume without credentials",
      "security.users_file, security.tls.client_auth or security.auth_http_addresses"},
-    {[](const Access& it) { return !it.publish_token; }, "anyone can publish over HTTP", "security.publish_token_file"},
+    {[](const Access& it) { return !it.publish_token; }, "anyone can publish over HTTP",
+     "security.users_file or security.publish_token_file"},
     {[](const Access& it) { return !it.admin_token; }, "anyone can empty and delete Topics over HTTP",
-     "security.admin_token_file"},
-    {[](const Access& it) { return it.live_feed && !it.auth; }, "anyone can read live feeds", "security.auth_http_addresses"},
+     "security.users_file or security.admin_token_file"},
+    {[](const Access& it) { return it.live_feed && !it.auth; }, "anyone can read live feeds",
+     "security.users_file or security.auth_http_addresses"},
 };
 
 std::string some_names(const std::set<std::string>& brokers) {

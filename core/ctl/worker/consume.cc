@@ -174,7 +174,8 @@ void Consume::disconnect(Owner& owner, Now now) {
   taken_ -= jobs_.remove_if([&](const Job& job) { return job.owner == &owner && job.run == 0; });
   for (Job& job : jobs_) {
     if (job.owner != &owner || !std::exchange(job.held, false)) continue;
-    session_.terminal.complain(fmt::format("message {} is lost with its connection, and may run twice", job.message.id));
+    session_.terminal.complain(
+        fmt::format("message {} was taken back when its connection ended, and may run twice", job.message.id));
     handler_->give_up(job.run);
   }
   if (!owner.link->at_rest()) return;

@@ -56,14 +56,14 @@ void Consume::take(Owner& owner, Message message, Now now) {
 
 std::string Consume::loss_text(const Job& job, Now now) {
   if (now.mono < job.kept_until) return "it has expired or timed out, or was emptied, rewound or moved";
-  return fmt::format("the Broker takes a message back after {} (queue.max_message_timeout_ms), and delivers it again",
+  return fmt::format("the Broker delivers a message again after {} (queue.max_message_timeout_ms)",
                      duration_text(job.owner->link->hold_ns_max()));
 }
 
 void Consume::take_loss(Owner& owner, const std::string& id, Now now) {
   const auto job = std::ranges::find_if(jobs_, [&](const Job& each) { return each.owner == &owner && each.message.id == id; });
   if (job == jobs_.end() || !std::exchange(job->held, false)) return;
-  session_.terminal.complain(fmt::format("message {} is lost: {}", id, loss_text(*job, now)));
+  session_.terminal.complain(fmt::format("message {} was taken back: {}", id, loss_text(*job, now)));
   if (job->run != 0) return handler_->give_up(job->run);
   jobs_.erase(job);
   --taken_;
