@@ -19,7 +19,7 @@ io::FileId Opener::lock_file() const { return impl_->lock_; }
 bool Opener::in_use() const { return impl_->in_use_; }
 bool Opener::was_clean() const { return impl_->clean_; }
 std::uint64_t Opener::topics_done() const { return impl_->topics_done_; }
-bool Opener::is_new() const { return impl_->fresh_; }
+bool Opener::is_empty() const { return impl_->empty_; }
 std::uint64_t Opener::topics_total() const { return impl_->topics_total_; }
 
 std::string Opener::next_step() const {

@@ -53,7 +53,7 @@ class Opener {
   // Progress, for /v1/health while recovering.
   std::uint64_t topics_done() const;
   std::uint64_t topics_total() const;
-  bool is_new() const;  // It has found no FORMAT.
+  bool is_empty() const;  // It has found that the directory has no Topic.
 
  private:
   class Impl;

@@ -49,7 +49,7 @@ class Opener::Impl {
   BrokerImage partial_;  // read-only, beside faults
   std::uint64_t topics_done_ = 0;
   std::uint64_t topics_total_ = 0;
-  bool fresh_ = false;  // no FORMAT yet
+  bool empty_ = false;
 
  private:
   enum class Phase : std::uint8_t {
@@ -193,6 +193,7 @@ class Opener::Impl {
   std::vector<std::string> outbox_;
   bool parents_ = false;
   std::vector<std::string> temporaries_;
+  bool fresh_ = false;  // no FORMAT yet
   Compatibility compatibility_;
   bool compatibility_changes_ = false;
   std::unique_ptr<JournalRecovery> journal_;

@@ -69,7 +69,7 @@ void Opener::Impl::take_format() {
   if (!file_.poll(call())) return;
   switch (file_.result()) {
     case io::FileRead::Result::missing:
-      fresh_ = true;
+      fresh_ = empty_ = true;
       return enter(Phase::older_formats);
     case io::FileRead::Result::too_large:
       return refuse(paths_.format(), std::nullopt, "longer than 65536 bytes");

@@ -21,6 +21,7 @@ void Opener::Impl::take_topic_list() {
     if (entry.kind == io::FileKind::directory) topic_dirs_.push_back(paths_.topics() + "/" + entry.name);
   entries_ = {};
   topics_total_ = topic_dirs_.size();
+  empty_ = topic_dirs_.empty();  // An import of nsqd's empty directory has written FORMAT already.
   plans_.resize(topic_dirs_.size());
   readable_.resize(topic_dirs_.size());
   enter(Phase::volume);

@@ -241,16 +241,24 @@ TEST(HttpConnections, ARequestThatCameWhileOpeningIsServedWhenItOpensInTime) {
   EXPECT_EQ(parse_reply(client.raw(), true)->status, 200);
 }
 
-TEST(HttpConnections, ARequestWaitsForTheSlowOpeningOfANewDirectory) {
-  BrokerHarness h;
-  h.disk().faults.latency_ns_min = h.disk().faults.latency_ns_max = 150 * kMillisecond;
-  h.boot();
-  Client& client = h.client();
-  ASSERT_TRUE(client.connect(h.http_address(), ""));
-  client.send("GET /stats?format=json HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n");
-  EXPECT_FALSE(client.wait_closed(2'500));
-  ASSERT_TRUE(client.wait_closed(57'000));
-  EXPECT_EQ(parse_reply(client.raw(), true)->status, 200);
+// Under nsqd's flags, an import has given a new directory its FORMAT before the Broker opens it.
+TEST(HttpConnections, ARequestWaitsForTheSlowOpeningOfAnEmptyDirectory) {
+  for (const bool has_format : {false, true}) {
+    BrokerHarness h;
+    if (has_format) {
+      ASSERT_TRUE(h.start());
+      h.kill();
+    }
+    h.disk().faults.latency_ns_min = h.disk().faults.latency_ns_max = 150 * kMillisecond;
+    h.boot();
+    ASSERT_TRUE(h.run_until([&] { return h.broker().engine().has_new_directory(); }));
+    Client& client = h.client();
+    ASSERT_TRUE(client.connect(h.http_address(), ""));
+    client.send("GET /stats?format=json HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n");
+    EXPECT_FALSE(client.wait_closed(2'500));
+    ASSERT_TRUE(client.wait_closed(57'000));
+    EXPECT_EQ(parse_reply(client.raw(), true)->status, 200);
+  }
 }
 
 TEST(HttpConnections, AStorageFaultIsToldUntilTheProcessEnds) {
