@@ -223,6 +223,20 @@ TEST(HttpDrain, B_59_DrainAndFreezeFollowTheLastRequestAndARestartOpensBoth) {
   EXPECT_EQ(state(h.http("GET", "/v1/drain")), "--");
 }
 
+TEST(HttpDrain, TheChannelThatIsDueLastIsNamedBesideLargerOnes) {
+  BrokerHarness h;
+  ASSERT_TRUE(h.start());
+  for (const std::string topic : {"a", "b", "c", "d", "e", "f"})
+    ASSERT_EQ(h.http("POST", "/mpub?topic=" + topic, "x\ny").status, 200);
+  h.consumer("late", "c", 1);
+  ASSERT_EQ(h.http("POST", "/pub?topic=late&defer=600000", "x").status, 200);
+  ASSERT_EQ(h.http("POST", "/v1/drain", R"({"enabled":true})", kJson).status, 200);
+  h.run_for(3'000);
+  const boost::json::array holding = json_of(h.http("GET", "/v1/drain")).at("holding").as_array();
+  ASSERT_EQ(holding.size(), 5U);
+  EXPECT_EQ(holding.back().at("topic"), "late");
+}
+
 TEST(HttpDrain, B_60_QuiescedComesWithTheLastFinishAndEmptyNotWhileAnythingIsStored) {
   BrokerHarness h(60);
   ASSERT_TRUE(h.start());

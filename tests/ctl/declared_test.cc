@@ -138,6 +138,7 @@ TEST_F(Declared, ADrainSaysWhetherItsBrokerCanBeRemoved) {
   make_history();
   const std::string line = "drain " + address(1) + " enable" + by_address();
   EXPECT_TRUE(has(run(line).err, "It cannot be removed yet, and stores 3 messages. It deletes any history after five minutes"));
+  EXPECT_TRUE(has(run(line).err, " It waits for "));
   world.run_for(600 * kSecond);
   EXPECT_EQ(run(line).err, "It stores no messages, and can be removed.\n");
 }

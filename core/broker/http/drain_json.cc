@@ -19,20 +19,25 @@ std::vector<Holding> largest_of(std::vector<Holding> all) {
   return all;
 }
 
-// What keeps a draining Broker from being empty.
-std::vector<Holding> holding_of(const std::vector<queue::TopicStats>& topics) {
+// What keeps a draining Broker from being empty. The Channel whose message is due last keeps it longest, however small it is.
+std::vector<Holding> holding_of(const std::vector<queue::TopicStats>& topics, std::optional<std::int64_t> last_due_ms) {
   std::vector<Holding> all;
+  std::optional<Holding> last;
   for (const queue::TopicStats& topic : topics) {
     const std::size_t before = all.size();
     for (const queue::ChannelStats& one : topic.channels) {
       const auto deferred = one.deferred_counted ? std::optional(one.deferred_count) : std::nullopt;
-      if (one.depth > 0)
-        all.push_back({topic.name, one.name, one.depth, {}, deferred, one.client_count, one.paused || topic.paused});
+      if (one.depth == 0) continue;
+      all.push_back({topic.name, one.name, one.depth, {}, deferred, one.client_count, one.paused || topic.paused});
+      if (last_due_ms && one.last_due_ms == last_due_ms) last = all.back();
     }
     if (all.size() == before && topic.message_count > 0)
       all.push_back({topic.name, {}, topic.message_count, topic.channels.size()});
   }
-  return largest_of(std::move(all));
+  all = largest_of(std::move(all));
+  const auto is_last = [&](const Holding& one) { return one.topic == last->topic && one.channel == last->channel; };
+  if (last && std::ranges::none_of(all, is_last)) all.back() = std::move(*last);
+  return all;
 }
 
 // What keeps a frozen Broker from being quiesced.
@@ -76,10 +81,10 @@ std::string drain_json(const NodeView& node, const std::vector<queue::TopicStats
       .publish_inflight_bytes = publish_bytes,
       .delivery_inflight_bytes = delivery_bytes,
       .stalled_seconds = node.vitals.stalled_seconds};
-  if (state.draining) state.holding = holding_of(topics);
   for (const queue::TopicStats& topic : topics)
     for (const queue::ChannelStats& channel : topic.channels)
       state.last_due_at_ms = std::max(state.last_due_at_ms, channel.last_due_ms);
+  if (state.draining) state.holding = holding_of(topics, state.last_due_at_ms);
   if (*state.frozen) state.in_flight_at = holders_of(topics, clients);
   return wire::json_of(state);
 }

@@ -15,8 +15,12 @@ namespace {
 std::string removal_text(const kube::Json& state) {
   const auto drain = wire::read_drain(compact(state));
   if (drain && drain->drained) return "It stores no messages, and can be removed.";
-  return fmt::format("It cannot be removed yet, and stores {}. It deletes any history after five minutes of this drain.",
-                     count_of(count_at(state, "stored_messages"), "message"));
+  std::string text =
+      fmt::format("It cannot be removed yet, and stores {}. It deletes any history after five minutes of this drain.",
+                  count_of(count_at(state, "stored_messages"), "message"));
+  if (drain && !drain->holding.empty()) text += fmt::format(" It waits for {}.", printable(drain->holding));
+  if (drain && drain->dead_letters) text += " Dead letters stay until a `dead-letters redrive` or a `dead-letters purge`.";
+  return text;
 }
 
 }  // namespace
