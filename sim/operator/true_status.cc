@@ -1,6 +1,6 @@
 // Holds the status against the simulated world. None of these may be false for kBehindNs while the control plane is untroubled:
 //
-//  Y1 Ready: every Broker runs, takes publishes, and has a ready Pod.
+//  Y1 Ready: every Broker runs, takes publishes, and has a ready Pod. If only a scale-down remains, the other Brokers run.
 //  Y2 Closed: after the rollout of requireCredentials every Broker requires TLS, unless Stalled says that it is open. External
 //     access that is turned off has no Service.
 //  Y3 Upgraded: after a rollout every Broker has the image and the revision, unless the message says that it keeps its own.
@@ -55,6 +55,7 @@ class TrueStatus final : public Part {
       const broker::Broker* broker = site_.broker(name);
       if (ready && (broker == nullptr || broker->draining() || !site_.k8s().ready(name)))
         return "Y1: it is Ready without " + name;
+      if (broker == nullptr && i < site_.replicas() - 1) return "Y1: the rollout is complete without " + name;
       if (broker == nullptr) continue;
       const bool open = kube::flag_at(queue, {"spec", "requireCredentials"}) && !broker->config().security.tls.required;
       if (open && reason_of(queue, "Stalled") != "BrokerOpen")

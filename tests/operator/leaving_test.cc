@@ -341,6 +341,21 @@ TEST_F(Leaving, its_Node_may_be_drained_before_it_loses_the_label) {
   EXPECT_TRUE(others_get_rq2()) << story();
   EXPECT_EQ(replicas(), 3);
   EXPECT_EQ(excluded(), "q-2");
+  EXPECT_EQ(condition("ScalingDown"), "OnlyOperation");
+}
+
+TEST_F(Leaving, the_status_names_a_Broker_that_waits_for_its_Node) {
+  add_network_class();
+  begin(3, R"(,"storageClassName":"network")");
+  keep_its_node();
+  const std::string node = drain_node_of("q-1");
+  EXPECT_TRUE(says("q-1 has no Node", 1)) << story();
+  EXPECT_EQ(condition("ScalingDown"), "BesideOtherWork");
+  EXPECT_TRUE(stalls("BrokerUnavailable", 90)) << story();
+  cordon(node, false);
+  world.run_for(90 * kSecond);
+  EXPECT_EQ(condition("Stalled"), "BacklogNotDue") << story();
+  EXPECT_EQ(condition("ScalingDown"), "OnlyOperation");
 }
 
 TEST_F(Leaving, a_rollout_waits_while_it_could_take_the_Node_of_another_Broker) {

@@ -53,6 +53,7 @@ class Pass {
   void prepare_claims();
   void judge_leaver();
   bool rollout_goes_first() const;
+  bool only_scale_down_remains() const;
   bool may_scale_down() const;
   void scale_down();
   void note_missing_node(const Pod& awaited);

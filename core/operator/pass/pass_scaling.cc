@@ -62,6 +62,14 @@ bool Pass::rollout_goes_first() const {
   return has_failed(id) || (!rollout_rules().leaving.empty() && (is_open || is_outdated()));
 }
 
+// A leaving Broker without a Node holds up no rollout, unless it could take the Node of another.
+bool Pass::only_scale_down_remains() const {
+  const auto ready =
+      std::ranges::count_if(seen_.brokers, [this](const Pod& pod) { return pod.ready && pod.ordinal < current_ - 1; });
+  return report_.phase == Phase::draining && ready == current_ - 1 && !is_outdated() &&
+         (choice_.outcome != Outcome::waiting || !leaver_.stranded().empty());
+}
+
 bool Pass::may_scale_down() const {
   const auto& maintenance = blueprint_.spec.maintenance;
   return current_ > desired_ && eligible_ >= desired_ && !(maintenance && maintenance->enabled) && !held_;
@@ -86,6 +94,8 @@ void Pass::scale_down() {
   if (!choice_.act && leaving != seen_.brokers.end() && leaving->unschedulable && !placement_->is_stranded(*leaving) &&
       is_outdated())
     report_.message = choice_.message += ". The rollout waits too, because that Pod could take the Node of a replaced Broker";
+  if (const Pod* displaced = placement_->displaced(); displaced != nullptr && choice_.outcome == Outcome::draining)
+    report_.message = choice_.message += fmt::format(". {} has no Node until then, unless another one is added", displaced->name);
   warn_of_history();
   // Brokers that are all waiting for the leaving one's Node can take nothing over, and would wait for ever.
   const bool has_heirs =

@@ -80,8 +80,15 @@ std::optional<Stall> Pass::lasting_backlog(const Pod& pod) const {
 }
 
 std::optional<Stall> Pass::lasting_wait() const {
-  if (const Pod* rival = placement_->rival();
-      rival != nullptr && rival->unready_since && seen_.wall.ns - rival->unready_since->ns >= kPatienceNs)
+  const auto waits_long = [this](const Pod* pod) {
+    return pod != nullptr && pod->unready_since && seen_.wall.ns - pod->unready_since->ns >= kPatienceNs;
+  };
+  if (const Pod* displaced = placement_->displaced(); waits_long(displaced))
+    return Stall{"BrokerUnavailable",
+                 fmt::format("{} has no Node and delivers nothing, while a leaving Broker runs on one that it could use. Set "
+                             "spec.maxBrokers to {}, then uncordon a Node or give one the label {}",
+                             displaced->name, desired_, blueprint_.spec.node_selector)};
+  if (const Pod* rival = placement_->rival(); waits_long(rival))
     return Stall{"LeavingBrokerNeedsNode",
                  fmt::format("{} has no Node and would take that of another Broker, so evictions and rollouts wait. Set "
                              "spec.maxBrokers to {}, then uncordon a Node or give one the label {}",
@@ -103,8 +110,7 @@ std::optional<Stall> Pass::lasting_wait() const {
                                "label {}. The scale-down then goes on if spec.maxBrokers is {}",
                                pod.name, blueprint_.spec.node_selector, desired_)};
     const bool lasts = is_broken(seen_, pod) || placement_->is_lost(pod) || (answer != nullptr && answer->ailing);
-    if (lasts && !pod.ready && pod.name != maintained && pod.unready_since &&
-        seen_.wall.ns - pod.unready_since->ns >= kPatienceNs)
+    if (lasts && !pod.ready && pod.name != maintained && waits_long(&pod))
       return Stall{"BrokerUnavailable", availability().message};
   }
   const Phase phase = *report_.phase;

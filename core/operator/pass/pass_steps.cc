@@ -271,8 +271,7 @@ Plan Pass::conclude() {
   if (auto applied = broker_config_.condition(seen_, current_)) report_.conditions.push_back(std::move(*applied));
   if (auto applied = level_->condition()) report_.conditions.push_back(std::move(*applied));
   if (auto guarded = nodes_protected(seen_)) report_.conditions.push_back(std::move(*guarded));
-  const bool alone = report_.phase == Phase::draining && choice_.outcome != Outcome::waiting && !is_outdated();
-  if (auto leaving = scaling_down(seen_, leaver_, alone); leaving && report_.phase)
+  if (auto leaving = scaling_down(seen_, leaver_, only_scale_down_remains()); leaving && report_.phase)
     report_.conditions.push_back(std::move(*leaving));
   if (report_.phase == Phase::draining && !is_outdated()) note_spared();
   note_refusals();

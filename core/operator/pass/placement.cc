@@ -169,6 +169,12 @@ const Pod* Placement::rival() const {
   return nullptr;
 }
 
+const Pod* Placement::displaced() const {
+  const auto at = std::ranges::find_if(
+      seen_.brokers, [this](const Pod& pod) { return pod.ordinal < desired_ && gains_node_by_scale_down(pod); });
+  return at == seen_.brokers.end() ? nullptr : &*at;
+}
+
 // The name of a Broker that has a volume and is about to need a Node; empty: there is none.
 std::string Placement::broker_without_node() const {
   for (std::int64_t ordinal = 0; ordinal < current_; ++ordinal) {

@@ -51,6 +51,8 @@ class Placement {
   bool gains_node_by_scale_down(const Pod& pod) const;
   // A Pod that the scale-down is to remove, that has no Node, and that is known to fit that of a Broker which stays; null: none.
   const Pod* rival() const;
+  // A Broker that stays, has no Node, and could use that of one which the scale-down removes; null: none.
+  const Pod* displaced() const;
 
  private:
   const Json* node_named(const std::string& name) const;
