@@ -108,7 +108,7 @@ void Consume::take_outcome(const Handler::Outcome& outcome, Now now) {
   }
   if (!job.held) {
     in_doubt_ = true;
-    return session_.terminal.complain(fmt::format("message {}: {}; it was lost before, so it gets no answer", message.id,
+    return session_.terminal.complain(fmt::format("message {}: {}; it was taken back before, so it gets no answer", message.id,
                                                   succeeded ? "it has succeeded" : outcome.failure));
   }
   succeeded ? answer(*job.owner, "FIN " + message.id, now) : requeue(job, outcome, now);
