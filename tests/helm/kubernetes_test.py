@@ -67,3 +67,12 @@ def test_the_notes_open_with_what_an_upgrade_turns_off_and_their_command_undoes_
     assert warning.startswith("WARNING: this upgrade turns off queue.requireCredentials, queue.clientTlsSecretName")
     run(*undo.split())
     assert run("kubectl", "get", "rustqueue/rustqueue", "-o", "jsonpath={.spec.requireCredentials}") == "true"
+
+    for _ in range(2):  # No Pod runs here, so these fail after they have changed the RustQueue.
+        assert "UPGRADE FAILED" in run("helm", "upgrade", "q", CHART, "--set", "queue.image=typo", "--wait", "--timeout=2s", status=1)
+    assert run("kubectl", "get", "rustqueue/rustqueue", "-o", "jsonpath={.spec.requireCredentials}") != "true"
+    again, _, undo, *_ = notes("queue.image=rustqueue:2")
+    assert again == warning
+    assert notes("queue.image=rustqueue:3")[0].startswith("RustQueue")
+    run(*undo.split())
+    assert run("kubectl", "get", "rustqueue/rustqueue", "-o", "jsonpath={.spec.requireCredentials}") == "true"

@@ -19,19 +19,34 @@ values, but it can see that the image would lose its registry. */ -}}
 {{- if (.auth).addresses }}queue.auth.addresses {{ end -}}
 {{- end -}}
 
-{{- /* For the notes. Leaving a value out is also the way to turn it off on purpose, so this refuses nothing. */ -}}
-{{- define "rustqueue.turnedOff" -}}
+{{- /* What this upgrade turns off and the revision that still had it, as JSON; empty if it turns nothing off. An upgrade that fails
+has changed the RustQueue and prints no notes, so an annotation passes this on to the next one. */ -}}
+{{- define "rustqueue.losses" -}}
 {{- if and .Release.IsUpgrade .Values.queue.create (.Capabilities.APIVersions.Has "rustqueue.io/v1alpha1/RustQueue") -}}
-  {{- $live := default dict (lookup "rustqueue.io/v1alpha1" "RustQueue" .Release.Namespace .Values.queue.name).spec -}}
-  {{- $lost := include "rustqueue.protections" $live | splitList " " -}}
+  {{- $live := lookup "rustqueue.io/v1alpha1" "RustQueue" .Release.Namespace .Values.queue.name -}}
+  {{- $lost := include "rustqueue.protections" (default dict $live.spec) | splitList " " -}}
+  {{- $back := sub .Release.Revision 1 -}}
+  {{- $earlier := dig "metadata" "annotations" "rustqueue.io/turned-off" "{}" $live | fromJson -}}
+  {{- if and $earlier.values (eq (int64 $earlier.revision) $back) -}}
+    {{- $record := lookup "v1" "Secret" .Release.Namespace (printf "sh.helm.release.v1.%s.v%d" .Release.Name $back) -}}
+    {{- if ne (dig "metadata" "labels" "status" "deployed" $record) "deployed" -}}
+      {{- $lost = concat $earlier.values $lost | uniq -}}
+      {{- $back = int64 $earlier.back -}}
+    {{- end -}}
+  {{- end -}}
   {{- range include "rustqueue.protections" .Values.queue | splitList " " -}}
     {{- $lost = without $lost . -}}
   {{- end -}}
-  {{- if $lost -}}
-WARNING: this upgrade turns off {{ join ", " $lost }}.
+  {{- if $lost }}{{ dict "values" $lost "revision" .Release.Revision "back" $back | toJson }}{{ end -}}
+{{- end -}}
+{{- end -}}
+
+{{- /* For the notes. Leaving a value out is also the way to turn it off on purpose, so this refuses nothing. */ -}}
+{{- define "rustqueue.turnedOff" -}}
+{{- with include "rustqueue.losses" . | default "{}" | fromJson -}}
+WARNING: this upgrade turns off {{ join ", " .values }}.
 If you did not mean that, undo it now, and then upgrade with --reset-then-reuse-values:
-  helm rollback {{ .Release.Name }} {{ sub .Release.Revision 1 }} -n {{ .Release.Namespace }}
+  helm rollback {{ $.Release.Name }} {{ int64 .back }} -n {{ $.Release.Namespace }}
 
 {{ end -}}
-{{- end -}}
 {{- end -}}

@@ -5,5 +5,9 @@ kind: RustQueue
 metadata:
   name: {{ .Values.queue.name }}
   labels: {{- include "rustqueue.labels" . | nindent 4 }}
+  {{- with include "rustqueue.losses" . }}
+  annotations:
+    rustqueue.io/turned-off: {{ quote . }}
+  {{- end }}
 spec: {{- include "rustqueue.spec" . | nindent 2 }}
 {{- end }}
