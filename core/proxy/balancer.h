@@ -165,6 +165,7 @@ class Balancer {
   };
   struct Listing {
     bool listed = false, named = false, publisher = false, disputed = false, stalled = false;
+    bool spare = false;  // It counts as named, and as a publisher, while it passes its checks.
     bool operator==(const Listing&) const = default;
   };
   struct Record {
@@ -194,6 +195,7 @@ class Balancer {
   // balancer_health.cc: the lists, the checks, and the state that follows from them
   Record* another(const Broker& broker, bool (*is_fit)(const Record&));  // a publisher
   void plan_check(Record& record, Instant now);
+  bool is_remembered(const Record& record) const { return inventory_.stale() || record.listing.spare; }
   State diagnose(const Record& record) const;
   static std::string_view cause_of(const Record& record);
   static void allow_for(Record& record, std::uint64_t bytes, Instant since);
@@ -223,7 +225,7 @@ class Balancer {
   State best_ = State::well;  // of the publishers
   std::size_t usable_ = 0;
   std::uint64_t turn_ = 0, backoffs_ = 0;
-  bool all_well_ = true, changed_ = false;
+  bool all_well_ = true, has_publishers_ = false, changed_ = false;
 };
 
 }  // namespace rq::proxy

@@ -90,7 +90,7 @@ void Balancer::review_ejections(Instant now) {
     // Tunnels and large publishes try nothing, and must not lose the Broker for ever.
     if (now - ejection.until >= kTrialNs) readmit(record);
     record.lags = false;
-    if (!record.listing.publisher) continue;
+    if (!record.listing.publisher && !record.listing.spare) continue;
     // It gives way only to one that is twice as slow, or two equals would take turns.
     if (ejection.state == State::slow) slow.push_back({&record, 2 * ejection.took_ns, std::nullopt});
     if (diagnose(record) != State::well) continue;

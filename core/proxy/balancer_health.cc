@@ -24,12 +24,17 @@ void Balancer::take_lists(Instant now) {
   for (const Broker& broker : inventory_.known()) {
     const auto in = [&](const Inventory::Brokers& list) { return std::ranges::binary_search(list, broker, wire::precedes); };
     const bool named = in(inventory_.named()), agreed = in(inventory_.publishers()), disputed = ejects_ && named && !agreed;
-    const Listing listing{in(inventory_.all()), named, agreed || disputed, disputed, ejects_ && in(inventory_.stalled())};
+    const Listing listing{in(inventory_.all()),
+                          named,
+                          agreed || disputed,
+                          disputed,
+                          ejects_ && in(inventory_.stalled()),
+                          ejects_ && in(inventory_.spare())};
     const auto known = std::ranges::find(before, broker, &Record::broker);
     Record& record = known != before.end() ? records_.emplace_back(std::move(*known)) : records_.emplace_back();
     record.broker = broker;
     // One that returns from memory may be gone for good, so it gets nothing before it has passed a check.
-    if (known == before.end() && !listing.listed) {
+    if (known == before.end() ? !listing.listed : listing.spare && record.listing.listed) {
       record.checked.failures = kFailedChecksMin;
       record.checked.failing_since = now;
     }
@@ -60,7 +65,7 @@ void Balancer::suspect(const Broker& broker) {
 void Balancer::plan_check(Record& record, Instant now) {
   Checked& checked = record.checked;
   const bool reason =
-      checked.wanted || checked.failures > 0 || checked.stalled_ms || inventory_.stale() || tunnels_.of(record.broker) > 0;
+      checked.wanted || checked.failures > 0 || checked.stalled_ms || is_remembered(record) || tunnels_.of(record.broker) > 0;
   if (!ejects_ || !reason || checked.running || now < checked.next_at) return;
   checked.wanted = false;
   checked.running = true;
@@ -102,7 +107,7 @@ void Balancer::on_check_failed(const Broker& broker, std::string_view cause, Ins
 Balancer::State Balancer::diagnose(const Record& record) const {
   if (!ejects_) return State::well;
   const Checked& checked = record.checked;
-  if (checked.failures >= kFailedChecksMin && (checked.ever_answered || inventory_.stale())) return State::unreachable;
+  if (checked.failures >= kFailedChecksMin && (checked.ever_answered || is_remembered(record))) return State::unreachable;
   return record.listing.stalled || checked.stalled_ms ? State::stalled : record.ejection.state;
 }
 
@@ -114,6 +119,7 @@ std::string_view Balancer::cause_of(const Record& record) {
 void Balancer::judge(Instant now) {
   best_ = State::unreachable;
   all_well_ = true;
+  has_publishers_ = false;
   usable_ = 0;
   std::size_t in_reserve = 0;
   for (Record& record : records_) {
@@ -123,6 +129,11 @@ void Balancer::judge(Instant now) {
                                   : log_.log(io::Level::warn, "broker_sick",
                                              fmt::format(R"({} reason={} cause="{}")", who, record.is().name, cause_of(record)));
     }
+    if (Listing& listing = record.listing; listing.spare) {
+      listing.named = record.state != State::unreachable;
+      changed_ |= std::exchange(listing.publisher, listing.named) != listing.named;
+    }
+    has_publishers_ |= record.listing.publisher;
     if (record.listing.publisher) best_ = std::min(best_, record.state);
     if (record.listing.publisher && record.state != State::unreachable) ++(record.listing.disputed ? in_reserve : usable_);
     all_well_ = all_well_ && record.state == State::well;
@@ -131,7 +142,7 @@ void Balancer::judge(Instant now) {
   for (Record& record : records_) {
     Verdict verdict{.stalled = record.state == State::stalled};
     // Discovery omits a stalled Broker from the publishers, but it has not left, and may still answer what it has taken.
-    verdict.departed = !record.listing.named && !record.listing.stalled && !inventory_.publishers().empty();
+    verdict.departed = !record.listing.named && !record.listing.stalled && has_publishers_;
     // After a hang of all disks the Brokers recover one by one, and all connections would otherwise go to the first.
     verdict.repels = record.state > best_ && !(verdict.stalled && now < record.storing_until);
     const bool hangs = std::cmp_greater_equal(record.checked.stalled_ms.value_or(0), kGiveUpNs / kMillisecond);
@@ -145,7 +156,7 @@ void Balancer::judge(Instant now) {
 // With an empty list a connection has nowhere to go, so it stays.
 Balancer::Verdict Balancer::verdict_on(const Broker& broker) const {
   const Record* record = find(broker);
-  return record != nullptr ? record->verdict : Verdict{.departed = !inventory_.publishers().empty()};
+  return record != nullptr ? record->verdict : Verdict{.departed = has_publishers_};
 }
 
 bool Balancer::is_hopeless(const Broker& broker) {

@@ -21,7 +21,7 @@ void Checks::conclude(const wire::Producer& broker, const http::CallEvent& event
   if (event.what == http::CallEvent::What::failed) return balancer_.on_check_failed(broker, event.failure.reason, now.mono);
   const BrokerInfo info = BrokerInfo::read(client_.body(event.id).bytes());
   // The address may have changed hands while discovery still listed it, so that this connection was never verified.
-  if (inventory_.stale() && !info.name.empty() && !info.is(broker, inventory_, now))
+  if ((inventory_.stale() || inventory_.is_spare(broker)) && !info.name.empty() && !info.is(broker, inventory_, now))
     return balancer_.on_check_failed(broker, "another process has its address", now.mono);
   balancer_.on_check_answered(broker, info, now.mono);
 }

@@ -20,7 +20,8 @@ Dialer::Dialer(io::Host& host, const Inventory& inventory, AddressBook& addresse
 
 void Dialer::connect(io::Op& op, std::string_view address, Instant deadline) {
   const HostPort to = split_host_port(address).value_or(HostPort{});
-  if (!is_host_name(to.host) && !list_is_remembered(host_.clock.now())) return host_.net.connect(op, address, deadline);
+  if (!is_host_name(to.host) && !list_is_remembered(host_.clock.now()) && inventory_.spare().empty())
+    return host_.net.connect(op, address, deadline);
   const auto broker = std::ranges::find_if(inventory_.known(), [&](const wire::Producer& one) {
     return (one.tcp_port == to.port || one.http_port == to.port) && join_host_port(one.address, to.port) == address;
   });
@@ -86,7 +87,7 @@ void Dialer::choose(Dial& dial, Now now) {
   dial.share_ends = now.mono + share_ns;
   dial.ip = std::move(ips.front());
   ips.erase(ips.begin());
-  dial.left.remembered = dial.left.remembered || list_is_remembered(now.mono);
+  dial.left.remembered = dial.left.remembered || list_is_remembered(now.mono) || inventory_.is_spare(dial.broker);
   if (!dial.left.remembered) return begin_connect(dial);
   dial.step = Step::verifying;
   verifying_.emplace(client_.start(BrokerInfo::call(join_host_port(dial.ip, dial.broker.http_port), share_ns), now), &dial);

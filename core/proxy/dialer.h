@@ -2,8 +2,8 @@
 //
 //   resolving -> for each address: (verifying) -> connecting
 //
-//  I1 An address is remembered if discovery has missed a poll, or DNS has not just confirmed it. It may belong to another queue
-//     by now, so each connect to it follows an /info of its own that names the listed Broker.
+//  I1 An address is remembered if discovery has missed a poll or lost it, or DNS has not just confirmed it. It may belong to
+//     another queue by now, so each connect to it follows an /info of its own that names the listed Broker.
 //  I2 A connect ends by its deadline, and is delivered only in expire(), which runs before that of its owner.
 #pragma once
 

@@ -29,9 +29,9 @@ bool Inventory::confirm(std::size_t source, std::uint64_t revision, Instant now)
 }
 
 void Inventory::learn(std::size_t source, std::uint64_t revision, Brokers publishers, Brokers all, Instant now,
-                      std::uint64_t expected, Brokers stalled, Names names) {
-  sources_.at(source) =
-      Source{revision, std::move(publishers), std::move(all), now, now, expected, std::move(stalled), std::move(names)};
+                      std::uint64_t expected, Brokers stalled, Names names, bool unanswered) {
+  sources_.at(source) = Source{revision, std::move(publishers), std::move(all),   now,       now,
+                               expected, std::move(stalled),    std::move(names), unanswered};
 }
 
 const std::string& Inventory::name_of(const wire::Producer& broker) const {
@@ -44,13 +44,19 @@ Instant Inventory::confirmed_at(const wire::Producer& broker) const {
   return lost == lost_.end() ? confirmed_at_ : lost->confirmed_at;
 }
 
+Inventory::Brokers Inventory::recall_lost() {
+  Brokers brokers;
+  for (const Lost& lost : lost_) {
+    brokers = union_of(brokers, {lost.broker});
+    names_.emplace(lost.broker.address, lost.name);
+  }
+  return brokers;
+}
+
 // Nobody would report the recovery of a stalled Broker, so that returns too, and the proxy's own checks judge it.
 void Inventory::restore_lost() {
   named_ = union_of(named_, std::exchange(stalled_, {}));
-  for (const Lost& lost : lost_) {
-    named_ = union_of(named_, {lost.broker});
-    names_.emplace(lost.broker.address, lost.name);
-  }
+  named_ = union_of(named_, recall_lost());
   publishers_ = named_;
   known_ = union_of(all_, named_);
 }
@@ -60,6 +66,7 @@ std::vector<wire::Producer> Inventory::end_round(Instant now) {
     if (source && now - source->seen_at > kStaleNs) source.reset();
   stale_ = std::ranges::none_of(sources_, [](const auto& source) { return source.has_value(); });
   agree_ = true;
+  spare_.clear();
   if (stale_ && when_stale_ == WhenStale::remember) {
     restore_lost();
     return {};
@@ -69,6 +76,7 @@ std::vector<wire::Producer> Inventory::end_round(Instant now) {
 
   const Source* first = nullptr;
   Brokers named, common;
+  bool unanswered = false;
   all_.clear();
   expected_ = 0;
   names_.clear();
@@ -81,15 +89,17 @@ std::vector<wire::Producer> Inventory::end_round(Instant now) {
     names_.insert(source->names.begin(), source->names.end());
     confirmed_at_ = std::max(confirmed_at_, source->seen_at);
     expected_ = std::max(expected_, source->expected);
+    unanswered = unanswered || source->unanswered;
     if (first == nullptr) first = &*source;
     agree_ = agree_ && source->revision == first->revision;
   }
   publishers_ = common.empty() ? named : std::move(common);
-  known_ = union_of(all_, named);
   std::erase_if(lost_, [&](const Lost& lost) {
     const auto is_back = [&](const wire::Producer& one) { return one.node_id == lost.broker.node_id; };
     return now - lost.confirmed_at > kLostNs || std::ranges::any_of(all_, is_back);
   });
+  if (when_stale_ == WhenStale::remember && named.empty() && (unanswered || missing() > 0)) spare_ = recall_lost();
+  known_ = union_of(all_, named.empty() ? spare_ : named);
   if (stale_) return {};
   Brokers left;
   std::set_difference(named_.begin(), named_.end(), named.begin(), named.end(), std::back_inserter(left), wire::precedes);

@@ -7,6 +7,8 @@
 //  I4 All lists are in the order of wire::precedes(), without repetitions.
 //  I5 An outage of discovery can spread from one Broker to the next, so its last list may be its shortest. Lists that are
 //     remembered therefore regain the publishers that it lost in the kLostNs before. all() does not, as they may have left.
+//  I6 The same outage can leave only a Broker that takes no publishes. While discovery names no publisher and misses a Broker,
+//     those that it lost are *spare*: they serve once the proxy has checked them itself.
 #pragma once
 
 #include <algorithm>
@@ -36,7 +38,7 @@ class Inventory {
   // True: that source says nothing new, and counts as seen now. False: its lists are wanted.
   bool confirm(std::size_t source, std::uint64_t revision, Instant now);
   void learn(std::size_t source, std::uint64_t revision, Brokers publishers, Brokers all, Instant now, std::uint64_t expected = 0,
-             Brokers stalled = {}, Names names = {});
+             Brokers stalled = {}, Names names = {}, bool unanswered = false);
 
   // Ends a round over all sources, and returns the publishers that have left. One that changed its address has left, too.
   std::vector<wire::Producer> end_round(Instant now);
@@ -44,7 +46,9 @@ class Inventory {
   const Brokers& publishers() const { return publishers_; }
   const Brokers& all() const { return all_; }
   const Brokers& named() const { return named_; }  // the publishers that have not left
-  const Brokers& known() const { return known_; }  // all() and named()
+  const Brokers& known() const { return known_; }  // all(), named() and spare()
+  const Brokers& spare() const { return spare_; }
+  bool is_spare(const wire::Producer& broker) const { return std::ranges::binary_search(spare_, broker, wire::precedes); }
   std::uint64_t missing() const { return expected_ - std::min<std::uint64_t>(expected_, all_.size()); }  // from all()
   bool sources_agree() const { return agree_; }
   const Brokers& stalled() const { return stalled_; }              // by any instance; empty while stale
@@ -66,12 +70,14 @@ class Inventory {
     std::uint64_t expected = 0;
     Brokers stalled;
     Names names;
+    bool unanswered = false;
   };
+  Brokers recall_lost();
   void restore_lost();
 
   std::vector<std::optional<Source>> sources_;
   const WhenStale when_stale_;
-  Brokers publishers_, all_, known_, stalled_;
+  Brokers publishers_, all_, known_, stalled_, spare_;
   std::vector<Lost> lost_;
   Names names_;
   Instant confirmed_at_{};

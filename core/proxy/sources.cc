@@ -126,7 +126,7 @@ void Sources::on_brokers(std::size_t number, wire::Producers brokers) {
   source.has_publishers = !source.publishers.list.empty();
   succeed(number);
   inventory_.learn(number, revision, std::move(source.publishers.list), std::move(brokers.list), source.head_at, brokers.expected,
-                   std::move(brokers.stalled), std::move(brokers.names));
+                   std::move(brokers.stalled), std::move(brokers.names), brokers.unanswered);
 }
 
 void Sources::succeed(std::size_t number) {

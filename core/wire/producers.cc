@@ -59,11 +59,14 @@ tl::expected<Producers, std::string> read_producers(ConstBuf json) {
   if (json.size() > kProducersBytesMax) return tl::unexpected<std::string>("longer than 4 MiB");
   Producers producers;
   std::vector<Listed> listed;
+  std::vector<std::string> unreachable;
   JsonObject document;
   document.add("revision", producers.revision);
   document.add("producers", listed);
   document.add("expected", producers.expected, kOptional);
+  document.add("unreachable", unreachable, kOptional);
   if (const JsonDefect defect = read_json(json, document)) return tl::unexpected(*defect);
+  producers.unanswered = !unreachable.empty();
   auto& all = producers.list;
   for (const Listed& one : listed) {
     // DNS may return a restarted Pod's old address for another 30 s, which is longer than a step of a rollout.

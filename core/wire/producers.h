@@ -33,6 +33,7 @@ struct Producers {
   std::uint64_t expected = 0;                  // how many Brokers there should be; 0: unknown
   std::vector<Producer> stalled{};             // those of `list` whose disk hangs, in the same order
   std::map<std::string, std::string> names{};  // what a Broker broadcasts, by the Pod IP that replaces it in `list`
+  bool unanswered = false;                     // Discovery asks a Broker that does not answer it.
 };
 
 // GET /v1/publishers/head says the revision alone. The failure says what is wrong with the document.

@@ -139,6 +139,29 @@ TEST_P(Judging, BrokersLostInTheLastFiveMinutesReturnForPublishesOnceTheyAnswer)
   EXPECT_EQ(chosen(), "1");
 }
 
+TEST_P(Judging, LostBrokersServeWhileDiscoveryMissesThemAndNamesNoPublisher) {
+  list(3);
+  const auto list_first = [&](const Inventory::Brokers& publishers, std::uint64_t expected) {
+    inventory.learn(0, 2, publishers, {all[0]}, now, expected);
+    inventory.end_round(now);
+    balancer.take_lists(now);
+    balancer.check_invariants();
+  };
+  list_first({}, 3);
+  EXPECT_EQ(chosen(), "");
+  EXPECT_FALSE(balancer.verdict_on(all[0]).departed);
+  answer(1, std::nullopt);
+  list_first({}, 3);
+  EXPECT_EQ(chosen(), "2");
+  EXPECT_EQ(chosen({.publishes = false}), "1");
+  EXPECT_TRUE(balancer.verdict_on(all[0]).departed);
+  list_first({all[0]}, 3);
+  EXPECT_EQ(chosen(), "1");
+  list_first({}, 1);  // The others were removed on purpose.
+  answer(1, std::nullopt);
+  EXPECT_EQ(chosen(), "");
+}
+
 TEST_P(Judging, ALargeCommitEarnsFourSecondsForEachMebibyteUpToAMinute) {
   list(4);
   answer(0, 12'000, 2 << 20);
