@@ -28,8 +28,10 @@ void Ledger::note_droppable(std::uint32_t ref) {
   Topic& topic = topics_[ref];
   if (topic.drop_bytes == 0) return;
   std::vector<std::pair<Instant, std::uint64_t>> stored;  // the latest time of the append, and the bytes
+  Instant last_sent{-1};                                  // A proxy that was cut off can bring an old publish after newer ones.
   for (const Record& record : messages_) {
     const Publish& publish = publishes_[record.publish];
+    last_sent = std::max(last_sent, publish.sent.mono);
     if (publish.topic == ref && publish.answer != Answer::refused)
       stored.emplace_back(publish.answer == Answer::ok ? publish.ended.mono : Instant::never(), record.bytes + kFramingBytes);
   }
@@ -39,7 +41,7 @@ void Ledger::note_droppable(std::uint32_t ref) {
     bytes += size;
     if (bytes <= topic.drop_bytes / 8 * 7) continue;
     // What is sent from now on is judged by the call that follows its own publish_sent().
-    topic.droppable = std::max(topic.droppable, std::min(latest, publishes_.back().sent.mono));
+    topic.droppable = std::max(topic.droppable, std::min(latest, last_sent));
     return;
   }
 }
