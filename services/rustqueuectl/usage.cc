@@ -20,7 +20,9 @@ void add_rollout(UsageBuilder& usage, CLI::App& app, CtlWords& words) {
   status->add_flag("-w,--watch", words.follow,
                    "Watch until the rollout finishes (default); --watch=false prints the progress once");
   status->add_option("--timeout", words.wait, "Stop watching after this time, such as 15m")->type_name("TIME");
-  status->add_option("--for", words.command.argument, "ready (default) also waits for a scale-down, and rollout does not")
+  status
+      ->add_option("--for", words.command.argument,
+                   "ready (default): until the cluster is Ready; rollout: do not wait for a scale-down")
       ->check(CLI::IsMember({"ready", "rollout"}).description(""))
       ->type_name("WHAT");
   struct Row {

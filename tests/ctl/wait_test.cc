@@ -53,6 +53,15 @@ TEST_F(Waits, ARestartEndsBesideAScaleDownWhichOnlyTheStatusWaitsFor) {
   EXPECT_NE(status.out.find("the other Brokers are up to date"), std::string::npos) << status.out << status.err;
 }
 
+TEST_F(Waits, TheStatusFailsIfARolloutHasLeftABrokerOpen) {
+  later(1, phase("Draining") + R"(,"conditions":[{"type":"ScalingDown","status":"True","reason":"OnlyOperation"},
+                                                 {"type":"Stalled","status":"True","reason":"BrokerOpen"}])");
+  world.run_for(2 * kSecond);
+  const Result status = run("rollout status --for rollout --timeout 5m");
+  EXPECT_EQ(status.status, 1);
+  EXPECT_NE(status.err.find("manual action is needed"), std::string::npos) << status.err;
+}
+
 TEST_F(Waits, AFailedRolloutIsAFailure) {
   later(5, phase("RolloutFailed", "the deadline passed"));
   const Result failed = run("rollout retry --wait 10m");

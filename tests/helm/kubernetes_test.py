@@ -76,3 +76,8 @@ def test_the_notes_open_with_what_an_upgrade_turns_off_and_their_command_undoes_
     assert notes("queue.image=rustqueue:3")[0].startswith("RustQueue")
     run(*undo.split())
     assert run("kubectl", "get", "rustqueue/rustqueue", "-o", "jsonpath={.spec.requireCredentials}") == "true"
+
+    # This one fails in its hook, before the RustQueue. A rollback to it would open the queue.
+    assert "pre-upgrade" in run("helm", "upgrade", "q", CHART, "--set", "crds.upgradeJob.enabled=true", "--timeout=2s", status=1)
+    again, _, undo, *_ = notes("queue.image=rustqueue:2")
+    assert again == warning and "rollback q REVISION" in undo

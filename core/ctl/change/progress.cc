@@ -76,7 +76,11 @@ Progress progress_of(const Json& queue, Action action, std::string_view argument
     out.text += " (the other Brokers are up to date)";
   const bool maintains = action == Action::maintenance_begin || action == Action::maintenance_end;
   if (phase == Phase::maintenance && !maintains) out.text += " (other operations wait for `maintenance BROKER disable`)";
-  if (is_done(queue, action, argument, generation)) {
+  // A script must not take a rollout of credentials for a success while a Broker admits everyone.
+  const Json* stalled = condition(queue, "Stalled");
+  if (action == Action::rollout_status && holds(stalled, generation) && kube::text_at(*stalled, {"reason"}) == "BrokerOpen") {
+    out.state = State::stuck;
+  } else if (is_done(queue, action, argument, generation)) {
     out.state = State::done;
   } else if (phase && api::outlook_of(*phase) == api::Outlook::blocked) {
     out.state = State::failed;

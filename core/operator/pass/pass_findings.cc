@@ -29,10 +29,10 @@ Condition Pass::availability() const {
   for (const Pod& pod : seen_.brokers) {
     if (pod.ready) continue;
     if (placement_->is_lost(pod)) {
-      unready.push_back(
-          fmt::format("{}: its Node {}{}is gone or not ready: bring it back, or delete PVC data-{} and the Pod, which loses "
-                      "the messages on it",
-                      pod.name, pod.node, pod.node.empty() ? "" : " ", pod.name));
+      unready.push_back(fmt::format(
+          "{}: its Node {}{}is gone or not ready: bring it back, or move its volume to another Node. As a last resort, "
+          "delete PVC data-{} and the Pod, which loses the messages on it",
+          pod.name, pod.node, pod.node.empty() ? "" : " ", pod.name));
     } else {
       unready.push_back(fmt::format("{}: {}", pod.name, trouble_of(seen_, pod)));
     }
