@@ -158,6 +158,7 @@ class Balancer {
     bool wanted = true, running = false;
     bool ever_answered = false;  // Otherwise a firewall may admit only its NSQ port.
     bool reports_commits = false;
+    bool answered_since_timeout = false;
     Instant next_at, began, failing_since;
     std::uint32_t failures = 0;
     std::string failure = "discovery has lost it";

@@ -37,7 +37,9 @@ void Balancer::on_stored(Port port, const Broker& broker, const Publish& publish
 void Balancer::on_timeout(const Broker& broker, std::string_view cause, Instant now) {
   suspect(broker);
   Record* record = find(broker);
-  if (record == nullptr || another(broker, [](const Record& other) { return !other.is().may_hang; }) == nullptr) return;
+  if (record == nullptr) return;
+  record->checked.answered_since_timeout = false;
+  if (another(broker, [](const Record& other) { return !other.is().may_hang; }) == nullptr) return;
   const bool same_incident = record->ejection.state == State::timed_out && record->ejection.tried_at == Instant::never();
   if (!same_incident) eject(*record, State::timed_out, cause, now);
   judge(now);

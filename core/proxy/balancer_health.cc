@@ -79,7 +79,7 @@ void Balancer::on_check_answered(const Broker& broker, const BrokerInfo& info, I
   if (record == nullptr) return;
   Checked& checked = record->checked;
   checked.running = false;
-  checked.ever_answered = true;
+  checked.ever_answered = checked.answered_since_timeout = true;
   checked.failures = 0;
   checked.stalled_ms = info.stalled_ms;
   checked.reports_commits = info.committing_bytes.has_value();

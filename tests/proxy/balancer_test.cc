@@ -162,6 +162,20 @@ TEST_P(Judging, LostBrokersServeWhileDiscoveryMissesThemAndNamesNoPublisher) {
   EXPECT_EQ(chosen(), "");
 }
 
+TEST_P(Judging, ABrokerThatAnswersAfterItsTimeoutTakesOnlyWhatTheOthersReject) {
+  list(2);
+  const Balancer::Wish retry{Need::promising, std::span(all).first(1)};
+  balancer.on_timeout(all[1], "no response", now);
+  EXPECT_EQ(chosen(retry), "");
+  answer(1, std::nullopt, std::nullopt);  // An older Broker may not tell of a hung disk.
+  EXPECT_EQ(chosen(retry), "");
+  answer(1, std::nullopt);
+  EXPECT_EQ(chosen(retry), "2");
+  EXPECT_EQ(chosen(), "1");
+  balancer.on_timeout(all[1], "no response", now);
+  EXPECT_EQ(chosen(retry), "");
+}
+
 TEST_P(Judging, ALargeCommitEarnsFourSecondsForEachMebibyteUpToAMinute) {
   list(4);
   answer(0, 12'000, 2 << 20);
