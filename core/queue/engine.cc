@@ -49,7 +49,7 @@ void Engine::open() {
 EngineState Engine::state() const { return impl_->shared.state; }
 const storage::Fault* Engine::fault() const { return impl_->shared.fault ? &*impl_->shared.fault : nullptr; }
 std::uint64_t Engine::recovered_topics() const { return impl_->opener ? impl_->opener->topics_done() : 0; }
-bool Engine::has_new_directory() const { return impl_->opener && impl_->opener->is_empty(); }
+bool Engine::has_new_directory() const { return state() == EngineState::opening && impl_->opener && impl_->opener->is_empty(); }
 std::uint64_t Engine::recoverable_topics() const { return impl_->opener ? impl_->opener->topics_total() : 0; }
 Events& Engine::events() { return impl_->shared.events; }
 std::vector<std::string> Engine::take_letter_sources() {
