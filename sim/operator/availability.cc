@@ -12,6 +12,7 @@
 //  - A drain outlasts its reason while the control plane is down.
 //  - A Broker that starts needs discovery, the API server, DNS and the current tokens, and with management the Console.
 //  - Nobody outside reads a Broker without a load balancer.
+//  - A producer that dials a Broker itself, as Kodo does before its cutover, needs that very Broker.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -31,7 +32,7 @@ class Availability final : public Part {
     // The record of a fault that lasts is up to a look behind.
     site_.on_publish_error = [this](const PublishError& error) {
       site_.world().at(kSecond, [this, error, text = std::string(error.text)] {
-        judge({error.client, error.http, text, error.sent_at});
+        judge({error.client, error.http, text, error.sent_at, error.broker});
       });
     };
     site_.on_crash = [this](const std::string& pod) {
@@ -77,6 +78,9 @@ class Availability final : public Part {
 
   void judge(const PublishError& error) {
     if (!demands_publish(error.sent_at)) return;
+    if (const std::string& pod = error.broker;
+        !pod.empty() && any_troubled({pod, troubled::intake(pod), troubled::way_to(pod)}, error.sent_at + -kPublishNs))
+      return;
     if (error.text == PublishError::kConnectionEnded && any_troubled({troubled::kProxyConnections}, error.sent_at)) return;
     for (std::int64_t i = 0; i < brokers_ && error.text.find("E_NO_BROKER") == error.text.npos; ++i)
       if (any_troubled({troubled::onset(fmt::format("q-{}", i))}, error.sent_at)) return;

@@ -50,7 +50,9 @@ void KodoPublisher::settle(Now now) {
     next_at_ = now.mono + static_cast<std::int64_t>(1 + draws_.below(burst_ > 0 ? 40 : 10'000)) * kMillisecond;
   }
   for (const cluster::KodoClient::Result& result : client_.take_results()) {
-    if (!result.error.empty()) site_.on_publish_error({"Kodo", false, result.error, publishes_.at(result.id).began});
+    const std::string& node = result.attempts.back().node;
+    const std::string broker = node.starts_with("q-kodo-publish.") ? "" : node.substr(0, node.find('.'));
+    if (!result.error.empty()) site_.on_publish_error({"Kodo", false, result.error, publishes_.at(result.id).began, broker});
     account(publishes_.extract(result.id).mapped(), result.attempts.back());
     site_.count(result.error.empty() ? "Kodo publishes" : "Kodo publish errors");
   }

@@ -36,6 +36,7 @@ struct PublishError {
   bool http = false;
   std::string_view text;
   Instant sent_at;
+  std::string broker{};  // the Pod that the client itself has chosen; empty behind a proxy or a Gateway
 };
 
 class Site {
