@@ -51,7 +51,7 @@ def guarded(name: str, part: Callable[[], Outcome]) -> Callable[[], Outcome]:
     def alone_and_bounded() -> Outcome:
         os.sync()  # What the last server left unsynced must not delay this one.
         signal.signal(signal.SIGALRM, hangs)
-        signal.alarm(LIFE_SECONDS if name.startswith(("life", "outage")) else PART_SECONDS)
+        signal.alarm(LIFE_SECONDS if name.startswith(("life", "outage", "delays")) else PART_SECONDS)
         try:
             return part()
         finally:

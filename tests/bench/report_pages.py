@@ -3,7 +3,7 @@ import re, textwrap
 from collections.abc import Callable, Mapping
 from pathlib import Path
 
-from tests.bench import life, outage, run
+from tests.bench import delays, finishes, life, outage, run
 from tests.bench.report_chart import PANELS, chart
 from tests.bench.report_parts import OUTAGES, PEERS, SERVERS, VOLUMES, WORKS
 from tests.bench.report_results import Results, count, number
@@ -30,7 +30,7 @@ def caveat(results: Results) -> str:
 def run_block(results: Results) -> str:
     words = "The commit is {commit}, and the machine has {machine}.".format_map(results.run)
     if results.run["rounds"] > 1:
-        words += f" The next two sections give the median of {results.run['rounds']} rounds."
+        words += f" The rates of the next two sections are the median of {results.run['rounds']} rounds."
     if results.missing:
         words += f" The run lacks {len(results.missing)} of its {len(results.run['parts'])} parts."
     return caveat(results) + textwrap.fill(words, 130)
@@ -63,6 +63,23 @@ def summary_block(results: Results) -> str:
 
 def throughput_block(results: Results) -> str:
     return run.lines([*RATES, "CPU (µs)", "`nsqd` CPU (µs)"], rate_rows(results))
+
+
+def finishes_block(results: Results) -> str:
+    theirs = results.value("finishes-rate-nsqd", "per second")
+    rates = {unsynced: results.value(f"finishes-rate-{unsynced}", "per second") for unsynced in finishes.SETTINGS}
+    return run.lines(["`queue.unsynced_finishes`", *RATES[2:], "Messages repeated after a crash"], [
+        [str(unsynced), *map(number, (ours, theirs, ours / theirs)), count(results.value(f"finishes-crash-{unsynced}", "repeated"))]
+        for unsynced, ours in rates.items()])
+
+
+def delays_block(results: Results) -> str:
+    titles = {"alone": "Delayed, in their own Topic", "mixed": "Delayed, between ordinary ones", "retries": "Requeued"}
+    columns = {"offered": "Offered", "held": "Held", "peak MiB": "Peak RSS (MiB)", "store us": "Store: CPU (µs)", "store bytes": "Store: written (B)",
+               "start s": "Start (s)", "deliver us": "Deliver: CPU (µs)", "deliver bytes": "Deliver: written (B)"}
+    return run.lines(["Messages", *columns.values()], [
+        [titles[kind], *(number(results.value(f"delays-{kind}-{offered}", key)) for key in columns)]
+        for kind, offers in delays.OFFERS.items() for offered in offers])
 
 
 def volume_block(results: Results) -> str:
@@ -133,7 +150,7 @@ PAGES: dict[str, dict[str, Callable[[Results], str]]] = {
     "README.md": {"summary": summary_block},
     "docs/performance.md": {"run": run_block, "peers": peers_block, "throughput": throughput_block, "volume": volume_block,
                             "life": life_block, "outage": outage_block, "cliffs": cliffs_block, "neighbours": neighbours_block,
-                            "memory": memory_block, "transports": transports_block}}
+                            "finishes": finishes_block, "delays": delays_block, "memory": memory_block, "transports": transports_block}}
 
 
 def filled(page: str, text: str, blocks: Mapping[str, str]) -> str:

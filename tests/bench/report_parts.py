@@ -5,7 +5,7 @@ from functools import partial
 from pathlib import Path
 from typing import NamedTuple
 
-from tests.bench import cliffs, cloud_volume, host, life, outage, peer_servers, peers, run, transports
+from tests.bench import cliffs, cloud_volume, delays, finishes, host, life, outage, peer_servers, peers, run, transports
 from tests.bench.rig import LEVEL, UNSYNCED_FINISHES, Figures, Goal, Rig, Site
 from tests.support.server import Server
 from tests.support.waiting import need
@@ -121,16 +121,25 @@ def transport_costs(program: Path, scale: float) -> Outcome:
         return figures, []
 
 
+def without_goals(measure: Callable[..., Figures], *arguments: object) -> Callable[[], Outcome]:
+    return lambda: (measure(*arguments), [])
+
+
 def parts(program: Path, sizes: Sizes) -> dict[str, Callable[[], Outcome]]:
     """In the order of the run. Servers take turns as A B, B A, so that a drift of the machine favours none."""
     known = servers(program)
     plan = {f"life-{name}": partial(life_of, program, sizes, name) for name in SERVERS}
     plan |= {f"outage-{name}": partial(outage_of, program, sizes, name) for name in OUTAGES}
     plan |= {f"cliffs-{case}": partial(cliff, program, sizes, case) for case in CLIFFS}
+    plan |= {f"delays-{kind}-{offered}": without_goals(delays.measure, program, kind, math.ceil(offered * sizes.scale))
+             for kind, offers in delays.OFFERS.items() for offered in offers}
+    plan |= {f"finishes-crash-{unsynced}": without_goals(finishes.repeats, program, unsynced) for unsynced in finishes.SETTINGS}
     for number in range(1, sizes.rounds + 1):
         turn = 1 if number % 2 else -1
         plan |= {f"throughput-{work}-{disk}-{name}.{number}": partial(throughput, program, name, work, disk, share * sizes.scale)
                  for work, disk, share in WORKS for name in SERVERS[::turn]}
         plan |= {f"peers-{name}.{number}": partial(peer, known[name], sizes.peer_seconds) for name in list(PEERS)[::turn]}
+        plan |= {f"finishes-rate-{name}.{number}": without_goals(finishes.rate, program, unsynced, sizes.scale)
+                 for name, unsynced in [*((str(each), each) for each in finishes.SETTINGS), ("nsqd", None)][::turn]}
     plan |= {f"volume-{shape}-{rate}-{name}": partial(volume, known[name], shape, rate, sizes.volume_seconds) for shape, rate, name in VOLUMES}
     return {**plan, "memory": partial(memory, program, sizes.scale), "transports": partial(transport_costs, program, sizes.scale)}

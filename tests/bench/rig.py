@@ -7,7 +7,7 @@ from typing import NamedTuple, Self
 from tests.bench import host, run
 from tests.bench.cloud_volume import GP3
 from tests.compat import build as clients
-from tests.support.broker import Config
+from tests.support.broker import Broker, Config
 from tests.support.nsq_servers import Nsqd
 from tests.support.program import Program
 from tests.support.server import Server
@@ -94,10 +94,10 @@ class Site:
     def directory(self, name: str) -> Path:
         return self.workspace.folder / name
 
-    def broker(self, path: Path, config: Config | None = None, **env: str) -> Server:
+    def broker(self, path: Path, config: Config | None = None, unsynced: int = UNSYNCED_FINISHES, **env: str) -> Broker:
         """An earlier release would refuse the key of the unsynced FINs, but ignores the variable."""
-        return serving(self.workspace.broker(config, data=self.directory("data"), program=path, level=LEVEL, base={},
-                                             env={"RUSTQUEUE_UNSYNCED_FINISHES": str(UNSYNCED_FINISHES), **env}))
+        return self.workspace.broker(config, data=self.directory("data"), program=path, level=LEVEL, base={},
+                                     env={"RUSTQUEUE_UNSYNCED_FINISHES": str(unsynced), **env}).wait_healthy()
 
     def nsqd(self, *flags: str) -> Server:
         return serving(self.workspace.enter_context(Nsqd(run.OUT / "nsqd", self.directory("nsqd"), flags)))
@@ -106,13 +106,14 @@ class Site:
 class Rig(Site):
     """A new volume, which has no limits outside of gp3(). Logs stay in memory, so that the machine's own disk delays nobody."""
 
-    def __init__(self, latency_us: float = GP3[2]) -> None:
+    def __init__(self, latency_us: float = GP3[2], cache: bool = False) -> None:
+        """Only a volume with a write cache can lose power."""
         with contextlib.ExitStack() as undo:
             self.workspace = undo.enter_context(Workspace(run.OUT))
             folder = self.workspace.folder
             device.run("mount", "-t", "tmpfs", "tmpfs", folder)
             self.workspace.callback(device.run, "umount", "--lazy", folder)
-            self.disk = self.workspace.enter_context(device.Device(run.OUT / "device", folder, 100 << 30, (*GP3[:2], latency_us), cache=False))
+            self.disk = self.workspace.enter_context(device.Device(run.OUT / "device", folder, 100 << 30, (*GP3[:2], latency_us), cache))
             (self.disk.block / "queue/read_ahead_kb").write_text("128")
             undo.pop_all()
 

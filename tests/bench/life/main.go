@@ -1,7 +1,8 @@
-// The go-nsq clients of life.py and cliffs.py. They print one line for each event, with times in seconds of CLOCK_MONOTONIC.
+// The go-nsq clients of the benchmarks. They print one line for each event, with times in seconds of CLOCK_MONOTONIC.
 //
 //	life publish ADDRESS TOPICS RATE SECONDS LONGEST_DELAY_SECONDS
 //	life consume ADDRESS RECONNECT_SECONDS CHANNEL TOPIC...
+//	life backlog ADDRESS MAX_IN_FLIGHT CHANNEL TOPIC
 //
 // A body is "SERIAL RETRY_MS PADDING". If RETRY_MS is not 0, consumers requeue its first delivery for that long.
 package main
@@ -43,7 +44,10 @@ func main() {
 		publish(args[1], int(number(args[2])), number(args[3]), number(args[4]), number(args[5]))
 	case len(args) >= 5 && args[0] == "consume":
 		consume(args[1], number(args[2]), args[3], args[4:])
+	case len(args) == 5 && args[0] == "backlog":
+		backlog(args[1], int(number(args[2])), args[3], args[4])
 	default:
-		log.Fatalln("usage: publish ADDRESS TOPICS RATE SECONDS LONGEST_DELAY_SECONDS | consume ADDRESS RECONNECT_SECONDS CHANNEL TOPIC...")
+		log.Fatalln("usage: publish ADDRESS TOPICS RATE SECONDS LONGEST_DELAY_SECONDS | consume ADDRESS RECONNECT_SECONDS CHANNEL TOPIC...",
+			"| backlog ADDRESS MAX_IN_FLIGHT CHANNEL TOPIC")
 	}
 }
