@@ -44,7 +44,7 @@ def rate(program: Path, unsynced: int | None, scale: float) -> Figures:
 
 
 def repeats(program: Path, unsynced: int) -> Figures:
-    """This is the worst case. The volume fails before the Broker does, so the consumer uses all the credit that needs no fsync."""
+    """The volume fails first, so the consumer uses all its credit. The last write may survive, so the count varies."""
     count = 50_000
     with Rig(cache=True) as rig:
         server = rig.broker(program, unsynced=unsynced)
