@@ -77,6 +77,7 @@ def measure(program: Path, kind: str, offered: int) -> Figures:
         server.create("t", "c")
         with costs(rig, server) as stored:
             held = requeue(server, offered) if kind == "retries" else remind(server, offered, kind == "mixed")
+        need(held < offered or offered < max(OFFERS[kind]), f"all {offered} messages fit, so the offer does not show the capacity")
         peak = server.peak_bytes()
         server.kill()
 

@@ -24,3 +24,7 @@ def test_below_the_limit_all_that_is_offered_is_held(program, kind):
 
 def test_a_power_cut_repeats_no_more_than_the_credit(program):
     assert finishes.repeats(program, 256)["repeated"] <= finishes.IN_FLIGHT + 256
+
+
+def test_a_consumer_that_waits_for_each_fsync_gets_a_rate(program):
+    assert finishes.rate(program, 0, 0.05)["per second"] > 0
