@@ -114,6 +114,20 @@ TEST(Delays, NearTheLimitOnGapsOnlyDelayedPublishesAreRefusedAlsoWhileTheConsume
   }
 }
 
+TEST(Delays, StoredOnesCountAfterARestartAlthoughNobodyAsksForStatistics) {
+  DeclaredBroker b(kReminders, 3, few_gaps);
+  Random random(1);
+  const auto fill = [&] {
+    int accepted = 0;
+    while (accepted < 1'000 && b.post("/pub?topic=t&defer=" + std::to_string(kDayMs + random.below(kDayMs)), "0") == "200")
+      ++accepted;
+    return accepted;
+  };
+  EXPECT_NEAR(fill(), 300, 100);
+  ASSERT_TRUE(b.h.restart());
+  EXPECT_LE(fill(), 10);
+}
+
 TEST(Delays, ThoseWithoutOrdinaryMessagesBetweenThemTakeLittleOfThatLimit) {
   DeclaredBroker b(kReminders, 3, few_gaps);
   b.h.consumer("t", "c");

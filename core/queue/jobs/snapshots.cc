@@ -64,6 +64,7 @@ bool wake_for_count(Topic& topic, std::size_t& looks, Now now) {
 
 void Snapshots::advance(Now now) {
   if (shared_.fault) return fail_all(shared_.check_open());
+  if (counts_deferred_) request_stored_delays();
   while (asked() && fill(queue_.front(), now)) {
     Task& task = queue_.front();
     if (counts_deferred_ && task.topic.empty() && task.channel.empty()) {
@@ -74,11 +75,19 @@ void Snapshots::advance(Now now) {
   }
 }
 
+// All Topics share the budget for gaps, so a forecast needs the stored delays of each.
+void Snapshots::request_stored_delays() {
+  if (!shared_.forecast_made || disk_hung_ || std::exchange(stored_delays_requested_, true)) return;
+  request({});
+  queue_.back().unasked = true;
+}
+
 void Snapshots::fail_all(const Outcome& outcome) {
   while (asked()) answer_first({queue_.front().waiter, outcome, {}});
 }
 
 void Snapshots::answer_first(StatsDone done) {
+  if (queue_.front().unasked) return queue_.pop_front();
   Reader* reader = queue_.front().reader;
   queue_.pop_front();
   reader != nullptr ? reader->on_counted(done) : shared_.events.stats.push_back(std::move(done));
@@ -120,6 +129,7 @@ bool Snapshots::fill(Task& task, Now now) {
     if ((counts_deferred_ || shared_.draining) && !wake_for_count(topic, looks_, now)) return false;
     const bool uncounted = counts_deferred_ && !task.deferred.advance(topic, now, looks_, kLooksPerTurn);
     if (uncounted && (!disk_hung_ || looks_ >= kLooksPerTurn)) return false;
+    if (uncounted) stored_delays_requested_ = false;
     looks_ += 1 + topic.lanes().size() + topic.provisional.entries().size();
     task.done.push_back(topic_stats(topic, task, now));
     other_owners_.add_stats(topic, task.channel, task.done.back());

@@ -51,6 +51,7 @@ class Snapshots final : public Job {
  private:
   struct Task : Request {
     std::vector<TopicStats> done = {};
+    bool unasked = false;  // It only reads the stored delays, and nobody gets an answer.
     bool begun = false;
     std::uint64_t begun_at = 0;  // the revision when it looked at its first Topic
     // Where it goes on in a later turn.
@@ -58,6 +59,7 @@ class Snapshots final : public Job {
     bool metered = false;
     DeferredCount deferred = {};
   };
+  void request_stored_delays();
   bool fill(Task& task, Now now);  // true when it is complete
   bool awaits_revision(const Task& task, Now now);
   void answer_first(StatsDone done);
@@ -72,6 +74,7 @@ class Snapshots final : public Job {
   std::size_t looks_ = 0;  // in this turn
   bool goes_on_ = false;   // It has stopped at its looks.
   bool disk_hung_ = false;
+  bool stored_delays_requested_ = false;
   std::uint64_t awaited_revision_ = 0;  // Requests share one wait until this is stored.
   Instant patient_until_{};
 };

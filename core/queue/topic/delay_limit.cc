@@ -66,6 +66,7 @@ bool DelayLimit::admit(Now now) {
 // The publishes between two looks take at most a thousandth of the node's budget.
 void DelayLimit::look(Now now) {
   constexpr std::uint64_t kDelayBytes = GapLimit::kRangeBytes + GapLimit::kDeferredRunBytes;
+  shared_.forecast_made = true;
   GapUse node = shared_.gap_budget.use();
   const std::size_t channels = forecast_peak(node, now).size();
   const DelayLimit* largest = nullptr;

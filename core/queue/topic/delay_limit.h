@@ -4,7 +4,7 @@
 //  I1 Only delayed publishes are refused, and nothing is dropped.
 //  I2 The delayed messages that a Channel has yet to reach count too, or it would stop while it catches up.
 //  I3 So do the gaps that will open when delays come due out of order, also those of other Topics at that time. Delays from
-//     before the start are part of this once the statistics have read them.
+//     before the start are part of this once the statistics have read them, which the first delayed publish sets off.
 #pragma once
 
 #include <cstdint>
