@@ -54,6 +54,22 @@ TEST(WaitingTime, AMessageBehindADeferredOneWaitsFromItsPublish) {
   }
 }
 
+TEST(WaitingTime, AnOverdueMessageCountsBetweenThoseThatAreDueLater) {
+  for (const std::uint64_t segment_bytes : {1'000, 1 << 20}) {
+    Waits t(segment_bytes);
+    for (const int seconds : {900, 40, 10, 900, 20, 900, 900, 900, 900, 0})
+      t.w.publish_and_wait("t", {std::string(100, 'x')}, seconds * 1'000);
+    t.take(900'000);  // The cursor passes all of them.
+    EXPECT_EQ(t.seconds_after(50), 40u);
+    t.take(900'000);
+    EXPECT_NEAR(t.seconds_after(0), 40, 1);
+    t.take(900'000);
+    EXPECT_NEAR(t.seconds_after(0), 30, 1);
+    t.w.restart();
+    EXPECT_NEAR(t.seconds_after(10), 41, 1);
+  }
+}
+
 TEST(WaitingTime, ARequeuedMessageWaitsFromTheEndOfItsDelayAlsoAfterItWasHeldAgain) {
   Waits t;
   t.w.publish_and_wait("t", {"m"});

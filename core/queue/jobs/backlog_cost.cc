@@ -16,8 +16,14 @@ Waiting waiting_in(Topic& topic, const ChannelStats& row, Now now) {
   Waiting waiting{.lowest = log.next_position()};
   // Without a ready consumer the cursor may stand before delayed messages, which only their count tells from waiting ones.
   if (row.depth <= row.in_flight_count + row.deferred_count) return waiting;
-  if (ChannelLane* lane = topic.lane(row.name))
-    return {lane->channel().lowest_waiting(log, now).value_or(waiting.lowest), lane->channel().waiting_since(log, now)};
+  ChannelLane* lane = topic.lane(row.name);
+  waiting.since = topic.due_sample.first_due(now.wall, [&](Position position) {
+    return position > row.ack_cursor && position <= log.deliverable() &&
+           (lane == nullptr || lane->channel().is_fresh(position)) && log.next_present(position) == position;
+  });
+  if (lane != nullptr)
+    return {lane->channel().lowest_waiting(log, now).value_or(waiting.lowest),
+            std::min(waiting.since, lane->channel().waiting_since(log, now))};
   const storage::PositionSet& redriven = topic.redriven.positions();
   Position first = waiting.lowest = row.ack_cursor + 1;
   for (std::size_t runs = 0; runs < Channel::kWaitingRunsMax && first <= log.deliverable(); ++runs) {

@@ -38,7 +38,9 @@ bool DeferredCount::read_stored(Topic& topic, Now now, std::size_t& looks, std::
         unread.first = std::max(unread.first, std::min(log.next_present(unread.first) - 1, last));
         continue;
       }
-      if (const MessageView::Due due = log.due(meta); !due.reached(now)) {
+      const MessageView::Due due = log.due(meta);
+      if (due.wall.ns > meta.timestamp_ns) topic.due_sample.add(unread.first, due.wall);
+      if (!due.reached(now)) {
         topic.deferred.add({unread.first, unread.first}, due, now);
         topic.delays.on_read(unread.first, due.wall, now);
       }

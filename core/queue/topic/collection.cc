@@ -17,6 +17,11 @@ bool sidecar_fits(const storage::TopicLog& log, const storage::SpaceReserve& res
 
 void Collection::start(Now now) {
   topic_.deferred.forget_due(now);
+  topic_.due_sample.forget_until([&](Position position) {
+    const auto has_it = [&](const auto& each) { return each.second->channel().is_fresh(position); };
+    return std::ranges::any_of(topic_.lanes(), has_it) ||
+           (topic_.disk() != nullptr && topic_.retention.next_backlog_run(position).first == position);
+  });
   if (topic_.work.may_start(Work::collection)) remove_below(topic_.retention.collectable_below(now), now);
 }
 

@@ -175,6 +175,7 @@ void Topic::note_deferred(storage::Range positions, Now now) {
   if (log_->find(positions.first, meta) != Lookup::found) return;
   const MessageView::Due due = log_->due(meta);
   deferred.add(positions, due, now);
+  due_sample.add(positions.last, due.wall);
   delays.on_published(positions, due.wall, now);
 }
 

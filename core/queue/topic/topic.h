@@ -12,6 +12,7 @@
 #include <string_view>
 
 #include "core/queue/channel/deferred_tally.h"
+#include "core/queue/channel/due_sample.h"
 #include "core/queue/topic/channel_lane.h"
 #include "core/queue/topic/collection.h"
 #include "core/queue/topic/compaction_notes.h"
@@ -128,6 +129,7 @@ class Topic {
   MetadataBudget::Tail metadata{shared_.metadata, id_, shared_.dirty, dirty_};
   Retention retention{shared_, *this};
   DeferredTally deferred;
+  DueSample due_sample;
   CompactionNotes compaction;
   RedrivenCopies redriven{shared_, *this};
   History history{shared_, *this};
