@@ -164,7 +164,8 @@ void Diagnoser::judge_backlog(const Topic& topic, const Channel& channel, std::s
            say("it has {}, up to {} old, and {}", "它有 {}，最长已等待 {}，{}", waiting_text(channel), period(seconds), cause),
            {std::move(fix), std::move(last_resort), seconds});
   };
-  const bool grows = channel.rates && channel.rates->depth > 0;
+  // Delays that come due faster than they are finished are a growing backlog too, although the depth falls.
+  const bool grows = channel.rates && channel.rates->depth > std::min<std::int64_t>(0, channel.rates->deferred);
   if (channel.clients == std::uint64_t{0}) {
     if (!grows && seconds / kLongGraces < options_.grace_seconds) return;
     return tell("no_consumer", say("no consumer; start one", "但没有消费者"), "peek " + names,

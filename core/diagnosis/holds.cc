@@ -46,17 +46,22 @@ void Diagnoser::judge_gaps(const Topic& topic, const Channel& channel) {
       largest.size() - own.size() > own.size() / 4 ? largest : own;  // Near equals each answer for themselves.
   const std::uint64_t delay_gaps = holder.counts->delay_gaps, requeue_gaps = holder.counts->requeue_gaps;
   const bool blocked = blocked_by_gaps(counts), delays = delay_gaps / kDelaysPerRequeue > requeue_gaps;
-  const Text state = blocked ? say("on {} it has reached the limit on gaps, and delivers no new messages",
-                                   "它在 {} 上已达到空隙上限，不再投递新消息", owner)
-                             : say("on {} it uses {} % of the limit on gaps, at which new messages stop",
-                                   "它在 {} 上已用掉空隙上限的 {}%，达到上限后新消息将暂停投递", owner, counts.gap_percent);
+  const Text state = blocked
+                         ? say("on {} it has reached the limit on gaps, and delivers no new messages",
+                               "它在 {} 上已达到空隙上限，不再投递新消息", owner)
+                         : say("on {} it uses or will use {} % of the limit on gaps, and new messages stop at 100 %",
+                               "它在 {} 上已用掉或将用掉空隙上限的 {}%，达到上限后新消息将暂停投递", owner, counts.gap_percent);
   Text cure = delays ? say("publish long delays to a Topic of their own in the order of their due times, add Brokers, or "
-                           "raise limits.node_gap_bytes",
-                           "请按到期顺序将长延迟消息发布到单独的 Topic、增加 Broker，或提高 limits.node_gap_bytes")
+                           "raise limits.node_gap_bytes, which does not help a Channel beyond 2 million gaps",
+                           "请按到期顺序将长延迟消息发布到单独的 Topic、增加 Broker，或提高 limits.node_gap_bytes"
+                           "（单个 Channel 超过 200 万个空隙后无效）")
                      : say("fix the handler that requeues them", "请修复将它们重新入队的处理程序");
   if (short_for_checkpoints_.contains(owner))
     cure = say("a full volume lowers that limit, so free space there, or {}", "存储卷已满时该上限会降低，可以释放空间，或者{}",
                cure);
+  if (delays)
+    cure = say("{}; a Topic with max_defer_seconds refuses delays from 90 % on",
+               "{}；设置了 max_defer_seconds 的 Topic 从 90% 起拒绝延迟发布", cure);
   Text cause = say("delayed publishes cause {} and requeues {}", "延迟发布造成 {} 个，重新入队造成 {} 个", grouped(delay_gaps),
                    grouped(requeue_gaps));
   if (holder.counts != &counts)

@@ -27,6 +27,7 @@ void add_rates(MergedChannel& to, const ChannelCounts& from, bool first) {
     add_up(to.rates->requeued, from.rates->requeued);
     add_up(to.rates->timed_out, from.rates->timed_out);
     to.rates->depth += from.rates->depth;
+    to.rates->deferred += from.rates->deferred;
   } else {
     to.rates.reset();
   }

@@ -12,6 +12,11 @@ std::uint64_t rate_of(std::uint64_t count, std::uint64_t ms) {
   return static_cast<std::uint64_t>(static_cast<double>(count) * 1e6 / static_cast<double>(ms));
 }
 
+std::int64_t change_of(std::uint64_t now, std::uint64_t before, std::uint64_t ms) {
+  return now >= before ? static_cast<std::int64_t>(rate_of(now - before, ms))
+                       : -static_cast<std::int64_t>(rate_of(before - now, ms));
+}
+
 std::optional<ChannelRates> rates_of(const ChannelCounts& now, const ChannelCounts& before, std::uint64_t ms,
                                      std::uint64_t finished_max) {
   const std::uint64_t finished = grown(now.ack_cursor + now.ack_gap, before.ack_cursor + before.ack_gap);
@@ -21,8 +26,8 @@ std::optional<ChannelRates> rates_of(const ChannelCounts& now, const ChannelCoun
                      rate_of(grown(now.timeout_count, before.timeout_count), ms)};
   // Dead letters advance a Channel too, while its consumers may have done nothing but requeue since before the first reading.
   if (now.requeuing_seconds > ms / 1'000) rates.finished = 0;
-  rates.depth = now.depth >= before.depth ? static_cast<std::int64_t>(rate_of(now.depth - before.depth, ms))
-                                          : -static_cast<std::int64_t>(rate_of(before.depth - now.depth, ms));
+  rates.depth = change_of(now.depth, before.depth, ms);
+  rates.deferred = change_of(now.deferred_count, before.deferred_count, ms);
   if (now.fsync_wait_ms && before.fsync_wait_ms)
     rates.fsync_wait_percent = std::min(grown(*now.fsync_wait_ms, *before.fsync_wait_ms), ms) * 100 / ms;
   return rates;

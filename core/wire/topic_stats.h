@@ -22,6 +22,7 @@ struct ChannelRates {
   std::uint64_t finished = 0, requeued = 0, timed_out = 0;
   std::int64_t depth = 0;                // positive while the backlog grows
   std::uint64_t fsync_wait_percent = 0;  // of the time between the readings; only for one Broker
+  std::int64_t deferred = 0;             // the part of `depth` that is not due yet
 };
 
 // The values of `dead_letters_refused` that have a cure of their own.

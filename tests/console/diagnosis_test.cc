@@ -279,6 +279,14 @@ TEST_F(Incidents, ABacklogGrowsOrStalls) {
   EXPECT_EQ(findings(), "backlog_stalled orders/billing: rustqueuectl clients orders billing\n");
 }
 
+TEST_F(Incidents, DelaysThatComeDueFasterThanTheyAreFinishedAreAGrowingBacklog) {
+  subscribe(1);
+  answer = [](const std::string& id) { return "FIN " + id + "\n"; };
+  for (int i = 0; i < 500; ++i) post(1, "/pub?topic=orders&defer=" + std::to_string(1 + i * 250), "later");
+  pass(100);
+  EXPECT_EQ(findings(), "backlog_growing orders/billing: rustqueuectl topics orders\n");
+}
+
 TEST_F(Incidents, AMisspeltTopicIsReportedAfterTheGracePeriod) {
   publish(1, "odrers", 4);
   EXPECT_EQ(findings(), "");

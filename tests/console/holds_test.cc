@@ -50,6 +50,7 @@ TEST_F(Holds, DelaysAreNamedFromHalfOfTheLimitOnGaps) {
   EXPECT_EQ(findings(), "");
   delay(20);
   expect_finding("gaps_filling", "delayed publishes cause 130 and requeues 0; publish long delays");
+  expect_finding("gaps_filling", "refuses delays from 90 % on");
   delay(130);
   age();
   expect_finding("channel_blocked", "publish long delays");
