@@ -9,7 +9,7 @@ spec:
   interval: 1h
   url: https://git.example/rustqueue.git
   ref:
-    tag: v0.13.0
+    tag: v0.14.0
 ---
 apiVersion: helm.toolkit.fluxcd.io/v2
 kind: HelmRelease
@@ -42,4 +42,4 @@ spec:
     remediation: {retries: 0, remediateLastFailure: false}
   values:
     queue:
-      image: registry.example/rustqueue:0.13.0
+      image: registry.example/rustqueue:0.14.0
