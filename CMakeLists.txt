@@ -200,7 +200,7 @@ if(RQ_FAULT_INJECTION)
   rq_part(simkube "sim/kube/*.cc;sim/kube/controllers/*.cc" kube kit operator)
   rq_part(simpods sim/kube/nodes/*.cc simkube rustqueued_options rustqueue-discovery_options rustqueue-proxy_options
           rustqueue-console_options rustqueue-operator_options)
-  rq_part(cluster sim/cluster/*.cc simulator simkube discovery proxy gateway)
+  rq_part(cluster sim/cluster/*.cc simulator simkube discovery proxy gateway ctl)
   rq_part(simoperator sim/operator/*.cc simpods cluster ledger ctl)
   rq_part(simconsole sim/console/*.cc cluster console)
   rq_part(simdrills sim/drills/*.cc simulator discovery proxy)

@@ -24,6 +24,8 @@ class Listener {
   std::uint16_t port() const { return port_; }  // 0 for a Unix socket
   const std::string& local_address() const { return local_; }
 
+  bool cannot_accept() const { return retry_; }  // The latest accept has failed, usually for lack of a file descriptor.
+
   void enable() { enabled_ = true; }
   std::vector<StreamId> take_accepted() { return std::move(accepted_); }
   void settle(Now now);  // submits the next accept when it is time

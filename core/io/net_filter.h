@@ -31,7 +31,8 @@ class NetFilter : public Net {
   }
   PeerInfo info(StreamId stream) const override { return inner_.info(stream); }
   std::string local_address(StreamId stream) const override { return inner_.local_address(stream); }
-  std::optional<WallTime> certificate_expiry() const override { return inner_.certificate_expiry(); }
+  std::optional<Validity> certificate_validity() const override { return inner_.certificate_validity(); }
+  bool certificate_proves(std::string_view host) const override { return inner_.certificate_proves(host); }
   void shutdown_write(StreamId stream) override { inner_.shutdown_write(stream); }
   void close(StreamId stream) override { inner_.close(stream); }
 

@@ -93,6 +93,11 @@ struct PeerInfo {
   std::string
       common_name;  // the last in the subject of its certificate, which is the person's where a directory stands before it
 };
+// When a certificate is valid. Those of a chain are valid like the one that expires first.
+struct Validity {
+  WallTime begins, expires;
+  std::int64_t lifetime_seconds() const { return expires.ns / kSecond - begins.ns / kSecond; }
+};
 
 // Certificates or a key in PEM: the text itself, or the file that holds it, which is read for each use. Both empty: none.
 struct Pem {
@@ -222,10 +227,11 @@ struct Net {
   virtual void start_tls_client(Op&, StreamId, const TlsClientOptions&, Instant deadline) = 0;
   virtual PeerInfo info(StreamId) const = 0;
   virtual std::string local_address(StreamId) const = 0;  // "ip:port" of a listener or stream
-  // When the first certificate of those that start_tls() shows runs out; nothing where the world has none to show.
-  virtual std::optional<WallTime> certificate_expiry() const = 0;
-  virtual void shutdown_write(StreamId) = 0;  // after the writes that completed
-  virtual void close(StreamId) = 0;           // outstanding calls complete with cancelled
+  // Of the certificate that start_tls() shows. Without one there is no validity, and no host is proved.
+  virtual std::optional<Validity> certificate_validity() const = 0;
+  virtual bool certificate_proves(std::string_view host) const = 0;  // a name or an IP address
+  virtual void shutdown_write(StreamId) = 0;                         // after the writes that completed
+  virtual void close(StreamId) = 0;                                  // outstanding calls complete with cancelled
 
  protected:
   ~Net() = default;

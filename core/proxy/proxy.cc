@@ -99,9 +99,9 @@ std::string Proxy::metrics_text(Instant now) const {
   text.gauge("rustqueue_proxy_tcp_retry_buffer_bytes", "Bytes of TCP publishes that are kept for a retry.", retry_budget_.used());
   text.counter("rustqueue_proxy_tls_handshake_failures_total", "TLS handshakes of producers that failed.",
                counters.failed_handshakes);
-  if (const auto expiry = host_.net.certificate_expiry(); expiry && options_.tcp.ends_tls)
+  if (const auto validity = host_.net.certificate_validity(); validity && options_.tcp.ends_tls)
     text.gauge("rustqueue_proxy_tls_certificate_expiry_timestamp_seconds", "When the proxy's certificate expires.",
-               static_cast<std::uint64_t>(std::max<std::int64_t>(0, expiry->ns / kSecond)));
+               static_cast<std::uint64_t>(validity->expires.ns / kSecond));
   const wire::ProxyStatus known = status(now);
   text.gauge("rustqueue_proxy_discovery_stale", "1 while no discovery answers, so that the proxy uses its last list.",
              known.discovery_stale ? 1 : 0);

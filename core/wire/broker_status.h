@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "core/base/bytes.h"
+#include "core/wire/access_state.h"
 
 namespace rq::wire {
 
@@ -106,17 +107,6 @@ struct Vitals {
   std::uint64_t loop_cpu_us = 0, loop_busy_percent = 0;  // of its event loop: since the start, and in the last ten seconds
   std::uint64_t advised_io_threads = 0;                  // The loop is saturated, and so many network threads would help.
   std::uint64_t sync_age_seconds = 0;                    // how far the later half of the samples behind recent_sync_us goes back
-};
-
-// What may keep clients out of a Broker that is otherwise well.
-struct AccessState {
-  static constexpr std::int64_t kExpiresSoonSeconds = 14 * 86'400;
-
-  std::optional<std::int64_t> users_crc32c{};            // of the users file in force
-  std::string users_error{};                             // why the current content of that file is ignored
-  std::optional<std::int64_t> certificate_expires_at{};  // Unix seconds
-  std::uint64_t refused_in_a_row = 0;                    // clients; 0 unless it seems to admit nobody
-  std::string refusal{};                                 // the cause of the latest of those
 };
 
 // The part of GET /v1/observe/head that tells whether the Broker serves.

@@ -2,6 +2,7 @@
 
 #include "core/base/json_reader.h"
 #include "core/base/json_writer.h"
+#include "core/wire/tables.h"
 
 namespace rq::wire {
 
@@ -28,18 +29,23 @@ std::string proxy_status_json(const ProxyStatus& status) {
     json.key("reason").value(broker.reason).key("detail").value(broker.detail);
     json.key("seconds_left").value(broker.seconds_left).end_object();
   }
-  json.end_array().end_object();
+  json.end_array().key("collected_at_ms").value(status.collected_at_ms);
+  put_value(json.key("access"), status.access);
+  json.end_object();
   return out;
 }
 
 tl::expected<ProxyStatus, std::string> read_proxy_status(ConstBuf json) {
   ProxyStatus status;
-  JsonObject document;
+  JsonObject document, access;
   document.add("brokers", status.brokers);
   document.add("discovery_stale", status.discovery_stale);
   document.add("discovery_age_seconds", status.discovery_age_seconds);
   document.add("unresolved", status.unresolved);
   document.add("avoided", status.avoided);
+  document.add("collected_at_ms", status.collected_at_ms, JsonObject::Need::optional);
+  add_members(access, status.access);
+  document.add("access", access, JsonObject::Need::optional);
   if (const JsonDefect defect = read_json(json, document)) return tl::unexpected(*defect);
   return status;
 }

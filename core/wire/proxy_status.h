@@ -1,4 +1,4 @@
-// GET /v1/proxy: what a proxy knows of discovery and DNS, and which Brokers it avoids.
+// GET /v1/proxy: what a proxy knows of discovery and DNS, which Brokers it avoids, and what keeps producers out.
 #pragma once
 
 #include <cstdint>
@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "core/base/bytes.h"
+#include "core/wire/access_state.h"
 
 namespace rq::wire {
 
@@ -30,6 +31,8 @@ struct ProxyStatus {
   std::uint64_t discovery_age_seconds = 0;  // since the latest list, or since the start
   std::vector<std::string> unresolved;      // the Brokers' names whose latest lookup failed
   std::vector<AvoidedBroker> avoided;
+  std::uint64_t collected_at_ms = 0;  // by the proxy's clock
+  AccessState access{};               // It has a certificate only if the proxy ends TLS.
   bool operator==(const ProxyStatus&) const = default;
 };
 

@@ -215,8 +215,12 @@ constexpr Field<AccessState> kAccessStateFields[] = {
     field<&AccessState::users_crc32c>("users_crc32c", kIfSet),
     field<&AccessState::users_error>("users_error", kIfSet),
     field<&AccessState::certificate_expires_at>("certificate_expires_at", kIfSet),
+    field<&AccessState::certificate_lifetime_seconds>("certificate_lifetime_seconds", kIfSet),
+    field<&AccessState::certificate_lacks>("certificate_lacks", kIfSet),
     field<&AccessState::refused_in_a_row>("refused_in_a_row", kIfSet),
+    field<&AccessState::partly_refused>("partly_refused", kIfSet),
     field<&AccessState::refusal>("refusal", kIfSet),
+    field<&AccessState::refusals_total>("refusals_total", kIfSet),
 };
 Fields<AccessState> fields_of(const AccessState&) { return kAccessStateFields; }
 

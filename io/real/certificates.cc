@@ -96,10 +96,10 @@ void Certificates::finish(Reading& reading) {
       log_.log(io::Level::warn, "certificates_unusable", fmt::format("side={} reason={}", side.name, json_quoted(failure)));
     return;
   }
-  const std::optional<WallTime> expiry = certificate_expiry(**reading.made);
+  const std::optional<io::Validity> valid = certificate_validity(**reading.made);
   (net_.*side.use)(std::move(*reading.made));
   log_.log(io::Level::info, "certificates_reloaded",
-           fmt::format("side={}{}", side.name, expiry ? " expires=" + rfc3339_seconds(expiry->ns / kSecond) : ""));
+           fmt::format("side={}{}", side.name, valid ? " expires=" + rfc3339_seconds(valid->expires.ns / kSecond) : ""));
 }
 
 }  // namespace rq::real

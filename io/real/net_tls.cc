@@ -71,8 +71,12 @@ struct RealNet::HandshakeJob final : Job {
   std::unique_ptr<TlsMachine> machine;
 };
 
-std::optional<WallTime> RealNet::certificate_expiry() const {
-  return tls_server_ == nullptr ? std::nullopt : real::certificate_expiry(*tls_server_);
+std::optional<io::Validity> RealNet::certificate_validity() const {
+  return tls_server_ == nullptr ? std::nullopt : real::certificate_validity(*tls_server_);
+}
+
+bool RealNet::certificate_proves(std::string_view host) const {
+  return tls_server_ != nullptr && real::certificate_proves(*tls_server_, std::string(host));
 }
 
 void RealNet::start_tls(io::Op& op, io::StreamId id, std::span<const ConstBuf> leftover, Instant deadline) {

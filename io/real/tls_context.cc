@@ -195,14 +195,27 @@ tl::expected<TlsContext, std::string> tls_client_context(io::TlsClientOptions op
   return context;
 }
 
-std::optional<WallTime> certificate_expiry(SSL_CTX& context) {
-  X509* own = SSL_CTX_get0_certificate(&context);
-  if (own == nullptr) return std::nullopt;
-  std::int64_t first = seconds_of(X509_get0_notAfter(own));
+std::optional<io::Validity> certificate_validity(SSL_CTX& context) {
+  const X509* first = SSL_CTX_get0_certificate(&context);
+  if (first == nullptr) return std::nullopt;
   STACK_OF(X509)* chain = nullptr;
   SSL_CTX_get0_chain_certs(&context, &chain);
-  for (int i = 0; i < sk_X509_num(chain); ++i) first = std::min(first, seconds_of(X509_get0_notAfter(sk_X509_value(chain, i))));
-  return WallTime{std::min(first, std::numeric_limits<std::int64_t>::max() / kSecond) * kSecond};
+  for (int i = 0; i < sk_X509_num(chain); ++i) {
+    const X509* signer = sk_X509_value(chain, i);
+    if (seconds_of(X509_get0_notAfter(signer)) < seconds_of(X509_get0_notAfter(first))) first = signer;
+  }
+  const auto time_of = [](const ASN1_TIME* time) {
+    return WallTime{std::clamp<std::int64_t>(seconds_of(time), 0, std::numeric_limits<std::int64_t>::max() / kSecond) * kSecond};
+  };
+  return io::Validity{time_of(X509_get0_notBefore(first)), time_of(X509_get0_notAfter(first))};
+}
+
+bool certificate_proves(SSL_CTX& context, const std::string& host) {
+  constexpr int kNotAnAddress = -2;
+  X509* own = SSL_CTX_get0_certificate(&context);
+  if (own == nullptr) return false;
+  const int as_address = X509_check_ip_asc(own, host.c_str(), 0);
+  return (as_address == kNotAnAddress ? X509_check_host(own, host.data(), host.size(), 0, nullptr) : as_address) == 1;
 }
 
 }  // namespace rq::real

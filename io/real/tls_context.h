@@ -45,7 +45,9 @@ tl::expected<TlsContext, std::string> tls_client_context(TlsOptions options = {}
 // For one connection. Whom to trust, where the options do not say it, and the versions are as in `common`, a client's context.
 tl::expected<TlsContext, std::string> tls_client_context(io::TlsClientOptions options, SSL_CTX& common);
 
-// When the first certificate of those that it shows runs out; nothing when it shows none.
-std::optional<WallTime> certificate_expiry(SSL_CTX& context);
+// Of the first to expire among the certificates that it shows; nothing when it shows none.
+std::optional<io::Validity> certificate_validity(SSL_CTX& context);
+// Whether a client that verifies would accept the names in its certificate for this host name or IP address.
+bool certificate_proves(SSL_CTX& context, const std::string& host);
 
 }  // namespace rq::real

@@ -22,8 +22,8 @@ SimNet::Streams::Streams(const Random& base)
 
 SimNet::SimNet(Kernel& kernel) : kernel_(kernel), streams_(kernel.root.split("net")) {}
 
-Station SimNet::add_station(Completion& process) {
-  stations_.push_back({&process, static_cast<std::uint16_t>(40'000 + streams_.port.below(10'000))});
+Station SimNet::add_station(Completion& process, const TlsFiles& tls) {
+  stations_.push_back({&process, static_cast<std::uint16_t>(40'000 + streams_.port.below(10'000)), &tls});
   return static_cast<Station>(stations_.size() - 1);
 }
 

@@ -28,7 +28,7 @@ class SimNet final : public EventTarget {
  public:
   explicit SimNet(Kernel& kernel);
 
-  Station add_station(Completion& process);
+  Station add_station(Completion& process, const TlsFiles& tls);
   void kill(Station station);  // streams are reset to their peers, or left half open; Ops are forgotten
   void name(std::string_view host, std::vector<Station> stations);
   void partition(Station from, Station to);
@@ -45,7 +45,7 @@ class SimNet final : public EventTarget {
   void start_tls_client(Station, io::Op&, io::StreamId, const io::TlsClientOptions&, Instant deadline);
   io::PeerInfo info(Station, io::StreamId) const;
   std::string local_address(Station, io::StreamId) const;
-  std::optional<WallTime> certificate_expiry() const { return kernel_.net.certificate_expiry; }
+  const std::optional<Certificate>& certificate(Station station) const { return stations_[station].tls->certificate; }
   void shutdown_write(Station, io::StreamId);
   void close(Station, io::StreamId);
 
@@ -58,6 +58,7 @@ class SimNet final : public EventTarget {
   struct StationState {
     Completion* process = nullptr;
     std::uint16_t last_port = 39'999;
+    const TlsFiles* tls = nullptr;
   };
   // What arrives at an endpoint. [taken, arrived) can be read, [arrived, bytes.size()) is on its way.
   struct Pipe {
@@ -92,6 +93,7 @@ class SimNet final : public EventTarget {
     std::vector<ConstBuf> pieces;
     io::Op* handshake = nullptr;
     bool tls = false, tls_client = false;
+    const char* rejection = nullptr;  // why this client has rejected its server's certificate
     std::string common_name;
   };
   struct Connect {
@@ -135,7 +137,7 @@ class SimNet final : public EventTarget {
   // sim_tls.cc
   void begin_handshake(Endpoint& endpoint, io::Op& op, Instant deadline);
   void try_handshake(Endpoint& endpoint);
-  void finish_handshake(Endpoint& endpoint, io::Errc code);
+  void finish_handshake(Endpoint& endpoint, io::Errc code, const char* cause = "tls");
   void say(Endpoint& endpoint, std::string_view line);
 
   void on_arrive(Handle to, std::size_t bytes);
@@ -198,7 +200,13 @@ class NetPort final : public io::Net {
   }
   io::PeerInfo info(io::StreamId id) const override { return net_.info(station_, id); }
   std::string local_address(io::StreamId id) const override { return net_.local_address(station_, id); }
-  std::optional<WallTime> certificate_expiry() const override { return net_.certificate_expiry(); }
+  std::optional<io::Validity> certificate_validity() const override {
+    const std::optional<Certificate>& own = net_.certificate(station_);
+    return own ? std::optional(own->validity) : std::nullopt;
+  }
+  bool certificate_proves(std::string_view) const override {
+    return net_.certificate(station_) && net_.certificate(station_)->has_names;
+  }
   void shutdown_write(io::StreamId id) override {
     if (running_) net_.shutdown_write(station_, id);
   }

@@ -12,7 +12,7 @@ SimProcess::SimProcess(Kernel& kernel, MachineDisk& disk, SimNet& net, std::stri
       net_(net),
       name_(name),
       factory_(std::move(factory)),
-      station_(net.add_station(*this)),
+      station_(net.add_station(*this, tls)),
       disk_port_(disk, *this),
       net_port_(net, station_),
       turn_delays_(kernel.root.split("schedule/turns").split(name)),

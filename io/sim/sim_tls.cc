@@ -5,6 +5,7 @@
 //   server   "TLS ready\n"; then plain bytes in both directions
 //
 // Anything else from the client, or no name where NetFaults::tls_name_needed asks for one, fails the handshake: "TLS alert\n".
+// So does a certificate that the client rejects. The server's side works that out, so scripted clients verify too.
 #include <algorithm>
 
 #include "core/base/check.h"
@@ -21,6 +22,24 @@ constexpr std::size_t kLineBytesMax = 256;
 std::string name_in(const io::Pem& certificate) {
   const std::string& name = certificate.text.empty() ? certificate.file : certificate.text;
   return name.substr(0, std::min(name.find('\n'), kLineBytesMax - kHello.size()));
+}
+
+// How each side explains it, in the words of io/real.
+struct Rejection {
+  const char *client, *server;
+};
+
+std::optional<Rejection> verify(const std::optional<Certificate>& shown, const std::string& trusted_ca, WallTime now) {
+  if (!shown) return std::nullopt;
+  if (shown->ca != trusted_ca)
+    return Rejection{"tls: the server's certificate is not signed by a trusted CA",
+                     "tls: the client does not trust the CA of the server's certificate"};
+  if (shown->validity.expires <= now)
+    return Rejection{"tls: the server's certificate has expired or is not valid yet",
+                     "tls: the client says that the server's certificate has expired"};
+  if (shown->has_names) return std::nullopt;
+  return Rejection{"tls: the server's certificate is not valid for this name or address",
+                   "tls: the client rejected the server's certificate; check its names, dates and CA"};
 }
 
 }  // namespace
@@ -78,7 +97,14 @@ void SimNet::try_handshake(Endpoint& endpoint) {
   const bool nameless = !endpoint.tls_client && kernel_.net.tls_name_needed && endpoint.common_name.empty();
   if (wrong || feed == std::string_view::npos || nameless) {
     if (!endpoint.tls_client) say(endpoint, kAlert);
-    return finish_handshake(endpoint, io::Errc::tls);
+    return finish_handshake(endpoint, io::Errc::tls, endpoint.rejection != nullptr ? endpoint.rejection : "tls");
+  }
+  const WallTime now{kernel_.options.wall_start_ns + kernel_.now.ns};
+  const auto rejection = verify(certificate(endpoint.station), stations_[endpoint.peer_station].tls->trusted_ca, now);
+  if (!endpoint.tls_client && rejection) {
+    if (Endpoint* client = find(endpoint.peer)) client->rejection = rejection->client;
+    say(endpoint, kAlert);
+    return finish_handshake(endpoint, io::Errc::tls, rejection->server);
   }
   in.taken += feed + 1;
   endpoint.tls = true;
@@ -86,10 +112,10 @@ void SimNet::try_handshake(Endpoint& endpoint) {
   finish_handshake(endpoint, io::Errc::ok);
 }
 
-void SimNet::finish_handshake(Endpoint& endpoint, io::Errc code) {
+void SimNet::finish_handshake(Endpoint& endpoint, io::Errc code, const char* cause) {
   io::Op& op = *std::exchange(endpoint.handshake, nullptr);
   kernel_.trace("net.tls", endpoint.local, static_cast<std::uint64_t>(code));
-  complete(endpoint.station, op, code, "tls");
+  complete(endpoint.station, op, code, cause);
 }
 
 io::PeerInfo SimNet::info(Station station, io::StreamId id) const {

@@ -35,13 +35,12 @@ struct DiskFaults {
   bool hostile = true;
 };
 struct NetFaults {
-  bool fragment = true;                          // reads get random pieces, down to one byte
-  std::uint32_t reset = 0;                       // a write or read resets the connection
-  std::uint32_t half_open = 0;                   // at close the peer never hears of it
-  std::uint32_t refuse = 0;                      // connect refused
-  std::uint32_t no_handles = 0;                  // accept: EMFILE, the connection stays in the backlog
-  bool tls_name_needed = false;                  // servers refuse clients without a certificate
-  std::optional<WallTime> certificate_expiry{};  // of the certificate that servers show; nothing: none is configured
+  bool fragment = true;          // reads get random pieces, down to one byte
+  std::uint32_t reset = 0;       // a write or read resets the connection
+  std::uint32_t half_open = 0;   // at close the peer never hears of it
+  std::uint32_t refuse = 0;      // connect refused
+  std::uint32_t no_handles = 0;  // accept: EMFILE, the connection stays in the backlog
+  bool tls_name_needed = false;  // servers refuse clients without a certificate
   std::int64_t latency_ns_min = 5'000;
   std::int64_t latency_ns_max = 200'000;
   std::uint32_t buffer_bytes = 128 * 1024;  // unread and in flight, per direction; a writer waits when it is full
@@ -97,6 +96,18 @@ class SimDisk {
   virtual std::uint64_t handles_open() const = 0;
 };
 
+// What the model of TLS knows of a server's certificate. A client rejects one that has expired, lacks its names, or comes from
+// another CA than the one that the client trusts.
+struct Certificate {
+  io::Validity validity{};
+  bool has_names = true;
+  std::string ca{};
+};
+struct TlsFiles {
+  std::optional<Certificate> certificate{};  // Without one, a server reports none, and every client accepts it.
+  std::string trusted_ca{};
+};
+
 // A process: builds its Shard from a Host; the factory runs at start and at every restart.
 class Process {
  public:
@@ -115,6 +126,7 @@ class Process {
   virtual SimDisk& disk() = 0;
   std::int64_t wall_offset_ns = 0;  // added to the world's wall clock; tests step it
   std::int64_t bulk_wait_ns = 0;    // A job of run_bulk() first waits so long, as it does behind those of many other clients.
+  TlsFiles tls;                     // A change counts for the next handshake.
 };
 
 struct WorldOptions {

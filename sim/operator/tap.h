@@ -45,7 +45,8 @@ class Tap final : public io::Net {
   }
   io::PeerInfo info(io::StreamId stream) const override { return net_.info(stream); }
   std::string local_address(io::StreamId stream) const override { return net_.local_address(stream); }
-  std::optional<WallTime> certificate_expiry() const override { return net_.certificate_expiry(); }
+  std::optional<io::Validity> certificate_validity() const override { return net_.certificate_validity(); }
+  bool certificate_proves(std::string_view host) const override { return net_.certificate_proves(host); }
   void shutdown_write(io::StreamId stream) override { net_.shutdown_write(stream); }
   void close(io::StreamId stream) override { net_.close(stream); }
 

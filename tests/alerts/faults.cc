@@ -128,7 +128,8 @@ TEST_F(Scraped, no_user_and_then_a_damaged_users_file) {
 
 TEST_F(Scraped, a_certificate_runs_out) {
   begin(R"(,"maxBrokers":1)");
-  world.net().certificate_expiry = WallTime{180 * kSecond};  // The judge's clock begins at 0 with the first scrape.
+  // The judge's clock begins at 0 with the first scrape.
+  process("q-0").tls.certificate = {.validity = {.begins = {}, .expires = {180 * kSecond}}};
   watch(4);
   fires({"CertificateExpiresSoon q-0", "CertificateExpired q-0"});
 }

@@ -36,7 +36,8 @@ class Pipe final : public io::Net {
   void start_tls_client(io::Op&, io::StreamId, const io::TlsClientOptions&, Instant) override { RQ_CHECK(false); }
   io::PeerInfo info(io::StreamId) const override { return {}; }
   std::string local_address(io::StreamId) const override { return {}; }
-  std::optional<WallTime> certificate_expiry() const override { return {}; }
+  std::optional<io::Validity> certificate_validity() const override { return {}; }
+  bool certificate_proves(std::string_view) const override { return false; }
   void shutdown_write(io::StreamId) override { RQ_CHECK(false); }
   void close(io::StreamId) override { RQ_CHECK(false); }
 };

@@ -240,7 +240,7 @@ TEST(Metrics, TellWhenTheCertificateRunsOut) {
   BrokerHarness h;
   ASSERT_TRUE(h.start());
   EXPECT_FALSE(scrape(h).types.contains("rustqueue_tls_certificate_expiry_timestamp_seconds")) << "there is none";
-  h.world().net().certificate_expiry = WallTime{1'800'000'000 * kSecond};
+  h.process().tls.certificate = {.validity = {.begins = {}, .expires = {1'800'000'000 * kSecond}}};
   EXPECT_EQ(scrape(h).at("tls_certificate_expiry_timestamp_seconds"), 1'800'000'000);
 }
 

@@ -125,9 +125,9 @@ TEST_F(CertificatesTest, RenewedFilesCountForNewConnectionsAndBadOnesChangeNothi
   const Identity old = make_identity({.subject = {{"CN", "old"}}, .seconds_left = 1'000});
   const Identity renewed = make_identity({.subject = {{"CN", "renewed"}}, .seconds_left = 1'000'000});
   write(old);
-  EXPECT_EQ(net().certificate_expiry(), std::nullopt);
+  EXPECT_EQ(net().certificate_validity(), std::nullopt);
   ASSERT_TRUE(runtime_->certificates().serve(options()));
-  const auto seconds_left = [&] { return (net().certificate_expiry()->ns - runtime_->loop().wall().ns) / kSecond; };
+  const auto seconds_left = [&] { return (net().certificate_validity()->expires.ns - runtime_->loop().wall().ns) / kSecond; };
   EXPECT_NEAR(static_cast<double>(seconds_left()), 1'000, 60);
   EXPECT_EQ(server_name(old), "old");
 
@@ -204,7 +204,7 @@ TEST(TlsContext, ExpiresWithTheFirstOfItsChain) {
   const auto expiry = [](const std::string& chain, const std::string& key) {
     const auto context = real::tls_server_context({.certificate = {.text = chain}, .private_key = {.text = key}});
     RQ_CHECK(context.has_value());
-    return real::certificate_expiry(**context)->ns / kSecond;
+    return real::certificate_validity(**context)->expires.ns / kSecond;
   };
   EXPECT_NEAR(static_cast<double>(expiry(leaf.certificate, leaf.key) - expiry(leaf.certificate + root.certificate, leaf.key)),
               1'000, 5);

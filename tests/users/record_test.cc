@@ -75,7 +75,7 @@ TEST_F(WithUsers, AFailingAuthServerIsNamedUntilNobodyHasTriedForAWhile) {
 
 TEST_F(WithUsers, AnExpiryIsLoggedBeforeAndAfter) {
   start();
-  h.world().net().certificate_expiry = WallTime{h.process().turn().now().wall.ns + 20 * kSecond};
+  h.process().tls.certificate = {.validity = {.begins = {}, .expires = {h.process().turn().now().wall.ns + 20 * kSecond}}};
   h.run_for(10'000);
   EXPECT_EQ(findings(), "");
   h.run_for(20'000);

@@ -183,7 +183,6 @@ std::unique_ptr<http::Rendering> HttpApi::metrics(std::vector<queue::TopicStats>
   input.disk_pressure = env_.gates.disk_pressure;
   input.disk = figures.disk;
   input.start_time_unix = env_.start_time_unix;
-  input.certificate_expiry = env_.host.net.certificate_expiry();
   input.detailed = env_.config.metrics.detailed_queue_metrics;
   input.max_detailed_series = env_.config.metrics.max_detailed_series;
   input.extension_ended = env_.engine.extension_ended();

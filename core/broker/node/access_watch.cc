@@ -17,8 +17,9 @@ void AccessWatch::refused(std::string_view peer, std::string_view cause, Blame b
 
 void AccessWatch::tick(Now now) {
   if (now.mono - series_.latest >= kMemoryNs) series_ = {};
-  const std::optional<WallTime> expiry = host_.net.certificate_expiry();
-  if (!expiry) return;
+  const std::optional<io::Validity> validity = host_.net.certificate_validity();
+  if (!validity) return;
+  const WallTime* expiry = &validity->expires;
   const std::int64_t seconds_left = expiry->ns / kSecond - now.wall.ns / kSecond;
   const bool was_expired = std::exchange(expired_, seconds_left <= 0);
   if (seconds_left > wire::AccessState::kExpiresSoonSeconds || (expired_ == was_expired && now.mono < remind_at_)) return;
@@ -30,7 +31,7 @@ void AccessWatch::tick(Now now) {
 
 wire::AccessState AccessWatch::state(bool has_clients) const {
   wire::AccessState out;
-  if (const std::optional<WallTime> expiry = host_.net.certificate_expiry()) out.certificate_expires_at = expiry->ns / kSecond;
+  if (const auto validity = host_.net.certificate_validity()) out.certificate_expires_at = validity->expires.ns / kSecond;
   if (refusing() && (!has_clients || series_.blame == Blame::broker || series_.hosts.size() == kHostsMin)) {
     out.refused_in_a_row = series_.refusals;
     out.refusal = series_.cause;

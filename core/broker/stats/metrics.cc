@@ -98,10 +98,10 @@ void put_runtime(MetricsText& out, const MetricsInput& input) {
             input.access.refused_in_a_row > 0 ? 1 : 0);
   out.gauge("rustqueue_users_file_invalid", "1 while the users file is ignored because it is missing or invalid.",
             input.access.users_error.empty() ? 0 : 1);
-  if (input.certificate_expiry)
+  if (input.access.certificate_expires_at)
     out.gauge("rustqueue_tls_certificate_expiry_timestamp_seconds",
               "When the TLS certificate, or the first of its chain, runs out.",
-              static_cast<std::uint64_t>(std::max<std::int64_t>(0, input.certificate_expiry->ns / kSecond)));
+              static_cast<std::uint64_t>(*input.access.certificate_expires_at));
   out.counter("rustqueue_protective_evictions_total", "Segments given up for space.", engine.protective_evictions);
   out.counter("rustqueue_protective_evicted_messages_total", "Messages in them.", engine.protective_evicted_messages);
 }

@@ -25,8 +25,7 @@ struct MetricsInput {
   bool disk_pressure = false;
   bool extension_ended = false;
   bool topics_file_invalid = false, topics_file_doubtful = false;
-  io::DiskUsage disk;                          // of the latest good reading
-  std::optional<WallTime> certificate_expiry;  // its family is left out without one: 0 would have run out long ago
+  io::DiskUsage disk;  // of the latest good reading
   bool detailed = false;
   std::uint64_t max_detailed_series = 0;
   wire::Vitals vitals;
