@@ -16,6 +16,7 @@ Client* Clients::add(const std::string& name, Args... args) {
   });
   process.start();
   process.poke();
+  if (name.starts_with("intruder")) intruders_.push_back(&process);
   return static_cast<Client*>(process.shard());
 }
 
@@ -62,6 +63,10 @@ void Clients::begin() {
     if (plan.auth == 2 || credentials->void_by_now)
       add<Follower>(name + "-reads", topic_name(0), name + "#ephemeral", credentials);
   }
+}
+
+void Clients::dismiss_intruders() {
+  for (Process* intruder : intruders_) intruder->kill();
 }
 
 bool Clients::idle() const {

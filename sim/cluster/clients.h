@@ -16,6 +16,7 @@ class Clients {
 
   void begin();       // as many as the plan says
   bool idle() const;  // no publish is under way
+  void dismiss_intruders();
 
   struct Serial {
     std::string name;
@@ -32,6 +33,7 @@ class Clients {
   SimDisk& disk_;
   std::vector<const Workload*> publishers_;
   std::vector<Serial> serial_;
+  std::vector<Process*> intruders_;
 };
 
 }  // namespace rq::sim::cluster

@@ -40,7 +40,7 @@ Follower::Follower(Stage& stage, io::Host& host, std::string topic, std::string 
 
 void Follower::expire(Now now) {
   if (question_ == nullptr && now.mono >= next_question_) {
-    next_question_ = now.mono + stage_.plan.lookup_ms * kMillisecond;
+    next_question_ = now.mono + stage_.lookup_ms * kMillisecond;
     const std::uint64_t discovery = asked_++ % static_cast<std::uint64_t>(stage_.plan.discoveries);
     question_ = std::make_unique<Link>(host_);
     question_->open((stage_.discovery.empty() ? discovery_name(discovery) : stage_.discovery) + ":4161", now.mono + kLookupNs);

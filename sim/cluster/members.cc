@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/gateway/gateway.h"
+#include "sim/cluster/held_fault.h"
 
 namespace rq::sim::cluster {
 namespace {
@@ -23,9 +24,11 @@ broker::Config broker_config(const Plan& plan, std::uint64_t number) {
   config.queue.bootstrap_retention_seconds = 3'600;  // a consumer may find a Broker late
   config.shutdown.grace_seconds = 5;
   // Each IDENTIFY and AUTH holds a part of this budget. In a secured cluster, consumers would otherwise find no room for theirs.
-  const std::int64_t clients = plan.topics * plan.channels * plan.consumers + plan.nsq_producers + plan.steady_producers + 4;
+  const std::int64_t others = plan.held > 0 ? 8 : 4;
+  const std::int64_t clients = plan.topics * plan.channels * plan.consumers + plan.nsq_producers + plan.steady_producers + others;
   const std::int64_t kib = plan.budget_kib + clients * (plan.auth > 0 ? 9 : 4 * plan.tls);
   if (plan.budget_kib > 0) config.limits.node_publish_inflight_bytes = static_cast<std::uint64_t>(kib) * 1'024;
+  if (leaks_into_brokers(static_cast<Held>(plan.held))) config.limits.max_connections = kLeakConnectionsMax;
   return config;
 }
 
@@ -64,6 +67,7 @@ Members::Members(Stage& stage)
   options.tcp.age_seconds = count(stage.plan.age_s);
   if (stage.plan.retry_bytes > 0) options.tcp.retry_bytes_max = count(stage.plan.retry_bytes);
   options.tcp.ends_tls = stage.plan.tls > 0;
+  if (static_cast<Held>(stage.plan.held) == Held::leak_at_proxy) options.tcp.connections_max = kLeakConnectionsMax;
   options.grace_ns = 2 * kSecond;
   const auto make = [this, options, kodo](io::Host& host, io::Turn&) -> std::unique_ptr<io::Program> {
     if (kodo) return std::make_unique<gateway::Gateway>(host, options);
@@ -106,6 +110,7 @@ void Members::move(Broker& broker) {
   const std::string name = broker.name + "-" + std::to_string(broker.former.size() + 1);
   auto next = std::make_unique<BrokerProcess>(stage_.world, name, broker.disk, broker.process->config);
   next->on_end = broker.process->on_end;
+  next->process().tls = broker.process->process().tls;
   broker.former.push_back(std::exchange(broker.process, std::move(next)));
   settle_in(broker);
   apply_cuts();
@@ -180,13 +185,17 @@ void Members::kill(Broker& broker, bool power) {
   start_later(broker);
 }
 
-void Members::drain(Broker& broker) {
-  if (!broker.steady() || !may_disturb(broker)) return;
+void Members::keep_drained(Broker& broker, bool freeze) {
   record().absences.add(broker.name, stage_.world.now());
   broker.leaving = true;
   broker.since = stage_.world.now();
-  broker.process->broker().set_drain(true, false);
+  broker.process->broker().set_drain(true, freeze);
   broker.process->process().poke();
+}
+
+void Members::drain(Broker& broker) {
+  if (!broker.steady() || !may_disturb(broker)) return;
+  keep_drained(broker, false);
   const auto further_ms = static_cast<std::int64_t>(draws_.below(static_cast<std::uint64_t>(stage_.plan.drained_ms) + 1));
   stage_.world.at((stage_.plan.notice_ms + further_ms) * kMillisecond, [&broker] {
     if (broker.leaving) broker.process->request_stop();

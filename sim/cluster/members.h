@@ -57,6 +57,7 @@ class Members {
   void cut(const std::string& from, const std::string& to);
   void keep_down(Broker& broker);  // until heal()
   void keep_down(Program& program);
+  void keep_drained(Broker& broker, bool freeze);
   void calm_the_network();                        // ends the cuts, the resets and the failures of requests to the API server
   void silence_names() { names_silent_ = true; }  // for the proxies
   void heal();                                    // all of them run, and every way is open

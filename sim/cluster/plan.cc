@@ -1,5 +1,6 @@
 #include "sim/cluster/plan.h"
 
+#include "sim/cluster/held_fault.h"
 #include "sim/kit/plan_draws.h"
 
 namespace rq::sim::cluster {
@@ -41,6 +42,7 @@ constexpr Plan::Key kPlanKeys[] = {
     {"sync_error_ms", &Plan::sync_error_ms},
     {"hang_ms", &Plan::hang_ms},
     {"lasting", &Plan::lasting},
+    {"held", &Plan::held},
     {"moves", &Plan::moves},
     {"cut_ms", &Plan::cut_ms},
     {"discovery_ms", &Plan::discovery_ms},
@@ -113,6 +115,13 @@ Plan Plan::draw(const Random& random) {
   plan.tls = draws.maybe("tls", 2, 1, 1);
   plan.auth = draws.maybe("auth", 3, 1, 2);
   plan.auth_outage_ms = draws.maybe("auth_outage_ms", 4, 10'000, 30'000);
+  const auto held = [&](const char* key, std::uint64_t eighths, Held first, Held last) {
+    if (plan.held == 0) plan.held = draws.maybe(key, eighths, static_cast<std::int64_t>(first), static_cast<std::int64_t>(last));
+  };
+  if (plan.tls > 0) held("held certificate", 3, Held::broker_certificate_expires, Held::proxy_trusts_another_ca);
+  if (plan.auth > 0)
+    held("held auth", 1, plan.auth == 1 ? Held::auth_server_fails : Held::service_revoked, Held::service_revoked);
+  held("held", 1, Held::broker_dead, Held::leak_through_proxy);
   return plan;
 }
 

@@ -51,6 +51,7 @@ struct Plan : WrittenPlan<Plan> {
   std::int64_t reset = 0;             // per 1024 calls
   std::int64_t net_us = 200, disk_us = 300;
   std::int64_t lasting = 0;                   // the Lasting fault of aftermath.h
+  std::int64_t held = 0;                      // the Held fault of the trial of the diagnosis, which follows all others
   std::int64_t bystanders = 0, sickness = 0;  // 1: the only fault is this Sickness of bystanders.h
 
   static Plan draw(const Random& random);

@@ -10,6 +10,7 @@
 #include "sim/cluster/bystanders.h"
 #include "sim/cluster/clients.h"
 #include "sim/cluster/guests.h"
+#include "sim/cluster/held_trial.h"
 #include "sim/cluster/security.h"
 #include "sim/cluster/token_rotation.h"
 #include "sim/cluster/watch.h"
@@ -46,6 +47,7 @@ class ClusterRun {
   RunResult go(const Bystanders::Rates& control) {
     plan_.bystanders > 0 ? void(bystanders(control)) : safety();
     if (!failed()) liveness();
+    if (!failed() && plan_.held > 0) judge_diagnosis();
     if (!failed() && plan_.guests > 0 && plan_.kodo == 0 && plan_.budget_kib == 0 && !stage_.credentials.any()) guests();
     if (!failed()) security_->read_statuses();
     return result();
@@ -79,6 +81,7 @@ class ClusterRun {
       plan.brokers = 3;
       plan.http_producers = plan.tls = plan.auth = 0;
     }
+    if (!can_hold(plan, static_cast<Held>(plan.held))) plan.held = 0;
     if (plan.orderly > 0) {
       plan.cut_ms = plan.discovery_ms = plan.proxy_ms = plan.reset = 0;
       plan.budget_kib = plan.retry_bytes = plan.freeze_ms = plan.hang_ms = plan.sync_error_ms = 0;
@@ -188,9 +191,21 @@ class ClusterRun {
     world_.run_for(5 * kSecond);  // what comes now must not have come twice
   }
 
-  void guests() {
+  void await_last_faults() {
     for (Members::Broker& broker : members_->brokers()) broker.disk.faults.sync_fail = 0;  // It may not have fired yet.
     world_.run_for(25 * kSecond);  // The last Broker thaws, and the proxy stops avoiding any.
+  }
+
+  // The intruders leave first, because `doctor` is right to name them.
+  void judge_diagnosis() {
+    clients_.dismiss_intruders();
+    stage_.lookup_ms = 60'000;  // the default of go-nsq, which keeps these minutes cheap
+    await_last_faults();
+    hold_fault(stage_, *members_, *security_);
+  }
+
+  void guests() {
+    await_last_faults();
     if (members_->all_serve()) send_guests(stage_, *members_);
   }
 

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "core/users/users.h"
+#include "sim/cluster/held_fault.h"
 #include "sim/kit/client.h"
 #include "sim/kit/http_text.h"
 
@@ -42,9 +43,12 @@ Security::Security(Stage& stage, Members& members) : stage_(stage), members_(mem
   for (Members::Broker& broker : members.brokers()) {
     auto& security = broker.process->config.security;
     security.tls.present = security.tls.required = tls;
+    if (tls) broker.process->process().tls.certificate = good_certificate();
     if (stage.plan.auth == 1) security.auth_http_addresses = {server_->process().ip() + ":80"};
     if (stage.plan.auth == 2) security.users_file = kUsersFile;
   }
+  for (Members::Program& proxy : members.proxies())
+    if (tls) proxy.process->process().tls.certificate = good_certificate();
   if (stage.plan.auth == 0) return;
 
   Random draws = stage.world.random("security");
@@ -116,7 +120,10 @@ void Security::remove_once_unused(const std::weak_ptr<const std::string>& old) {
 
 void Security::fail_auth_server(Random& draws) {
   if (server_ == nullptr || stage_.world.now() <= server_fails_until_) return;
-  const auto outage_ns = static_cast<std::int64_t>(draws.below(12'000)) * kMillisecond;
+  fail_auth_server(static_cast<std::int64_t>(draws.below(12'000)) * kMillisecond, draws);
+}
+
+void Security::fail_auth_server(std::int64_t outage_ns, Random& draws) {
   server_fails_until_ = stage_.world.now() + outage_ns;
   stage_.availability.faults.add("auth", stage_.world.now(), server_fails_until_);
   server_hangs_ = draws.below(2) == 0;

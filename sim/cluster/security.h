@@ -23,6 +23,7 @@ class Security {
   Security(const Security&) = delete;
 
   void fail_auth_server(Random& draws);  // It dies, hangs or answers with errors for a while.
+  void fail_auth_server(std::int64_t outage_ns, Random& draws);
   void read_statuses();
 
  private:

@@ -28,6 +28,7 @@ struct Stage {
   bool publish = true;                      // producers may begin something new
   std::string proxy, discovery;             // host names of all proxies and all discoveries; empty: each has its own
   std::int64_t hold_ns = 0;                 // how long a consumer has a message before it finishes it, at most
+  std::int64_t lookup_ms = plan.lookup_ms;  // between a consumer's lookups
   std::string failure;                      // the first finding
   void fail(std::string what) {
     if (failure.empty()) failure = std::move(what);

@@ -13,6 +13,7 @@ MakePart ctl_users;
 MakePart data_faults;
 MakePart drain_rules;
 MakePart foresight;
+MakePart held_trial;
 MakePart kodo_migration;
 MakePart kodo_rules;
 MakePart lease_rules;
@@ -67,6 +68,7 @@ Parts make_parts(Site& site, Traffic& traffic) {
            troubles,
            true_status,
            waiting_scale_down,
+           held_trial,
        })
     parts.push_back(make(site, traffic));
   // clang-format on

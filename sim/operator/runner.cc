@@ -28,7 +28,7 @@ Plan plan_of(const World& world, const RunOptions& options) {
   const bool only_the_level = options.overrides == "journal=0" || options.overrides == "journal=1";
   if (!options.plain && !options.overrides.empty() && !only_the_level) plan.planned = plan.journal = 0;
   if (!options.overrides.empty() && options.overrides != "journal=1") {
-    plan.declared = plan.linger = plan.reinstall = plan.secure = plan.external = plan.tail_s = plan.stall_ms = 0;
+    plan.declared = plan.linger = plan.reinstall = plan.secure = plan.external = plan.tail_s = plan.stall_ms = plan.held = 0;
     if (plan.lost == 4) plan.lost = 0;
   }
   std::string error;
@@ -49,6 +49,7 @@ Plan plan_of(const World& world, const RunOptions& options) {
   if (plan.walk > 0) plan.lost = plan.bare = 0;  // either would block scale-downs for the rest of the walk
   if (plan.walk > 0) plan.slip_ms = plan.surge_ms = 0;
   if (plan.lost != 0) plan.network = plan.slip_ms = plan.blunder_ms = plan.rotate_ms = 0;
+  if (plan.lost != 0 || (plan.linger > 0 && plan.secure > 0)) plan.held = 0;  // The trial needs a whole cluster that is open.
   if (plan.follow == 0) plan.external = 0;
   if (plan.lost == 2) plan.console = std::min<std::int64_t>(plan.console, 1);
   return plan;

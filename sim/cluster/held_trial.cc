@@ -1,0 +1,160 @@
+#include "sim/cluster/held_trial.h"
+
+#include <boost/json/parse.hpp>
+#include <memory>
+#include <utility>
+
+#include "core/ctl/ctl.h"
+#include "sim/cluster/diagnosis_trial.h"
+
+namespace rq::sim::cluster {
+namespace {
+
+class HeldTrial final : public DiagnosisTrial {
+ public:
+  HeldTrial(Stage& stage, Members& members, Security& security)
+      : DiagnosisTrial(stage.world, static_cast<Held>(stage.plan.held)),
+        stage_(stage),
+        members_(members),
+        security_(security),
+        draws_(stage.world.random("held")),
+        broker_(members.brokers()[draws_.below(members.brokers().size())]),
+        proxy_(members.proxies()[draws_.below(members.proxies().size())]),
+        shell_(stage.world, "shell", stage.world.make_disk("shell"),
+               [this](io::Host& host, io::Turn&) { return std::make_unique<ctl::Ctl>(host, kube::Config{}, command_); }) {
+    shell_.after_turn = [this](Now) { output_ += static_cast<ctl::Ctl&>(shell_.program()).terminal().take_output(); };
+    const auto each_discovery = [&members, asked = std::size_t{0}]() mutable {
+      return discovery_name(asked++ % members.discoveries().size()) + ":4161";
+    };
+    for (const Members::Broker& broker : members.brokers()) watch_broker(server_of(broker), {&stage.credentials}, each_discovery);
+    for (const Members::Program& proxy : members.proxies()) watch_proxy(server_of(proxy), {&stage.credentials});
+  }
+
+ private:
+  static Server server_of(const Members::Broker& broker) {
+    return {broker.name + ":4151", [&broker] { return broker.process->config.node.broadcast_address; }};
+  }
+  static Server server_of(const Members::Program& proxy) {
+    return {proxy.name + ":4151", [&proxy] { return proxy.name; }};
+  }
+
+  void begin_fault() override {
+    if (concerns_certificates(fault_)) return spoil_certificates();
+    switch (fault_) {
+      case Held::broker_dead:
+        return members_.keep_down(broker_);
+      case Held::broker_stands_still:
+        return members_.freeze(broker_, kHeldNs);
+      case Held::disk_hangs:
+        return members_.hang(broker_, kHeldNs);
+      case Held::disk_full:
+        broker_.disk.claims_full = true;
+        return record(broker_.name);
+      case Held::broker_drained:
+      case Held::deliveries_frozen:
+        return members_.keep_drained(broker_, fault_ == Held::deliveries_frozen);
+      case Held::channel_paused:
+        return void(run_ctl(ctl::Action::pause, Canary::kTopic, Canary::kChannel));
+      case Held::proxy_dead:
+        return members_.keep_down(proxy_);
+      case Held::proxy_stands_still:
+        proxy_.process->process().stand_still(kHeldNs);
+        return record_ways_of_proxy();
+      case Held::proxy_loses_all_brokers:
+        for (const Members::Broker& broker : members_.brokers()) members_.cut(proxy_.name, broker.name);
+        return;
+      case Held::discoveries_dead:
+        for (Members::Program& discovery : members_.discoveries()) members_.keep_down(discovery);
+        return;
+      case Held::discoveries_lose_a_broker:
+        for (const Members::Program& discovery : members_.discoveries()) members_.cut(discovery.name, broker_.name);
+        return;
+      case Held::client_cut_off:
+        return cut_clients_from(server_of(broker_).name, broker_.process->process().name());
+      case Held::leak_at_broker:
+        return leak(server_of(broker_), stage_.credentials);
+      case Held::leak_at_proxy:
+      case Held::leak_through_proxy:
+        return leak(server_of(proxy_), stage_.credentials);
+      case Held::auth_server_fails:
+        return security_.fail_auth_server(kHeldNs, draws_);
+      default:
+        try_in_vain(server_of(broker_), revoked_);
+        return try_in_vain(server_of(proxy_), revoked_);
+    }
+  }
+
+  // The Brokers often share one certificate.
+  void spoil_certificates() {
+    const bool shared = draws_.below(2) == 0;
+    if (fault_ >= Held::proxy_certificate_expires) return spoil(proxy_.process->process());
+    for (const Members::Broker& broker : members_.brokers())
+      if (shared || &broker == &broker_) spoil(broker.process->process());
+  }
+
+  void spoil(Process& process) {
+    spoiled_.emplace_back(&process, process.tls);
+    spoil_tls(fault_, process.tls, process.host()->clock.wall());
+  }
+
+  void end_fault() override {
+    for (const auto& [process, files] : spoiled_) process->tls = files;
+    broker_.disk.claims_full = false;
+    if (fault_ == Held::channel_paused) run_ctl(ctl::Action::unpause, Canary::kTopic, Canary::kChannel);
+    members_.heal();
+  }
+
+  void record(const std::string& part) { stage_.availability.on_fault(part, world_.now(), world_.now() + (kHeldNs + kSecond)); }
+  void record_ways_of_proxy() {
+    for (const Members::Broker& broker : members_.brokers()) record(Excuses::way(proxy_.name, broker.name));
+  }
+
+  bool wait(const std::function<bool()>& condition, std::int64_t limit_ns) override {
+    for (const Instant end = world_.now() + limit_ns; !condition(); world_.run_for(kSecond))
+      if (world_.now() >= end || !stage_.failure.empty()) return false;
+    return true;
+  }
+
+  kube::Json doctor() override { return run_ctl(ctl::Action::doctor); }
+
+  kube::Json run_ctl(ctl::Action action, const std::string& topic = {}, const std::string& channel = {}) {
+    command_ = {.action = action, .argument = topic, .format = ctl::Format::json, .channel = channel, .yes = true};
+    for (const Members::Broker& broker : members_.brokers()) command_.brokers.push_back(server_of(broker).name);
+    for (const Members::Program& proxy : members_.proxies()) command_.proxies.push_back(server_of(proxy).name);
+    output_.clear();
+    shell_.boot();
+    if (!wait([this] { return shell_.ended.has_value(); }, kHeldNs)) stage_.fail("rustqueuectl does not end");
+    shell_.kill();
+    world_.note("rustqueuectl: " + output_);
+    boost::system::error_code error;
+    return boost::json::parse(output_, error);
+  }
+
+  Stage& stage_;
+  Members& members_;
+  Security& security_;
+  Random draws_;
+  Members::Broker& broker_;
+  Members::Program& proxy_;
+  const Credentials revoked_{stage_.credentials.tls, std::make_shared<const std::string>("s3cret-revoked.")};
+  std::vector<std::pair<Process*, TlsFiles>> spoiled_;  // with what they had before
+  ctl::Command command_;
+  std::string output_;
+  ProgramProcess shell_;
+};
+
+}  // namespace
+
+bool can_hold(const Plan& plan, Held fault) {
+  if (plan.kodo > 0) return false;  // `doctor` does not read Gateways.
+  if (concerns_certificates(fault)) return plan.tls > 0;
+  if (fault == Held::auth_server_fails) return plan.auth == 1;
+  if (fault == Held::channel_paused) return plan.auth != 2;  // No user is an administrator.
+  return fault != Held::service_revoked || plan.auth > 0;
+}
+
+void hold_fault(Stage& stage, Members& members, Security& security) {
+  if (std::string broken = HeldTrial(stage, members, security).run(); !broken.empty()) stage.fail(std::move(broken));
+}
+
+}  // namespace rq::sim::cluster
