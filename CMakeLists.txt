@@ -329,6 +329,7 @@ else()
   rq_test(kube simpods kubeconfig real)
   rq_test(ws ws)
   rq_test(wire wire)
+  rq_test(access access kit)
   rq_test(declared simulator diagnosis)
   rq_test(users simulator diagnosis)
   rq_test(admin admin kit)
@@ -351,7 +352,7 @@ else()
   rq_test(allocations broker real)  # counts them through an operator new of its own
   rq_test(process codec)  # the program from outside
   add_executable(alert_faults tests/alerts/faults.cc)  # scripts/alerts judges what it writes
-  rq_link(alert_faults simpods operator)
+  rq_link(alert_faults simpods operator ctl)
   target_compile_options(alert_faults PRIVATE -O0)
   target_link_libraries(alert_faults PRIVATE Threads::Threads GTest::gtest GTest::gtest_main)
   set_tests_properties(operator sim queue console PROPERTIES COST 100)  # The longest start first.

@@ -15,6 +15,14 @@ constexpr std::size_t kSessionsMax = 1 << 24;  // slots in a waiter id
 constexpr int kRoundsMax = 1 << 20;
 }  // namespace
 
+access::Watch::Settings Broker::Impl::access_settings(const Config& config) {
+  return {.connections_max = std::min<std::uint64_t>(config.limits.max_connections, kSessionsMax),
+          .limit_key = "limits.max_connections",
+          .certificate_key = "security.tls.certificate_file",
+          .checks_credentials = true,
+          .host = config.node.broadcast_address};
+}
+
 // --- the turn
 
 // What clients are about to hear. Refusals without an event are counted where they are made.
@@ -35,21 +43,18 @@ void Broker::Impl::count_storage_errors(const queue::Events& events) {
 }
 
 void Broker::Impl::accept_connections(Now at) {
-  const std::uint64_t most = std::min<std::uint64_t>(config.limits.max_connections, kSessionsMax);
+  const auto count = [this](access::Watch::Holders& holders) {
+    sessions.for_each([&](const Session& session) { ++holders[session.origin()]; });
+  };
   for (const io::StreamId stream : listener.take_accepted()) {
-    if (phase == Phase::serving && sessions.size() < most) {
-      at_limit = false;
+    if (phase == Phase::serving && access.has_room(stream, sessions.size(), count, at.mono)) {
       ++counters.tcp_connections_total;
       sessions.add(stream, at);
-      continue;
+    } else {
+      host.net.close(stream);
     }
-    if (phase == Phase::serving && !at_limit) {
-      at_limit = true;
-      host.log.log(io::Level::warn, "connection_limit",
-                   fmt::format("limit={} peer={} key=limits.max_connections", most, host.net.info(stream).address));
-    }
-    host.net.close(stream);
   }
+  if (phase == Phase::serving) access.tick(listener, at);
 }
 
 void Broker::Impl::route(Now at) {

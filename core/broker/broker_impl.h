@@ -52,7 +52,7 @@ struct Broker::Impl {
         guard(host, config.storage),
         tokens(host, config.security),
         users_file(host, config.security.users_file, process.users_parser),
-        access(host),
+        access(host, access_settings(config)),
         audit(host.log),
         listener(host),
         auth(host, config, pool),
@@ -67,6 +67,8 @@ struct Broker::Impl {
              users_file, auth,     access, audit,       lookups,
              owners,     sessions, feeds,  broker,      host.clock.wall().ns / kSecond}),
         write_back(process.write_back) {}
+
+  static access::Watch::Settings access_settings(const Config& config);
 
   // --- life
   bool step(Now now);  // true when the phase changed
@@ -108,7 +110,7 @@ struct Broker::Impl {
   DiskGuard guard;
   TokenClasses tokens;
   UsersFile users_file;
-  AccessWatch access;
+  access::Watch access;
   AuditLog audit;
   io::Listener listener;
   AuthService auth;
@@ -131,7 +133,6 @@ struct Broker::Impl {
   std::uint64_t discards_told = 0;  // likewise, messages that a TTL has discarded
   Instant tell_discards_at{};
   bool stop_requested = false;
-  bool at_limit = false;  // the connection limit was reached and logged
   Instant cut_at = Instant::never(), grace_at = Instant::never(), fault_exit_at = Instant::never();
   queue::Events routing;
   Now now;  // of the latest turn

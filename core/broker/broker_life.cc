@@ -248,7 +248,6 @@ void Broker::Impl::tell_discards(Now at) {
 }
 
 void Broker::Impl::look_at_volume(Now at) {
-  access.tick(at);
   audit.summarise(at.mono);
   tell_dead_letters();
   tell_discards(at);

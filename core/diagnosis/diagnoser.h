@@ -52,6 +52,8 @@ class Diagnoser {
   std::optional<Finding> judge_topics_file(const BrokerReport& broker) const;
   std::optional<Finding> judge_users_file(const BrokerReport& broker) const;
   std::optional<Finding> judge_admission(const BrokerReport& broker) const;
+  void judge_proxy_admission(std::span<const ProxyReport> proxies, std::vector<Finding>& out) const;
+  void judge_names(std::span<const ProxyReport> proxies, std::vector<Finding>& out) const;
   std::optional<Finding> judge_declared(const BrokerReport& broker) const;
   std::optional<Finding> judge_evictions(const BrokerReport& broker) const;
   void judge_history(const Topic& topic);

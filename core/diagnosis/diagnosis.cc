@@ -6,6 +6,7 @@
 #include <iterator>
 #include <utility>
 
+#include "core/base/check.h"
 #include "core/diagnosis/diagnoser.h"
 #include "core/nsq/names.h"
 
@@ -18,6 +19,8 @@ constexpr std::string_view kWarningsByHarm[] = {"history_shortened",
                                                 "discovery_unreachable",
                                                 "proxy_without_discovery",
                                                 "proxy_without_dns",
+                                                "certificate_lacks_name",
+                                                "clients_refused",
                                                 "broker_slow",
                                                 "broker_avoided",
                                                 "topic_full",
@@ -89,7 +92,9 @@ std::vector<Finding> Diagnoser::run(std::span<const ProxyReport> proxies) {
           judge_declared(broker), judge_level(broker), judge_topics_file(broker), judge_admission(broker),
           judge_users_file(broker)})
       if (finding) out.push_back(std::move(*finding));
+  judge_names(proxies, out);
   judge_proxies(proxies, out);
+  judge_proxy_admission(proxies, out);
   judge_avoided(proxies, out);
   for (const Topic& topic : topics_) {
     judge_limit(topic);
@@ -112,6 +117,8 @@ std::vector<Finding> Diagnoser::run(std::span<const ProxyReport> proxies) {
     findings.resize(std::min(findings.size(), kFindingsPerCodeMax));
     std::ranges::move(findings, std::back_inserter(out));
   }
+  for (const Finding& finding : out)
+    RQ_CHECK(finding.severity != kCritical || std::ranges::count(kCriticalCodes, finding.code) == 1);
   std::ranges::stable_sort(out, {}, rank_of);
   return out;
 }

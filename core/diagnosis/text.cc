@@ -7,7 +7,7 @@
 namespace rq::diagnosis {
 
 Text quoting(Text lead, std::string_view quote) {
-  lead.en.append(lead.en.empty() ? "" : ": ").append(quote);
+  lead.en.append(lead.en.empty() || quote.empty() ? "" : ": ").append(quote);
   lead.quote = quote;
   return lead;
 }

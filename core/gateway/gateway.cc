@@ -62,7 +62,8 @@ Instant Gateway::next_deadline() const {
 std::string Gateway::metrics_text() const {
   std::string out;
   MetricsText text(out);
-  proxy::put_metrics(text, inventory_.publishers().size(), inventory_, sources_, tcp_.counters(), tcp_.size(), true);
+  proxy::put_metrics(text, inventory_.publishers().size(), inventory_, sources_, tcp_.counters(), tcp_.size(),
+                     tcp_.access_state(), true);
   text.gauge("rustqueue_proxy_gateway_budget_bytes", "Bytes of the Gateway's budget that are in use.", budget_.used());
   text.counter("rustqueue_proxy_gateway_over_budget_total", "Connections closed because the Gateway's budget was full.",
                tcp_.counters().over_budget);

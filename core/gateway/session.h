@@ -44,6 +44,7 @@ class Session {
   void on_brokers_changed(Instant now) { router_.on_brokers_changed(now); }
   void finish() { stop(); }  // takes no further command, and closes after the responses that are owed
   void cut();
+  bool admitted() const { return router_.admitted(); }
   bool can_be_destroyed() const { return client_.socket.can_be_destroyed() && router_.can_be_destroyed(); }
 
  private:

@@ -80,6 +80,8 @@ http::Response Proxy::own_response(std::string_view path, Instant now) const {
 wire::ProxyStatus Proxy::status(Instant now) const {
   const auto age_seconds = static_cast<std::uint64_t>((now - std::max(started_at_, inventory_.confirmed_at())) / kSecond);
   wire::ProxyStatus status{balancer_.usable(), inventory_.stale(), age_seconds, addresses_.unresolved(), {}};
+  status.collected_at_ms = static_cast<std::uint64_t>(host_.clock.wall().ms());
+  status.access = tcp_.access_state();
   for (const wire::Producer& broker : inventory_.all()) {
     if (auto avoided = balancer_.report(broker, now)) status.avoided.push_back(std::move(*avoided));
   }
@@ -93,15 +95,12 @@ std::string Proxy::metrics_text(Instant now) const {
   counters.ambiguous += forwarder_.ambiguous();
   std::string out;
   MetricsText text(out);
-  put_metrics(text, balancer_.usable(), inventory_, sources_, counters, tcp_.size(), false);
+  put_metrics(text, balancer_.usable(), inventory_, sources_, counters, tcp_.size(), tcp_.access_state(), false);
   text.counter("rustqueue_proxy_tcp_unbuffered_publishes_total",
                "TCP publishes that could not be retried because the retry buffer was full.", counters.unkept);
   text.gauge("rustqueue_proxy_tcp_retry_buffer_bytes", "Bytes of TCP publishes that are kept for a retry.", retry_budget_.used());
   text.counter("rustqueue_proxy_tls_handshake_failures_total", "TLS handshakes of producers that failed.",
                counters.failed_handshakes);
-  if (const auto validity = host_.net.certificate_validity(); validity && options_.tcp.ends_tls)
-    text.gauge("rustqueue_proxy_tls_certificate_expiry_timestamp_seconds", "When the proxy's certificate expires.",
-               static_cast<std::uint64_t>(validity->expires.ns / kSecond));
   const wire::ProxyStatus known = status(now);
   text.gauge("rustqueue_proxy_discovery_stale", "1 while no discovery answers, so that the proxy uses its last list.",
              known.discovery_stale ? 1 : 0);

@@ -86,8 +86,9 @@ class Router {
   // --- the connection itself
   void require_connection() { required_ = true; }  // also without a publish
   bool connected() const { return current_ != nullptr && !poisoned_; }
-  bool gave_up() const { return gave_up_; }  // on the required connection
-  bool spent() const { return spent_; }      // The client's connection should close between two publishes.
+  bool gave_up() const { return gave_up_; }    // on the required connection
+  bool admitted() const { return admitted_; }  // A Broker has taken its whole handshake, and none has turned it away since.
+  bool spent() const { return spent_; }        // The client's connection should close between two publishes.
   // The first Broker's reply to IDENTIFY, or the error with which it refused the client's settings.
   const std::optional<Upstream::Reply>& greeting() const { return greeting_; }
   std::unique_ptr<Upstream> release_connection();  // with an empty queue; null while none is between two frames
@@ -153,6 +154,7 @@ class Router {
   void move_voluntarily(Instant now);
   void end_move();
   std::optional<Instant> turn_to_dial(Instant now);
+  void note_exhausted_search(Instant now);
   bool accepts(const Publish& publish) const;
   bool search(Publish* publish, Instant now);
   bool wait_for_broker(Publish* publish, Instant now);
@@ -184,6 +186,9 @@ class Router {
   bool poisoned_ = false;   // the current connection ends in an abandoned publish
   bool voluntary_ = false;  // next_ is for a move by age, by the list or by health
   Trial trial_ = Trial::none;
+  bool admitted_ = false;
+  std::string refusal_;  // why the latest Broker of the running search did not take the connection, unless it drains
+  Instant note_again_at_;
   bool required_ = false, gave_up_ = false, halted_ = false, spent_ = false;
 };
 

@@ -70,6 +70,9 @@ void Router::watch_next(Instant now) {
   if (!next_->ended() && next_->replies.empty()) return;
   if (is_first_refusal()) return halt();
   const std::string cause = next_->ended() ? next_->cause() : "it sent an unexpected frame";
+  const bool drains = nsq::is_departure(next_->greeting().text) || nsq::is_departure(next_->auth_reply().text);
+  if (!voluntary_ && !drains && (next_->how() == Upstream::End::failed || next_->how() == Upstream::End::auth_failed))
+    refusal_ = next_->refusal();
   if (next_->how() == Upstream::End::failed) {
     context_.balancer.on_failure(Port::tcp, next_->broker(), cause, now);
   } else if (!greeting_) {
@@ -97,6 +100,8 @@ void Router::adopt_next(Instant now) {
   if (!handshake_.auth.empty() && !auth_reply_) auth_reply_ = current_->auth_reply();
   handshake_.auth_ns = kRepeatedAuthNs;
   shunned_ = {};
+  refusal_.clear();
+  if ((!*handshake_.auth_required || auth_reply_) && !std::exchange(admitted_, true)) context_.access.admitted(handshake_.tls);
   if (!greeting_) {
     greeting_ = current_->greeting();
     stranded_since_.reset();
@@ -200,6 +205,17 @@ bool Router::search(Publish* publish, Instant now) {
   return false;
 }
 
+// A client may leave before the search gives up, so each client counts at its first failed round, and now and then after it. A
+// proxy that knows no usable Broker reports that by itself.
+void Router::note_exhausted_search(Instant now) {
+  constexpr std::int64_t kAgainNs = 5 * kSecond;
+  const std::string cause = std::exchange(refusal_, {});
+  if (cause.empty() || connected() || context_.balancer.usable() == 0 || now < note_again_at_) return;
+  note_again_at_ = now + kAgainNs;
+  admitted_ = false;
+  context_.access.refused({.peer = {}, .cause = cause, .tls = handshake_.tls}, now);
+}
+
 // The list lags a few seconds behind the Brokers. In a rollout it can still lack the Broker that has just returned when the next
 // one starts to drain, so an exhausted search is repeated for a while. Once that has failed, later publishes fail at once.
 bool Router::wait_for_broker(Publish* publish, Instant now) {
@@ -209,6 +225,7 @@ bool Router::wait_for_broker(Publish* publish, Instant now) {
     unreachable_.clear();
     return false;
   }
+  note_exhausted_search(now);
   if (!stranded_since_) stranded_since_ = now;
   const bool patient = now - *stranded_since_ < policy_.patience_ns;
   if (patient && outstanding_ > 0) return true;

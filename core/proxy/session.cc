@@ -29,8 +29,9 @@ void Session::follow(Instant now) {
   client_.receive(now);
   if (phase_ == Phase::securing && client_.socket.input_ended()) {
     ++context_.counters.failed_handshakes;
-    io::log_failed_handshake(context_.host.log, context_.host.net.info(client_.socket.stream()).address,
-                             client_.socket.input_end());
+    const std::string peer = context_.host.net.info(client_.socket.stream()).address;
+    const std::string_view cause = io::log_failed_handshake(context_.host.log, peer, client_.socket.input_end());
+    context_.access.refused({peer, cause, access::Blame::either_side, true}, now);
     return cut();
   }
   if (client_.socket.broken()) return cut();

@@ -45,6 +45,7 @@ class Session {
   void finish() { finishing_ = true; }  // takes no further command, and closes after the responses that are owed
   void cut();
   bool can_be_destroyed() const;
+  bool admitted() const { return tunnel_ != nullptr || router_.admitted(); }
 
  private:
   static constexpr std::string_view kNoBroker = "E_NO_BROKER no publish-ready broker";

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "core/access/metrics.h"
+
 namespace rq::proxy {
 
 void end_round(Inventory& inventory, io::LogSink& log, Instant now) {
@@ -22,7 +24,7 @@ http::Response probe_response(std::string_view path, std::size_t brokers, bool s
 }
 
 void put_metrics(MetricsText& text, std::size_t brokers, const Inventory& inventory, const Sources& sources,
-                 const TcpCounters& counters, std::size_t tcp_connections, bool gateway) {
+                 const TcpCounters& counters, std::size_t tcp_connections, const wire::AccessState& access, bool gateway) {
   text.histogram("rustqueue_proxy_backend_duration_seconds",
                  "Time of one HTTP request to a Broker, or of one TCP connect with its IDENTIFY.", counters.connects);
   text.histogram("rustqueue_proxy_discovery_poll_duration_seconds", "Time of one round over all discoveries.", sources.rounds());
@@ -35,6 +37,11 @@ void put_metrics(MetricsText& text, std::size_t brokers, const Inventory& invent
   text.gauge("rustqueue_proxy_publish_backends", "Brokers that take publishes and are not known to be unreachable.", brokers);
   text.gauge("rustqueue_proxy_broker_backends", "Brokers that discovery knows.", inventory.all().size());
   text.gauge("rustqueue_proxy_tcp_connections", "Client connections on the TCP port.", tcp_connections);
+  access::put_metrics(
+      text,
+      {"rustqueue_proxy_admits_nobody", "rustqueue_proxy_refuses_some_clients", "rustqueue_proxy_refused_connections_total",
+       "rustqueue_proxy_tls_certificate_expiry_timestamp_seconds", "rustqueue_proxy_tls_certificate_lifetime_seconds"},
+      access);
   text.gauge("rustqueue_proxy_kodo_gateway", "1 for a Kodo Gateway.", gateway ? 1 : 0);
 }
 

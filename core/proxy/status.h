@@ -18,6 +18,6 @@ http::Response probe_response(std::string_view path, std::size_t brokers, bool s
 
 // `counters` include what the HTTP port has to add to them.
 void put_metrics(MetricsText& text, std::size_t brokers, const Inventory& inventory, const Sources& sources,
-                 const TcpCounters& counters, std::size_t tcp_connections, bool gateway);
+                 const TcpCounters& counters, std::size_t tcp_connections, const wire::AccessState& access, bool gateway);
 
 }  // namespace rq::proxy

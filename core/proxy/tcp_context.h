@@ -3,6 +3,7 @@
 
 #include <cstdint>
 
+#include "core/access/watch.h"
 #include "core/base/byte_budget.h"
 #include "core/base/histogram.h"
 #include "core/proxy/balancer.h"
@@ -48,6 +49,7 @@ struct TcpContext {
   ChunkPool chunks;
   Random ages;
   TcpCounters counters;
+  access::Watch access{host, {limits.connections_max, "--max-connections", "--tls-cert-file"}};
   std::uint32_t tls_dials = 0;  // connections to Brokers that have not finished their TLS handshake
   bool auth_required = false;   // by the latest reply of a Broker to IDENTIFY
 };

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "core/base/deadline_heap.h"
+#include "core/base/host_port.h"
 #include "core/base/slots.h"
 #include "core/io/listener.h"
 #include "core/proxy/socket.h"
@@ -38,6 +39,7 @@ class TcpPort {
   void settle(Now now) {
     if (context_.balancer.take_change()) tell_all([&](SessionType& session) { session.on_brokers_changed(now.mono); });
     for (const io::StreamId client : listener_.take_accepted()) accept(client, now.mono);
+    context_.access.tick(listener_, now);
     listener_.settle(now);
     for (const std::uint32_t slot : due_) run(slot, now.mono);
     due_.clear();
@@ -55,21 +57,29 @@ class TcpPort {
 
   std::size_t size() const { return entries_.size(); }
   const TcpCounters& counters() const { return context_.counters; }
+  wire::AccessState access_state() const {
+    bool has_clients = false;
+    if (context_.access.refusing()) entries_.for_each([&](const Entry& entry) { has_clients |= entry.session.admitted(); });
+    return context_.access.state(has_clients);
+  }
 
  private:
   struct Entry {
-    Entry(TcpPort& port, std::uint32_t slot, io::StreamId stream, Instant now)
-        : wakeup(port.due_, slot), session(port.context_, wakeup, stream, now) {}
+    Entry(TcpPort& port, std::uint32_t slot, io::StreamId client, Instant now)
+        : stream(client), wakeup(port.due_, slot), session(port.context_, wakeup, client, now) {}
+    const io::StreamId stream;
     Wakeup wakeup;
     SessionType session;
   };
 
   void accept(io::StreamId client, Instant now) {
-    const std::uint64_t limit = context_.limits.connections_max;
-    const bool full = entries_.size() >= limit;
-    if (full && !at_limit_) context_.host.log.log(io::Level::warn, "connection_limit", "limit=" + std::to_string(limit));
-    at_limit_ = full;
-    if (full) return context_.host.net.close(client);
+    const auto count = [this](access::Watch::Holders& holders) {
+      entries_.for_each([&](const Entry& entry) {
+        const std::string peer = context_.host.net.info(entry.stream).address;
+        if (!peer.empty()) ++holders[std::string(host_of(peer))];
+      });
+    };
+    if (!context_.access.has_room(client, entries_.size(), count, now)) return context_.host.net.close(client);
     entries_.add([&](std::uint32_t slot) { return std::make_unique<Entry>(*this, slot, client, now); }).wakeup.set();
   }
 
@@ -95,7 +105,6 @@ class TcpPort {
   std::vector<std::uint32_t> due_;  // slots
   Slots<Entry> entries_;
   DeadlineHeap deadlines_;
-  bool at_limit_ = false;  // and that was logged
 };
 
 }  // namespace rq::proxy

@@ -21,7 +21,10 @@ void Tunnel::run(Instant now) {
   if (client_.closed()) return;
   if (now >= look_at_) close_when_quiet(now);
   if (client_.closed() || !connect(now)) return;
-  if (!std::exchange(established_, true)) context_.balancer.tunnels().take(upstream_->broker());
+  if (!std::exchange(established_, true)) {
+    context_.balancer.tunnels().take(upstream_->broker());
+    context_.access.admitted(false);  // Only the Broker sees what becomes of it.
+  }
   if (verdict().ends_tunnels) {
     ++context_.counters.rotations;
     return close();
@@ -43,6 +46,8 @@ bool Tunnel::connect(Instant now) {
   if (auto choice = context_.balancer.choose(Port::tcp, {.excluded = tried_}, now)) {
     upstream_ = std::make_unique<Upstream>(context_, wakeup_, std::move(choice->broker), Handshake{}, now);
   } else {
+    if (upstream_ != nullptr && context_.balancer.usable() > 0)
+      context_.access.refused({.peer = {}, .cause = upstream_->refusal()}, now);
     close();
   }
   return false;

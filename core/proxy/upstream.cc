@@ -132,6 +132,11 @@ void Upstream::end(std::string cause, Instant now, End how) {
   cause_ = std::move(cause);
 }
 
+std::string Upstream::refusal() const {
+  return fmt::format("no Broker takes the proxy's connections; at {}: {}", context_.balancer.name_of(broker_),
+                     cause_.empty() ? "it sent an unexpected frame" : cause_);
+}
+
 void Upstream::flush() {
   if (state_ == State::connecting || state_ == State::ended) return;
   socket.flush();

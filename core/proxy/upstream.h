@@ -57,6 +57,7 @@ class Upstream {
   bool ready() const { return state_ == State::ready; }
   bool ended() const { return state_ == State::ended; }
   const std::string& cause() const { return cause_; }  // of the end
+  std::string refusal() const;                         // that cause, as the reason why a client is turned away
   End how() const { return how_; }
   bool garbled() const { return garbled_; }            // it ended because the Broker broke the protocol
   const Reply& greeting() const { return greeting_; }  // the reply to IDENTIFY; without text if there was none

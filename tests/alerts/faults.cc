@@ -1,5 +1,8 @@
 // A fault for every alert of the chart. A new alert needs a case here: cause the fault, watch for longer than the alert's `for`,
-// and name what fires.
+// and name what fires. A new critical finding of `doctor` needs a case that calls outage().
+#include "core/diagnosis/diagnosis.h"
+#include "core/users/users.h"
+#include "sim/cluster/held_fault.h"
 #include "tests/alerts/scraped.h"
 
 namespace rq::op {
@@ -9,6 +12,11 @@ constexpr std::string_view kSmallVolume =
     R"(,"maxMessageBytes":1048576,"minFreeBytes":1048576,"maintenanceStartupDelaySeconds":0)";
 
 sim::DiskFaults taking(std::int64_t ms) { return {.latency_ns_min = ms * kMillisecond, .latency_ns_max = ms * kMillisecond}; }
+
+TEST(Codes, those_that_can_be_critical_are_written_for_the_judge) {
+  std::ofstream file("critical-codes");
+  EXPECT_TRUE(file << fmt::format("{}", fmt::join(diagnosis::kCriticalCodes, " ")));
+}
 
 TEST_F(Scraped, a_healthy_cluster_and_its_rollout) {
   begin(R"(,"followOwners":true)");
@@ -27,6 +35,7 @@ TEST_F(Scraped, a_hung_disk) {
   const auto producer = connect("q-1");
   producer->pub("t", "m");
   watch(2);
+  outage({"storage_stalled"});
   fires({"BrokerStalled q-1"});
 }
 
@@ -52,6 +61,7 @@ TEST_F(Scraped, a_failed_sync) {
   begin();
   disk("q-1").faults.sync_fail = 1024;
   EXPECT_NE(post("q-1", "/pub?topic=t", "m"), 200);
+  outage({"storage_unhealthy"}, true);
   disk("q-1").faults.sync_fail = 0;
   watch(2);
   fires({"StorageErrors q-1", "BrokerRestarted q-1"});
@@ -75,6 +85,7 @@ TEST_F(Scraped, an_empty_volume) {
   remove("PersistentVolumeClaim", "data-q-1");
   remove("Pod", "q-1");
   watch(2);
+  outage({"broker_returned_empty"});
   fires({"BrokerReturnedEmpty q-1"});
 }
 
@@ -92,6 +103,7 @@ TEST_F(Scraped, the_only_Broker_cannot_start) {
   disk("q-0").put("/data/FORMAT", "damaged");
   k8s.crash("q-0");
   watch(4);
+  outage({"broker_unreachable", "proxy_without_broker"});
   fires({"BrokerDown q-0", "StorageErrors q-0", "BrokerMetricsMissing", "DiscoverySourceUnavailable", "ProxyWithoutDiscovery",
          "ProxyHasNoPublishBackend"});
 }
@@ -100,6 +112,7 @@ TEST_F(Scraped, a_full_disk) {
   begin(R"(,"maxBrokers":1,"protectiveEvictionEnabled":false)");
   disk("q-0").claims_full = true;
   watch(7, [&] { post("q-0", "/pub?topic=t", "m"); });
+  outage({"publishes_refused", "disk_pressure"});
   fires({"BrokerDiskPressure q-0", "PublishThrottling q-0", "ProxyHasNoPublishBackend"});
 }
 
@@ -110,6 +123,7 @@ TEST_F(Scraped, a_Channel_fills_the_disk_until_it_is_evicted) {
   watch(11);
   disk("q-0").claims_full = true;
   watch(5);
+  outage({"disk_pressure", "messages_evicted"});
   fires({"ChannelHoldsDisk q-0", "BrokerDiskPressure q-0", "ProtectiveEviction q-0"});
 }
 
@@ -123,15 +137,138 @@ TEST_F(Scraped, no_user_and_then_a_damaged_users_file) {
   }
   merge("Secret", "users", R"({"stringData":{"users.toml":"[[damaged"}})");
   watch(4);
+  outage({"admits_nobody"});
   fires({"BrokerAdmitsNobody q-0", "UsersFileInvalid q-0"});
 }
 
-TEST_F(Scraped, a_certificate_runs_out) {
-  begin(R"(,"maxBrokers":1)");
-  // The judge's clock begins at 0 with the first scrape.
-  process("q-0").tls.certificate = {.validity = {.begins = {}, .expires = {180 * kSecond}}};
+TEST_F(Scraped, a_frozen_Broker) {
+  begin(R"(,"maxBrokers":2)");
+  merge("RustQueue", "q", R"({"metadata":{"annotations":{"rustqueue.io/pause-reconciliation":"true"}}})");
+  world.run_for(10 * kSecond);
+  EXPECT_EQ(post("q-1", "/v1/drain", R"({"enabled":true,"freeze_deliveries":true})"), 200);
+  watch(6);
+  outage({"broker_frozen"});
+  fires({"BrokerDeliversNothing q-1"});
+}
+
+TEST_F(Scraped, a_Broker_waits_for_a_Console_that_does_not_run) {
+  begin(R"(,"maxBrokers":2)");
+  change(R"({"consoleManagementEnabled":true})");
+  watch(7);
+  outage({"broker_fences_stale"});
+  fires({"BrokerDeliversNothing q-1"});
+}
+
+// --- clients that are turned away
+
+class TurnedAway : public Scraped {
+ protected:
+  // The Brokers and the proxies get certificates, and clients without TLS keep working.
+  void begin_with_tls() {
+    for (const char* name : {"broker-tls", "proxy-tls"})
+      put("Secret", fmt::format(R"({{"apiVersion":"v1","kind":"Secret","metadata":{{"name":"{0}"}},
+                                    "stringData":{{"tls.crt":"c","tls.key":"{0}","ca.crt":"a"}}}})",
+                                name));
+    begin(R"(,"maxBrokers":1,"clientTlsSecretName":"broker-tls","proxyTlsSecretName":"proxy-tls")");
+    for (const std::string& pod : {std::string("q-0"), proxy()}) process(pod).tls.certificate = sim::cluster::good_certificate();
+  }
+  std::string proxy() { return pods("proxy").at(0); }
+
+  // Every ten seconds, a new producer with TLS tries its luck.
+  void watch_producers(int minutes) {
+    sim::Client producer(world, world.make_disk("producer"), "producer");
+    Instant next_at;
+    watch(minutes, [&] {
+      if (world.now() < next_at) return;
+      next_at = world.now() + 10 * kSecond;
+      ASSERT_TRUE(producer.connect(process(proxy()).ip() + ":4150"));
+      producer.identify(R"({"feature_negotiation":true,"tls_v1":true})");
+      if (producer.answer(500).type == 0) producer.start_tls();
+    });
+  }
+  void leak_into(const std::string& pod) {
+    std::vector<std::unique_ptr<sim::Client>> leaked(8);
+    for (auto& client : leaked) {
+      client = connect(pod);
+      client->identify("{}");
+      world.run_for(100 * kMillisecond);
+    }
+    watch(3);
+    outage({"admits_nobody"});
+  }
+};
+
+TEST_F(TurnedAway, a_leak_of_connections_at_a_Broker) {
+  begin(R"(,"maxBrokers":1,"brokerConfig":{"limits.max_connections":5})");
+  leak_into("q-0");
+  fires({"BrokerAdmitsNobody q-0"});
+}
+
+TEST_F(TurnedAway, a_leak_of_connections_at_a_proxy) {
+  begin(R"(,"maxBrokers":1,"podTemplate":{"proxy":{"env":[{"name":"RUSTQUEUE_PROXY_MAX_CONNECTIONS","value":"5"}]}})");
+  leak_into(proxy());
+  fires({"ProxyAdmitsNobody"});
+}
+
+TEST_F(TurnedAway, a_revoked_service_is_no_outage) {
+  put("Secret", fmt::format(R"({{"apiVersion":"v1","kind":"Secret","metadata":{{"name":"users"}},
+                                "stringData":{{"users.toml":"[[users]]\nname = 'shop'\nsecrets = ['{}']"}}}})",
+                            users::hash_text(users::digest_of("s"))));
+  begin(R"(,"maxBrokers":1,"usersSecretName":"users")");
+  std::vector<std::unique_ptr<sim::Client>> hosts(4);
+  for (auto& host : hosts) host = connect("q-0");
+  hosts[0]->send(std::string("AUTH\n\0\0\0\x01s", 10));
+  EXPECT_EQ(hosts[0]->answer().type, 0);
+  std::size_t attempts = 0;
+  watch(7, [&] {
+    sim::Client& revoked = *hosts[1 + attempts++ % 3];
+    revoked.connect(process("q-0").ip() + ":4150");
+    revoked.send(std::string("AUTH\n\0\0\0\x01r", 10));
+  });
+  outage({});
+  fires({"ClientsRefused q-0"});
+}
+
+TEST_F(TurnedAway, a_certificate_runs_out) {
+  begin_with_tls();
+  const std::int64_t now_ns = k8s.now().wall.ns;
+  process("q-0").tls.certificate->validity = {{now_ns - 3'600 * kSecond}, {now_ns + 180 * kSecond}};
   watch(4);
+  outage({"certificate_expired"});
   fires({"CertificateExpiresSoon q-0", "CertificateExpired q-0"});
+}
+
+TEST_F(TurnedAway, a_short_lived_certificate_is_healthy_until_its_last_quarter) {
+  begin_with_tls();
+  const std::int64_t now_ns = k8s.now().wall.ns;
+  process(proxy()).tls.certificate->validity = {{now_ns - 16 * 3'600 * kSecond}, {now_ns + 8 * 3'600 * kSecond}};
+  watch_producers(3);
+  outage({});
+  fires({});
+}
+
+TEST_F(TurnedAway, the_certificate_of_a_proxy_has_expired) {
+  begin_with_tls();
+  process(proxy()).tls.certificate->validity.expires = k8s.now().wall;
+  watch_producers(4);
+  outage({"certificate_expired"});
+  fires({"CertificateExpired", "ProxyAdmitsNobody"});
+}
+
+TEST_F(TurnedAway, a_proxy_trusts_another_CA) {
+  begin_with_tls();
+  process(proxy()).tls.trusted_ca = "another";
+  watch_producers(4);
+  outage({"admits_nobody"});
+  fires({"ProxyAdmitsNobody", "BrokerAdmitsNobody q-0"});
+}
+
+TEST_F(TurnedAway, the_certificate_of_a_Broker_lacks_its_name) {
+  begin_with_tls();
+  process("q-0").tls.certificate->has_names = false;
+  watch(2);
+  outage({"certificate_lacks_name"});
+  fires({"CertificateLacksName q-0"});
 }
 
 // --- Topics and Channels
@@ -157,9 +294,18 @@ TEST_F(Scraped, Topics_at_their_limits) {
   begin(R"(,"maxBrokers":1,"topics":[{"name":"t","maxBacklogBytes":"8MiB","overflow":"drop_oldest"},
            {"name":"capped","maxBacklogBytes":"8MiB"}])");
   for (int i = 0; i < 10; ++i) post("q-0", "/pub?topic=t", std::string(1 << 20, 'x'));
-  post("q-0", "/pub?topic=capped", std::string(7 << 20, 'x'));
+  for (int i = 0; i < 2; ++i) post("q-0", "/pub?topic=capped", std::string(7 << 20, 'x'));
   watch(2);
+  outage({"topic_dropping", "topic_full"});
   fires({"TopicDropsMessages q-0", "TopicNearLimit q-0"});
+}
+
+TEST_F(Scraped, no_room_for_a_declared_Topic) {
+  begin(R"(,"maxBrokers":1,"maxTopics":1)");
+  change(R"({"topics":[{"name":"declared"}]})");
+  watch(4);
+  outage({"topics_not_created"});
+  fires({"TopicsNotCreated q-0"});
 }
 
 TEST_F(Scraped, a_history_on_a_volume_that_was_short) {
@@ -217,6 +363,22 @@ TEST_F(Scraped, a_proxy_is_cut_from_discovery) {
   cut({pods("proxy").at(0)}, pods("discovery"));
   watch(2);
   fires({"ProxyWithoutDiscovery"});
+}
+
+TEST_F(Scraped, a_proxy_hangs) {
+  begin(R"(,"maxBrokers":1)");
+  const std::string proxy = pods("proxy").at(0);
+  watch(3, [&] { process(proxy).stand_still(30 * kSecond); });
+  outage({"proxy_unreachable"});
+  fires({"ProxyDown"});
+}
+
+TEST_F(Scraped, discovery_reaches_no_Broker) {
+  begin(R"(,"maxBrokers":1)");
+  cut(pods("discovery"), {"q-0"});
+  watch(3);
+  outage({"discovery_unreachable"});
+  fires({"DiscoverySourceUnavailable", "ProxyWithoutDiscovery"});
 }
 
 TEST_F(Scraped, the_API_server_is_out_of_reach) {

@@ -1,6 +1,7 @@
 """Has promtool evaluate the chart's alerts over what the programs exported in each fault of faults.cc.  judge.py [PATTERN]
 
-No sample is made up or continued: the simulated cluster runs for as long as the alert waits.
+No sample is made up or continued: the simulated cluster runs for as long as the alert waits. Each critical finding of `doctor` must
+also be seen in a fault that fires an alert which the runbook lists beside it.
 """
 import json, pathlib, re, subprocess, sys, tempfile
 
@@ -15,10 +16,11 @@ FIRED = ('group by (alertname, named) (label_replace(max_over_time(ALERTS{alerts
 
 def test_of(scrapes: str, metrics: set[str]) -> chart.Object:
     series: dict[str, dict[int, str]] = {}
-    last, target, expected = -1, "", []
+    last, target, expected, began = -1, "", [], 0
     for line in scrapes.splitlines():
-        if line == "# ROUND":
+        if line.startswith("# ROUND "):
             last += 1
+            began = began or int(line.split()[2])
         elif line.startswith("# TARGET "):
             service, pod, address = line.split()[2:]
             service = alerts.OPERATOR if service == "operator" else service
@@ -28,10 +30,20 @@ def test_of(scrapes: str, metrics: set[str]) -> chart.Object:
             labels = [f'alertname="RustQueue{name}"', *(f'named="{pod}"' for pod in named)]
             expected.append({"labels": "{%s}" % ",".join(labels), "value": 1})
         elif (sample := SAMPLE.fullmatch(line)) and sample[1] in metrics:
-            series.setdefault("%s{%s,%s}" % (sample[1], target, sample[2] or ""), {})[last] = sample[3]
+            # The clock of promtool begins at 0 with the first scrape.
+            value = str(int(sample[3]) - began) if sample[1].endswith("expiry_timestamp_seconds") else sample[3]
+            series.setdefault("%s{%s,%s}" % (sample[1], target, sample[2] or ""), {})[last] = value
     inputs = [{"series": name, "values": " ".join(values.get(at, "stale") for at in range(last + 1))} for name, values in series.items()]
     return {"interval": "30s", "input_series": inputs,
             "promql_expr_test": [{"expr": FIRED, "eval_time": f"{30 * last}s", "exp_samples": expected}]}
+
+
+def outages_with_alerts(scrapes: str) -> set[str]:
+    """The critical findings of one fault for which it has fired an alert of their row in the runbook."""
+    rows = re.findall(r"^\| (.*?) \|", (ROOT / "docs" / "operations" / "runbook.md").read_text(), re.M)
+    fired = re.findall(r"^# FIRES (\w+)", scrapes, re.M)
+    return {code for code in re.findall(r"^# OUTAGE (\w+)", scrapes, re.M)
+            if any(f"`{code}`" in row and f"`RustQueue{alert}`" in row for row in rows for alert in fired)}
 
 
 def main() -> None:
@@ -44,8 +56,10 @@ def main() -> None:
         done = subprocess.run([ROOT / "build" / "dev" / "bin" / "alert_faults", f"--gtest_filter=*{pattern}*", "--gtest_brief=1"],
                               cwd=folder, capture_output=True, text=True, timeout=1800)
         report.check("the faults take place", [] if done.returncode == 0 else [done.stdout + done.stderr])
+        unheard = set() if pattern else set((folder / "critical-codes").read_text().split())
         for path in sorted(folder.glob("*.scrapes")):
             scrapes = path.read_text()
+            unheard -= outages_with_alerts(scrapes)
             unproven -= set(re.findall(r"^# FIRES (\w+)", scrapes, re.M))
             (folder / "rules.yaml").write_text(rules["-kodo-publish " in scrapes])
             whole = {"rule_files": ["rules.yaml"], "evaluation_interval": "30s", "tests": [test_of(scrapes, metrics)]}
@@ -53,6 +67,7 @@ def main() -> None:
             report.check(path.stem.replace("_", " "), filter(None, [alerts.promtool(folder, "test", "rules", "test.yaml")]))
     if not pattern:
         report.check("every alert has a fault in tests/alerts/faults.cc", sorted(unproven))
+        report.check("every outage that doctor names has an alert", sorted(unheard))
     report.end()
 
 

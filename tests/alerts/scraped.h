@@ -2,10 +2,12 @@
 // fire, to a file in the working directory. judge.py evaluates the chart's rules over them.
 #pragma once
 
+#include <boost/json/parse.hpp>
 #include <fstream>
 #include <functional>
 
 #include "core/base/base64.h"
+#include "core/ctl/ctl.h"
 #include "sim/kit/caller.h"
 #include "tests/operator/incident.h"
 
@@ -39,6 +41,24 @@ class Scraped : public Incident {
   void fires(std::initializer_list<const char*> alerts) {
     for (const char* alert : alerts) file_ << "# FIRES " << alert << "\n";
   }
+  // The real `doctor` must report these as critical now, and nothing else. A finding that lasts only for a moment needs `hurry`.
+  void outage(const std::set<std::string>& codes, bool hurry = false) {
+    const std::string name = fmt::format("shell-{}", world.now().ns);
+    ctl::Command command{.action = ctl::Action::doctor, .name = "q", .format = ctl::Format::json};
+    if (hurry) command.interval_ns = kMillisecond;
+    sim::ProgramProcess shell(world, name, world.make_disk(name),
+                              [&](io::Host& host, io::Turn&) { return std::make_unique<ctl::Ctl>(host, k8s.config(), command); });
+    std::string output;
+    shell.after_turn = [&](Now) { output += static_cast<ctl::Ctl&>(shell.program()).terminal().take_output(); };
+    shell.boot();
+    ASSERT_TRUE(world.run_until([&] { return shell.ended.has_value(); }, 60 * kSecond));
+    const Json diagnosis = boost::json::parse(output);
+    std::set<std::string> critical;
+    for (const Json& finding : kube::list_at(diagnosis, {"findings"}))
+      if (kube::text_at(finding, {"severity"}) == "critical") critical.emplace(kube::text_at(finding, {"code"}));
+    EXPECT_EQ(critical, codes) << output;
+    for (const std::string& code : critical) file_ << "# OUTAGE " << code << "\n";
+  }
 
   std::vector<std::string> pods(std::string_view component) {
     std::vector<std::string> out;
@@ -60,7 +80,7 @@ class Scraped : public Incident {
 
   void scrape() {
     scraped_at_ = world.now();
-    file_ << "# ROUND\n";
+    file_ << "# ROUND " << k8s.now().wall.ns / kSecond << "\n";
     for (const auto& [name, program] : operators) scrape("operator", name, program->process().ip() + ":8080");
     const struct {
       std::string_view component, service, port;

@@ -14,6 +14,7 @@ FSYNC = "rustqueue_storage_fsync_duration_seconds_bucket"
 READY, PHASE = "rustqueue_operator_queue_ready", "rustqueue_operator_queue_phase"
 STALLED, NOT_DUE = "rustqueue_operator_queue_stalled", ',queue="rustqueue",reason="BacklogNotDue"'
 SYNC, AVOIDED = "rustqueue_storage_recent_sync_seconds", "rustqueue_proxy_broker_avoided"
+EXPIRY, LIFETIME, LACKS_NAME = ("rustqueue_tls_certificate_" + name for name in ("expiry_timestamp_seconds", "lifetime_seconds", "lacks_name"))
 RETAINED = "rustqueue_channel_retained_bytes"
 USED, DROPPED, ORDERS = "rustqueue_topic_limit_used_bytes", "rustqueue_topic_limit_dropped_messages_total", ',topic="orders"'
 
@@ -104,6 +105,18 @@ TROUBLES = [
     Trouble("an invalid topics file", broker("rustqueue_topics_file_invalid", "1"), (("RustQueueTopicsFileInvalid", ONE),)),
     Trouble("an invalid users file", broker("rustqueue_users_file_invalid", "1"), (("RustQueueUsersFileInvalid", ONE),)),
     Trouble("nobody is admitted", broker("rustqueue_admits_nobody", "1"), (("RustQueueBrokerAdmitsNobody", ONE),)),
+    Trouble("a proxy admits nobody", {series("rustqueue_proxy_admits_nobody", PROXY, "p-0"): "1"}, (("RustQueueProxyAdmitsNobody", of_pod(PROXY, "p-0")),)),
+    Trouble("some clients are refused", broker("rustqueue_refuses_some_clients", "1"), (("RustQueueClientsRefused", ONE),)),
+    Trouble("a frozen Broker", broker("rustqueue_consume_ready", "0"), (("RustQueueBrokerDeliversNothing", ONE),)),
+    Trouble("a declared Topic is missing", broker("rustqueue_declared_topics_not_created", "2"), (("RustQueueTopicsNotCreated", ONE),)),
+    Trouble("a proxy is down", {series("up", PROXY, "p-0"): "0"}, (("RustQueueProxyDown", of_pod(PROXY, "p-0")),)),
+    Trouble("a certificate without the Broker's name, and only tunnels", broker(LACKS_NAME, "1")),
+    Trouble("a certificate without the Broker's name, and a proxy that ends TLS",
+            {**broker(LACKS_NAME, "1"), series("rustqueue_proxy_tls_certificate_expiry_timestamp_seconds", PROXY, "p-0"): str(99 * 86400)},
+            (("RustQueueCertificateLacksName", ONE),)),
+    Trouble("a certificate for 30 days with 10 left", {**broker(EXPIRY, str(10 * 86400)), **broker(LIFETIME, str(30 * 86400))}),
+    Trouble("a certificate for 30 days with 7 left", {**broker(EXPIRY, str(7 * 86400)), **broker(LIFETIME, str(30 * 86400))},
+            (("RustQueueCertificateExpiresSoon", ONE),)),
     Trouble("a certificate with 15 days left", broker("rustqueue_tls_certificate_expiry_timestamp_seconds", str(15 * 86400))),
     Trouble("an expired certificate", broker("rustqueue_tls_certificate_expiry_timestamp_seconds", "1"), (("RustQueueCertificateExpired", ONE),)),
     Trouble("a proxy's certificate with a day left", {series("rustqueue_proxy_tls_certificate_expiry_timestamp_seconds", PROXY, "p-0"): "86400"},

@@ -210,5 +210,13 @@ TEST(TlsContext, ExpiresWithTheFirstOfItsChain) {
               1'000, 5);
 }
 
+TEST(TlsContext, ProvesOnlyTheHostsThatAClientWouldAccept) {
+  const Identity own = make_identity({.subject = {{"CN", "server"}}});
+  const auto context = real::tls_server_context({.certificate = {.text = own.certificate}, .private_key = {.text = own.key}});
+  ASSERT_TRUE(context);
+  EXPECT_TRUE(real::certificate_proves(**context, "127.0.0.1"));
+  for (const char* host : {"broker-0", "127.0.0.2", "::2", ""}) EXPECT_FALSE(real::certificate_proves(**context, host)) << host;
+}
+
 }  // namespace
 }  // namespace rq::test

@@ -53,12 +53,46 @@ TEST_F(WithUsers, AWrongSecretIsAnOutageOnlyWhileNobodyIsConnected) {
     ASSERT_TRUE(stranger.connect(h.tcp_address()));
     auth(stranger, "wrong-key");
   }
-  EXPECT_EQ(findings(), "");
+  EXPECT_EQ(findings(), "clients_refused");
   connected.close();
   h.run_for(100);
   EXPECT_EQ(findings(), "admits_nobody");
   member().close();
   h.run_for(100);
+  EXPECT_EQ(findings(), "");
+}
+
+TEST_F(WithUsers, ALeakIsNamedWithItsHostWhateverTheOldConnectionsDo) {
+  h.config().security.users_file.reset();
+  h.config().limits.max_connections = 3;
+  start();
+  Client &bystander = h.connect(), &leaker = h.connect(), &leaker_too = h.connect();
+  bystander.identify("{}");
+  for (Client* leaked : {&leaker, &leaker_too}) leaked->identify(R"({"via_proxy":true,"hostname":"shop-1"})");
+  h.run_for(100);
+  for (int i = 0; i < 3; ++i) EXPECT_TRUE(h.connect().wait_closed());
+  bystander.pub("t", "m");
+  h.run_for(1'000);
+  EXPECT_EQ(findings(), "admits_nobody");
+  EXPECT_TRUE(
+      health().access.refusal.starts_with("all 3 connections that limits.max_connections allows are open, and shop-1 behind"))
+      << health().access.refusal;
+  EXPECT_EQ(logged("connection_limit", "holds=2"), 1);
+  leaker.close();
+  h.run_for(100);
+  h.connect().pub("t", "m");
+  h.run_for(1'000);
+  EXPECT_EQ(findings(), "");
+}
+
+TEST_F(WithUsers, AnAcceptThatKeepsFailingIsAnOutage) {
+  start();
+  h.world().net().no_handles = 1'024;
+  ASSERT_TRUE(h.client().connect(h.tcp_address()));
+  h.run_for(5'000);
+  h.world().net().no_handles = 0;
+  EXPECT_EQ(findings(), "admits_nobody");
+  member();
   EXPECT_EQ(findings(), "");
 }
 

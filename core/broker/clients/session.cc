@@ -160,6 +160,7 @@ void Session::complete(Now now) {
   first_done_ = true;
   stage_fresh_ = true;
   last_done_ = now.mono;
+  if (!admission_noted_) note_admission();
 }
 
 // The peer has finished writing and nothing complete is left: what is owed is still answered, then the socket is closed.

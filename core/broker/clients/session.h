@@ -73,7 +73,8 @@ class Session {
   std::uint64_t budget_used() const { return budget_used_; }
   ClientRow row() const;
   const AuthLease& auth() const { return auth_; }
-  bool admitted() const;  // It has passed all checks that the Broker makes of a new client.
+  bool admitted() const;       // It has passed all checks that the Broker makes of a new client.
+  std::string origin() const;  // the client's host, for people
 
   // For the Broker's lists; it clears them.
   bool dirty = false, touched = false;
@@ -163,7 +164,9 @@ class Session {
   bool authorized(AuthGrants::Permission permission, std::string_view topic, std::string_view channel, Now now);
   std::string auth_reply() const;
   std::string auth_refusal() const;
-  void note_admission(AuthVerdict verdict, Now now);
+  void note_verdict(AuthVerdict verdict);
+  void note_admission();
+  void note_refusal(access::Blame blame, std::string_view cause);
   void leave_auth();
 
   // session_publish.cc
@@ -226,6 +229,7 @@ class Session {
   bool via_proxy_ = false;  // The connection passes through a proxy, perhaps as a tunnel.
   bool fails_all_ = false;  // the client's fails_all_on_error; also when a proxy stands before it
   bool proxy_frames_batches_ = false;
+  bool admission_noted_ = false;
   bool first_done_ = false;                                                     // a first command was completed
   bool stage_fresh_ = true;                                                     // the next wait for bytes begins a new stage
   bool bytes_arrived_ = false, write_moved_ = false, answers_written_ = false;  // since the last resume()

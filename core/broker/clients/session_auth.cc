@@ -43,7 +43,7 @@ void Session::on_auth(AuthAnswer answer, Now now) {
   const AuthWait wait = std::exchange(auth_wait_, AuthWait::none);
   if (wait == AuthWait::none || phase_ != Phase::commands) return;
   last_done_ = now.mono;
-  note_admission(answer.verdict, now);
+  note_verdict(answer.verdict);
   if (answer.verdict == AuthVerdict::granted) {
     auth_ = std::move(answer.lease);
     if (wait == AuthWait::command) {
@@ -58,26 +58,6 @@ void Session::on_auth(AuthAnswer answer, Now now) {
   }
   if (denied) return fail(auth_refusal(), now);
   fail("E_AUTH_FAILED AUTH failed", now);
-}
-
-void Session::note_admission(AuthVerdict verdict, Now now) {
-  using Blame = AccessWatch::Blame;
-  switch (verdict) {
-    case AuthVerdict::granted:
-      return env_.access.admitted();
-    case AuthVerdict::denied:
-      return env_.access.refused(remote_, "the client's secret was denied", Blame::either_side, now.mono);
-    case AuthVerdict::failed:
-      return env_.access.refused(remote_, "no auth server gave a valid answer", Blame::broker, now.mono);
-    case AuthVerdict::overloaded:
-      return env_.access.refused(remote_, "limits.auth_memory_bytes is used up", Blame::broker, now.mono);
-  }
-}
-
-bool Session::admitted() const {
-  if (phase_ != Phase::commands) return false;
-  if (env_.auth.enabled()) return auth_ && !auth_.revoked();
-  return peer_.tls || (!env_.config.security.tls.required && first_done_ && !settings_.tls);
 }
 
 // An idle producer hears of a revocation at its next publish, because clients take every error frame as the answer to one.
@@ -117,6 +97,7 @@ std::string Session::auth_refusal() const {
 bool Session::authorized(AuthGrants::Permission permission, std::string_view topic, std::string_view channel, Now now) {
   if (!env_.auth.enabled()) return true;
   if (!auth_) {
+    note_refusal(access::Blame::client, "the client sent no secret");
     fail(fmt::format("E_AUTH_FIRST AUTH required before {}", parser_.command().name), now);
     return false;
   }

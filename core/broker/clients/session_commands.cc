@@ -45,6 +45,7 @@ void Session::run_line(Now now) {
   const nsq::Command& command = parser_.command();
   const std::string_view name = command.name;
   if (env_.config.security.tls.required && !peer_.tls && name != "IDENTIFY") {
+    note_refusal(access::Blame::client, "the client does not use TLS, which security.tls.required demands");
     fail(fmt::format("E_INVALID cannot {} in current state (TLS required)", name), now);
     return;
   }
@@ -263,13 +264,15 @@ void Session::run_close_wait(Now now) {
 
 void Session::finish_identify(Slice body, Now now) {
   nsq::Identify wish;
-  if (!nsq::decode_identify(text_of(body.bytes()), wish)) {
-    return fail("E_BAD_BODY IDENTIFY failed to decode JSON body", now);
-  }
+  const auto turn_away = [&](std::string error) {
+    note_refusal(access::Blame::client, error);
+    fail(std::move(error), now);
+  };
+  if (!nsq::decode_identify(text_of(body.bytes()), wish)) return turn_away("E_BAD_BODY IDENTIFY failed to decode JSON body");
   nsq::IdentifyLimits limits = env_.identify;
   if (upgraded_) limits.tls_available = limits.snappy_enabled = limits.deflate_enabled = false;
   auto granted = nsq::negotiate(wish, settings_, limits);
-  if (!granted) return fail(std::move(granted.error()), now);
+  if (!granted) return turn_away(std::move(granted.error()));
   settings_ = *granted;
   proxied_ = wish.via_proxy && (!settings_.tls || settings_.followed) && !settings_.snappy && !settings_.deflate;
   via_proxy_ |= wish.via_proxy;

@@ -5,11 +5,11 @@
 #include <cstdint>
 #include <vector>
 
+#include "core/access/watch.h"
 #include "core/base/byte_budget.h"
 #include "core/base/slice.h"
 #include "core/broker/clients/codec_allowance.h"
 #include "core/broker/clients/output.h"
-#include "core/broker/node/access_watch.h"
 #include "core/broker/node/admission.h"
 #include "core/broker/node/client_row.h"
 #include "core/broker/node/counters.h"
@@ -32,7 +32,7 @@ struct SessionEnv {
   BrokerCounters& counters;
   const Gates& gates;
   AuthService& auth;
-  AccessWatch& access;
+  access::Watch& access;
   std::vector<std::uint32_t>& dirty;  // slots of sessions with work for this turn
   nsq::IdentifyLimits identify;
   Output::Spare spare{};  // of batches of messages

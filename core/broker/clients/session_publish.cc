@@ -158,6 +158,7 @@ void Session::run_control_room(Now now) {
 bool Session::charge_control(std::uint32_t room, Now now) {
   const std::uint64_t more = control_charge(room) - charge_;
   if (!env_.node_budget.take_control(more)) {
+    note_refusal(access::Blame::server, "limits.node_publish_inflight_bytes is used up");
     fail(fmt::format("E_THROTTLED {} publish budget", name_of(kind_)), now);
     return false;
   }

@@ -46,12 +46,11 @@ void Session::on_tls(io::Op& op) {
   RQ_SOMETIMES(static_cast<bool>(op.error), "broker.tls_handshake_failed");
   if (op.error) {
     ++env_.counters.tls_handshake_failures;
-    const std::string_view cause = io::log_failed_handshake(env_.host.log, remote_, op.error);
-    env_.access.refused(remote_, cause, AccessWatch::Blame::either_side, env_.turn.now().mono);
+    note_refusal(access::Blame::either_side, io::log_failed_handshake(env_.host.log, remote_, op.error));
   }
   if (op.error || phase_ != Phase::commands) return close();
-  if (!env_.auth.enabled()) env_.access.admitted();
   peer_ = env_.host.net.info(stream_);
+  note_admission();
   last_done_ = env_.turn.now().mono;
   upgrade_ = settings_.snappy || settings_.deflate ? Upgrade::answering : Upgrade::none;
   respond(nsq::FrameType::response, nsq::kOk);

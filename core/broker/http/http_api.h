@@ -16,6 +16,7 @@
 #include <string_view>
 #include <vector>
 
+#include "core/access/watch.h"
 #include "core/base/byte_budget.h"
 #include "core/broker/clients/live_feeds.h"
 #include "core/broker/clients/session_table.h"
@@ -52,7 +53,7 @@ struct HttpApiEnv {
   TokenClasses& tokens;
   const ReloadedFile& users_file;
   AuthService& auth;
-  const AccessWatch& access;
+  const access::Watch& access;
   AuditLog& audit;
   LookupRegistration& lookups;
   const OwnerFollower& owners;

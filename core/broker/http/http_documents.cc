@@ -181,6 +181,7 @@ std::unique_ptr<http::Rendering> HttpApi::metrics(std::vector<queue::TopicStats>
   input.websocket_connections = figures.websocket_connections;
   input.publish_bytes_in_flight = figures.publish_bytes_in_flight;
   input.disk_pressure = env_.gates.disk_pressure;
+  input.consume_ready = head_consume_ready(figures);
   input.disk = figures.disk;
   input.start_time_unix = env_.start_time_unix;
   input.detailed = env_.config.metrics.detailed_queue_metrics;

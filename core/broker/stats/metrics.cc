@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "core/access/metrics.h"
 #include "core/broker/node/disk_guard.h"
 #include "core/broker/stats/metrics_backlog.h"
 #include "core/broker/stats/metrics_declared.h"
@@ -94,14 +95,18 @@ void put_runtime(MetricsText& out, const MetricsInput& input) {
   out.gauge("rustqueue_disk_used_percent", "In use on the volume.", used_percent(input.disk));
   out.gauge("rustqueue_disk_pressure", "1 while publishes wait for space.", input.disk_pressure ? 1 : 0);
   out.counter("rustqueue_tls_handshake_failures_total", "Failed TLS handshakes of clients.", n.tls_handshake_failures);
-  out.gauge("rustqueue_admits_nobody", "1 while every new client fails at TLS or AUTH.",
-            input.access.refused_in_a_row > 0 ? 1 : 0);
+  access::put_metrics(out,
+                      {"rustqueue_admits_nobody", "rustqueue_refuses_some_clients", "rustqueue_refused_connections_total",
+                       "rustqueue_tls_certificate_expiry_timestamp_seconds", "rustqueue_tls_certificate_lifetime_seconds"},
+                      input.access);
+  out.gauge("rustqueue_tls_certificate_lacks_name", "1 while the TLS certificate is not valid for the broadcast address.",
+            input.access.certificate_lacks.empty() ? 0 : 1);
   out.gauge("rustqueue_users_file_invalid", "1 while the users file is ignored because it is missing or invalid.",
             input.access.users_error.empty() ? 0 : 1);
-  if (input.access.certificate_expires_at)
-    out.gauge("rustqueue_tls_certificate_expiry_timestamp_seconds",
-              "When the TLS certificate, or the first of its chain, runs out.",
-              static_cast<std::uint64_t>(*input.access.certificate_expires_at));
+  out.gauge("rustqueue_consume_ready", "0 while the Broker delivers nothing, for example because it is frozen.",
+            input.consume_ready ? 1 : 0);
+  out.gauge("rustqueue_declared_topics_not_created", "Topics of the topics file that the Broker cannot create.",
+            engine.declared_over_limit + engine.declared_lost);
   out.counter("rustqueue_protective_evictions_total", "Segments given up for space.", engine.protective_evictions);
   out.counter("rustqueue_protective_evicted_messages_total", "Messages in them.", engine.protective_evicted_messages);
 }

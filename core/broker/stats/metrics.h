@@ -22,7 +22,7 @@ struct MetricsInput {
   std::uint64_t tcp_connections = 0, http_connections = 0, websocket_connections = 0;
   std::uint64_t publish_bytes_in_flight = 0;
   std::int64_t start_time_unix = 0;
-  bool disk_pressure = false;
+  bool disk_pressure = false, consume_ready = true;
   bool extension_ended = false;
   bool topics_file_invalid = false, topics_file_doubtful = false;
   io::DiskUsage disk;  // of the latest good reading

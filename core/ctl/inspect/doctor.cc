@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <boost/json/value.hpp>
 
 #include "core/api/scale_down.h"
@@ -27,6 +28,11 @@ std::string findings_json(const std::vector<diagnosis::Finding>& findings, std::
                     {"last_resort", or_null(each.last_resort)}});
   }
   return pretty(boost::json::object{{"healthy", findings.empty()}, {"brokers", brokers}, {"findings", std::move(rows)}});
+}
+
+bool cannot_start(const Broker& pod) {
+  return pod.state.ends_with("BackOff") || pod.state.ends_with("Error") || pod.state.starts_with("Err") ||
+         pod.state == "Unschedulable";
 }
 
 }  // namespace
@@ -62,7 +68,7 @@ void Doctor::read_proxies(Now now) {
   for (const bool ready : {false, true}) {  // Those that are not ready have the most to tell.
     for (const Broker& pod : session_.proxies) {
       if (pod.ready != ready) continue;
-      if (pod.state.ends_with("BackOff")) examination_.add_proxy({pod.name, tl::unexpected(pod.state)});
+      if (cannot_start(pod)) examination_.add_proxy({pod.name, tl::unexpected(pod.state)});
       if (pod.state != "Running") continue;
       if (proxies.size() < kProxiesMax) {
         proxies.push_back(pod);
@@ -80,9 +86,11 @@ void Doctor::read_proxies(Now now) {
 
 // An older proxy passes the request on to a Broker, which does not know the route.
 void Doctor::on_proxy(const Answer& answer) {
+  const auto is_ready_pod = [&](const Broker& pod) { return pod.name == answer.broker && pod.ready; };
   if (auto status = wire::read_proxy_status(bytes_of(compact(answer.document))); status && answer.failure.empty()) {
+    exposure_.add_proxy(answer.broker, *status);
     examination_.add_proxy({answer.broker, std::move(status)});
-  } else if (answer.status == 0 && !on_kubernetes(command_)) {
+  } else if (answer.status == 0 && std::ranges::none_of(session_.proxies, is_ready_pod)) {
     examination_.add_proxy({answer.broker, tl::unexpected(answer.failure)});
   } else {
     ++unread_proxies_;

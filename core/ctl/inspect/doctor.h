@@ -1,7 +1,7 @@
 // `doctor`: reads every Broker twice, a few seconds apart, and prints the Console's diagnoses with the command that fixes each.
 // The exit status is 0 only if there is no finding. A Broker that does not respond is a finding.
 //
-// At the end it reads the proxies. The way to a running proxy's Pod may be closed only to us, so its silence is no finding.
+// At the end it reads the proxies. The way to a Pod may be closed only to us, so its silence is no finding while it is ready.
 #pragma once
 
 #include <vector>

@@ -7,7 +7,6 @@
 
 #include "core/base/utc.h"
 #include "core/ctl/common/table.h"
-#include "core/wire/broker_status.h"
 
 namespace rq::ctl {
 namespace {
@@ -57,15 +56,25 @@ void Exposure::add(const std::string& broker, const kube::Json& observation) {
   const kube::Json* access = kube::find(observation, {"access"});
   access_[broker] = access == nullptr ? kube::Json() : *access;
   if (kube::flag_at(observation, {"follows_nobody"})) following_nobody_.insert(broker);
-  // A certificate that has already expired is a finding.
-  const std::int64_t now = kube::number_at(observation, {"collected_at_ms"}).value_or(0) / 1'000;
-  const std::int64_t expiry = kube::number_at(observation, {"access", "certificate_expires_at"}).value_or(now);
-  if (expiry > now && expiry <= now + wire::AccessState::kExpiresSoonSeconds)
-    doubts_[fmt::format("the certificate expires at {}; renew it before then", rfc3339_seconds(expiry))].insert(broker);
+  note_expiry(broker,
+              {.certificate_expires_at = kube::number_at(observation, {"access", "certificate_expires_at"}),
+               .certificate_lifetime_seconds = kube::number_at(observation, {"access", "certificate_lifetime_seconds"})},
+              kube::number_at(observation, {"collected_at_ms"}).value_or(0));
   const kube::Json* doubts = kube::find(observation, {"configuration_doubts"});
   if (doubts == nullptr || !doubts->is_array()) return;
   for (const kube::Json& doubt : doubts->as_array())
     if (doubt.is_string()) doubts_[printable(std::string_view(doubt.as_string()))].insert(broker);
+}
+
+void Exposure::add_proxy(const std::string& proxy, const wire::ProxyStatus& status) {
+  note_expiry("proxy " + proxy, status.access, static_cast<std::int64_t>(status.collected_at_ms));
+}
+
+// A certificate that has already expired is a finding.
+void Exposure::note_expiry(const std::string& name, const wire::AccessState& access, std::int64_t now_ms) {
+  if (!access.certificate_expires_soon(now_ms / 1'000)) return;
+  doubts_[fmt::format("the certificate expires at {}; renew it before then", rfc3339_seconds(*access.certificate_expires_at))]
+      .insert(name);
 }
 
 std::vector<std::string> Exposure::warnings(const kube::Json& queue) const {

@@ -10,21 +10,24 @@
 #include <vector>
 
 #include "core/kube/json.h"
+#include "core/wire/proxy_status.h"
 
 namespace rq::ctl {
 
 class Exposure {
  public:
   void add(const std::string& broker, const kube::Json& observation);  // its response to GET /v1/observe
+  void add_proxy(const std::string& proxy, const wire::ProxyStatus& status);
   // One sentence each. `queue` is the RustQueue object, or null without Kubernetes.
   std::vector<std::string> warnings(const kube::Json& queue) const;
 
  private:
+  void note_expiry(const std::string& name, const wire::AccessState& access, std::int64_t now_ms);
   void warn_of_access(const kube::Json& queue, std::vector<std::string>& out) const;
 
   std::map<std::string, kube::Json> access_;  // by Broker; null: it is too old to say
   std::set<std::string> following_nobody_;
-  std::map<std::string, std::set<std::string>> doubts_;  // the Brokers of each sentence
+  std::map<std::string, std::set<std::string>> doubts_;  // the programs of each sentence
 };
 
 }  // namespace rq::ctl

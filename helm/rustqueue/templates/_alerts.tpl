@@ -34,6 +34,13 @@
   annotations:
     summary: "{{ $pod }} is down"
     description: Its messages are not delivered until it is back. The other Brokers continue. Check its Pod, its Node and its log.
+- alert: RustQueueBrokerDeliversNothing
+  expr: rustqueue_consume_ready{{ $brokers }} == 0
+  for: 5m
+  labels: {severity: critical}
+  annotations:
+    summary: "{{ $pod }} runs, but delivers no messages"
+    description: It is frozen, or waits for the Console. rustqueuectl doctor gives the cause.
 - alert: RustQueueBrokerRestarted
   expr: changes(rustqueue_start_time_seconds{{ $brokers }}[15m]) > 0
   labels: {severity: warning}
@@ -142,6 +149,13 @@
   annotations:
     summary: "{{ $pod }} ignores its topics file"
     description: The last valid file stays in force, but the Broker would not start again. The condition TopicsApplied gives the cause.
+- alert: RustQueueTopicsNotCreated
+  expr: rustqueue_declared_topics_not_created{{ $brokers }} > 0
+  for: 1m
+  labels: {severity: critical}
+  annotations:
+    summary: "{{ $pod }} cannot create a declared Topic"
+    description: It refuses the clients of that Topic. Raise queue.maxTopics or delete Topics, unless rustqueuectl doctor names a lost manifest.
 - alert: RustQueueUsersFileInvalid
   expr: rustqueue_users_file_invalid{{ $brokers }} == 1
   for: 1m
@@ -154,15 +168,30 @@
   for: 2m
   labels: {severity: critical}
   annotations:
-    summary: "Every new client of {{ $pod }} fails at TLS or AUTH"
-    description: rustqueuectl doctor gives the cause. Check the certificates, and the users file or the auth servers.
+    summary: "{{ $pod }} turns every new client away"
+    description: rustqueuectl doctor gives the cause, such as a certificate, the auth servers, or a client that leaks connections.
+- alert: RustQueueProxyAdmitsNobody
+  expr: rustqueue_proxy_admits_nobody{{ $publishers }} == 1
+  for: 2m
+  labels: {severity: critical}
+  annotations:
+    summary: "{{ $pod }} turns every new producer away"
+    description: rustqueuectl doctor gives the cause, such as a certificate, the Brokers' CA, or a client that leaks connections.
+- alert: RustQueueClientsRefused
+  expr: (rustqueue_refuses_some_clients{{ $brokers }} or rustqueue_proxy_refuses_some_clients{{ $proxy }}) == 1
+  for: 6m
+  labels: {severity: warning}
+  annotations:
+    summary: "{{ $pod }} keeps turning some clients away"
+    description: A service may have a revoked secret or trust another CA. rustqueuectl doctor names the cause and the host.
 {{- $expiry := printf "(rustqueue_tls_certificate_expiry_timestamp_seconds%s or rustqueue_proxy_tls_certificate_expiry_timestamp_seconds%s)" $brokers $proxy }}
+{{- $lifetime := printf "(rustqueue_tls_certificate_lifetime_seconds%s or rustqueue_proxy_tls_certificate_lifetime_seconds%s)" $brokers $proxy }}
 - alert: RustQueueCertificateExpiresSoon
-  expr: {{ $expiry }} - time() > 0 < 14 * 86400
+  expr: {{ $expiry }} - time() > 0 < 14 * 86400 unless {{ $expiry }} - time() > {{ $lifetime }} / 4
   for: 1m
   labels: {severity: warning}
   annotations:
-    summary: "The certificate of {{ $pod }} expires within 14 days"
+    summary: "The certificate of {{ $pod }} expires soon"
     description: Renew it in the Secret of queue.clientTlsSecretName or queue.proxyTlsSecretName.
 - alert: RustQueueCertificateExpired
   expr: {{ $expiry }} - time() <= 0
@@ -170,6 +199,13 @@
   annotations:
     summary: "The certificate of {{ $pod }} has expired"
     description: Clients that verify it cannot connect. Renew it in the Secret of queue.clientTlsSecretName or queue.proxyTlsSecretName.
+- alert: RustQueueCertificateLacksName
+  expr: rustqueue_tls_certificate_lacks_name{{ $brokers }} == 1 and on () count(rustqueue_proxy_tls_certificate_expiry_timestamp_seconds{{ $proxy }}) > 0
+  for: 1m
+  labels: {severity: warning}
+  annotations:
+    summary: "The certificate of {{ $pod }} is not valid for its address"
+    description: The proxy cannot send it the publishes of producers with TLS. It needs the name *.{{ $queue }}-brokers.{{ .Release.Namespace }}.svc.
 - alert: RustQueueHistoryShortened
   expr: rustqueue_history_shortened_topics{{ $brokers }} > 0
   for: 1m
@@ -278,6 +314,13 @@
   annotations:
     summary: A retained volume of {{ $queue }} may hold messages that no Broker delivers
     description: The condition OrphanedPVCs names it. Raise maxBrokers, or mark the PVC if it is empty.
+- alert: RustQueueProxyDown
+  expr: up{{ $proxy }} == 0
+  for: 2m
+  labels: {severity: critical}
+  annotations:
+    summary: "{{ $pod }} is down"
+    description: Producers on its Node may fail. Check its Pod, its Node and its log.
 - alert: RustQueueProxyHasNoPublishBackend
   expr: (min(rustqueue_proxy_publish_backends{{ $proxy }}) or vector(0)) < 1
   for: 1m

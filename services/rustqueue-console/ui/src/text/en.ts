@@ -123,6 +123,8 @@ export const en = {
   anomaly_owners_differ: "Owners differ",
   anomaly_certificate_expired: "A Broker's certificate has expired",
   anomaly_admits_nobody: "A Broker admits no new client",
+  anomaly_clients_refused: "A Broker turns some clients away",
+  anomaly_certificate_lacks_name: "A Broker's certificate lacks its address",
   anomaly_users_file_invalid: "A Broker's users file is invalid",
   anomaly_users_file_differs: "The Brokers' users files differ",
   anomaly_topics_file_invalid: "A Broker's topics file is invalid",

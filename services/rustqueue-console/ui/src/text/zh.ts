@@ -124,6 +124,8 @@ export const zh: Record<keyof typeof en, string> = {
   anomaly_owners_differ: "各所有者不一致",
   anomaly_certificate_expired: "Broker 的证书已过期",
   anomaly_admits_nobody: "新客户端均无法连接 Broker",
+  anomaly_clients_refused: "Broker 拒绝了部分客户端",
+  anomaly_certificate_lacks_name: "Broker 的证书不包含其地址",
   anomaly_users_file_invalid: "Broker 的用户文件无效",
   anomaly_users_file_differs: "各 Broker 的用户文件不一致",
   anomaly_topics_file_invalid: "Broker 的 Topic 配置文件无效",
