@@ -13,13 +13,15 @@ Router::Router(TcpContext& context, Wakeup& wakeup, const RoutePolicy& policy)
 Router::~Router() = default;
 
 // Feature negotiation is always on, because only then does the reply say whether the Broker requires AUTH.
-void Router::identify(nsq::Identify wish) {
+void Router::identify(nsq::Identify wish, std::optional<bool> auth_required) {
   wish.feature_negotiation = wish.via_proxy = wish.frames_batches = true;
   const std::string body = nsq::encode_plain_identify(wish);
   std::string bytes = std::string(nsq::kMagic) + "IDENTIFY\n";
   put32(bytes, static_cast<std::uint32_t>(body.size()));
   bytes += body;
-  handshake_ = {Slice::copy_of(bytes_of(bytes)), policy_.identify_ns, wish.heartbeat_interval != -1, wish.follows_tls};
+  handshake_ = {Slice::copy_of(bytes_of(bytes)), policy_.identify_ns, wish.heartbeat_interval != -1, wish.follows_tls,
+                auth_required};
+  if (wish.follows_tls) wish_ = std::move(wish);
 }
 
 // The connection becomes the next one again, so that its loss before the reply leads to another Broker as any failed handshake

@@ -61,9 +61,9 @@ class Router {
   Router(TcpContext& context, Wakeup& wakeup, const RoutePolicy& policy);
   ~Router();
 
-  // Sets the IDENTIFY for every later Broker connection.
-  void identify(nsq::Identify wish);
-  bool identified() const { return !handshake_.bytes.empty(); }  // It ends if the first Broker does not agree to follows_tls.
+  // Sets the IDENTIFY for every later Broker connection. With `auth_required`, the client has its reply already.
+  void identify(nsq::Identify wish, std::optional<bool> auth_required = {});
+  bool identified() const { return !handshake_.bytes.empty(); }  // It ends if a Broker that is asked for that reply declines TLS.
   bool follows_auth() const { return connected() && current_->followed(); }
   void authenticate(Slice command, Instant now);  // once, if it follows_auth() and the queue is empty
   const std::optional<Upstream::Reply>& auth_reply() const { return auth_reply_; }
@@ -150,6 +150,7 @@ class Router {
   void watch_next(Instant now);
   bool is_first_refusal();
   void close_like_a_tunnel(Instant now);
+  void find_no_broker_of_its_kind();
   void adopt_next(Instant now);
   void move_voluntarily(Instant now);
   void end_move();
@@ -164,6 +165,7 @@ class Router {
   TcpContext& context_;
   Wakeup& wakeup_;
   const RoutePolicy& policy_;
+  nsq::Identify wish_;
   Handshake handshake_;
   std::optional<Upstream::Reply> greeting_, auth_reply_;
 

@@ -58,6 +58,7 @@ bool Router::is_first_refusal() {
   const Upstream::Reply& reply = next_->greeting();
   if ((required_ || gave_up_) && !greeting_ && reply.error && !nsq::is_rejection(reply.text)) {
     greeting_ = reply;
+    for (Publish& publish : queue_) publish.outcome.text = reply.text;
     return true;
   }
   if (auth_reply_ || !next_->auth_reply().error || next_->how() == Upstream::End::failed) return false;
@@ -75,7 +76,7 @@ void Router::watch_next(Instant now) {
     refusal_ = next_->refusal();
   if (next_->how() == Upstream::End::failed) {
     context_.balancer.on_failure(Port::tcp, next_->broker(), cause, now);
-  } else if (!greeting_) {
+  } else if (!handshake_.auth_required) {
     handshake_ = {};
     required_ = false;
   } else {
@@ -97,6 +98,7 @@ void Router::adopt_next(Instant now) {
   retire(current_);
   current_ = std::move(next_);
   handshake_.auth_required = context_.auth_required = current_->turns_on("auth_required");
+  if (handshake_.tls) context_.agreement.renew(wish_, current_->greeting().text);
   if (!handshake_.auth.empty() && !auth_reply_) auth_reply_ = current_->auth_reply();
   handshake_.auth_ns = kRepeatedAuthNs;
   shunned_ = {};
@@ -153,8 +155,14 @@ void Router::move_voluntarily(Instant now) {
     return;
   }
   unreachable_.clear();
-  spent_ = spent_ || last_chance;
+  if (last_chance) find_no_broker_of_its_kind();
   move_at_ = urgent ? now + kRoundNs : context_.draw_age(now);
+}
+
+// The client's next connection must not be promised the same again.
+void Router::find_no_broker_of_its_kind() {
+  spent_ = true;
+  if (handshake_.tls && handshake_.auth_required) context_.agreement.forget(*handshake_.auth_required);
 }
 
 void Router::close_like_a_tunnel(Instant now) {
@@ -221,6 +229,7 @@ void Router::note_exhausted_search(Instant now) {
 bool Router::wait_for_broker(Publish* publish, Instant now) {
   if (!shunned_.denial().empty() || shunned_.are_of_another_kind(now)) {
     if (publish != nullptr && publish->outcome.text.empty()) publish->outcome.text = shunned_.denial();
+    if (shunned_.denial().empty()) find_no_broker_of_its_kind();
     spent_ = true;
     unreachable_.clear();
     return false;

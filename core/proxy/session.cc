@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/io/handshake_log.h"
 #include "core/nsq/rejections.h"
 
 namespace rq::proxy {
@@ -27,15 +26,10 @@ void Session::run(Instant now) {
 
 void Session::follow(Instant now) {
   client_.receive(now);
-  if (phase_ == Phase::securing && client_.socket.input_ended()) {
-    ++context_.counters.failed_handshakes;
-    const std::string peer = context_.host.net.info(client_.socket.stream()).address;
-    const std::string_view cause = io::log_failed_handshake(context_.host.log, peer, client_.socket.input_end());
-    context_.access.refused({peer, cause, access::Blame::either_side, true}, now);
-    return cut();
-  }
+  if (phase_ == Phase::securing && client_.socket.input_ended()) return fail_tls();
   if (client_.socket.broken()) return cut();
   router_.receive(now);
+  if (phase_ == Phase::commands && client_.taking() && router_.greeting() && router_.greeting()->error) turn_away();
   if (unread_since_ && command_since_) *command_since_ = *command_since_ + (now - *unread_since_);
   do {
     if (router_.halted()) client_.stop_taking();
@@ -158,6 +152,7 @@ void Session::stop(std::string last_words) {
 }
 
 void Session::cut() {
+  wait_.reset();
   if (tunnel_ != nullptr) tunnel_->close();
   router_.close();
   client_.socket.close();

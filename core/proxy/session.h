@@ -1,8 +1,8 @@
 // One client of the standard proxy. The session follows the framing of a producer, so that its Router can change Brokers
 // between two commands while the client's connection stays open.
 //
-//   magic -> commands <-> greeting (the client's IDENTIFY waits for a Broker's reply)
-//                         greeting -> securing (the client's TLS handshake) -> commands
+//   magic -> commands <-> greeting (the client's IDENTIFY waits for a Broker's reply, or with TLS for an Agreement)
+//                         greeting -> securing (the client's TLS handshake, after which the Router dials) -> commands
 //            commands <-> authenticating (its AUTH waits for a Broker's reply)
 //            commands -> handover (owed responses leave first) -> tunnel
 //
@@ -77,9 +77,13 @@ class Session {
   void on_auth(Instant now);
   bool shake_hands(Instant now);  // True: a step has ended.
   bool greet(Instant now);
+  bool offer_tls(Instant now);
+  void begin_tls(std::string_view reply);
   bool secure(Instant now);
   bool authenticate(Instant now);
   void resume(std::string_view response, Instant now);
+  void turn_away();
+  void fail_tls();
 
   TcpContext& context_;
   Wakeup& wakeup_;
@@ -88,14 +92,13 @@ class Session {
   std::unique_ptr<Tunnel> tunnel_;
 
   Phase phase_ = Phase::magic;
-  std::vector<Slice> handover_;    // input that a tunnel would have to pass on first
-  std::int64_t heartbeat_ms_ = 0;  // from the client's IDENTIFY
-  bool negotiates_ = false;        // the same: it expects the JSON reply
-  bool fails_all_ = false;         // the same: its fails_all_on_error
-  bool wants_tls_ = false;         // the same
-  nsq::Negotiated granted_;        // the same: what a Broker with default limits would grant
-  bool streaming_ = false;         // the parser is inside the body of a publish
-  bool batched_ = false;           // that publish is an MPUB
+  std::vector<Slice> handover_;  // input that a tunnel would have to pass on first
+  nsq::Identify wish_;           // the client's IDENTIFY
+  std::optional<Agreement::Wait> wait_;
+  bool fails_all_ = false;  // its fails_all_on_error
+  bool streaming_ = false;  // the parser is inside the body of a publish
+  bool batched_ = false;    // that publish is an MPUB
+  bool asking_ = false;     // It has dialled for all that wait for the Agreement.
   bool finishing_ = false;
   bool in_doubt_ = false;              // an E_AMBIGUOUS was sent
   bool mute_ = false;                  // nothing more is sent, and the connection ends

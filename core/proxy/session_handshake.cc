@@ -1,7 +1,8 @@
-// A client's IDENTIFY, TLS and AUTH. Each is answered once a Broker has taken it, and no heartbeat is sent meanwhile, because the
-// client takes the next frame for the reply. If that Broker does not agree to be followed, the connection becomes a tunnel.
+// A client's IDENTIFY, TLS and AUTH. No heartbeat is sent while one of them waits, because the client takes the next frame for
+// the reply. If the Broker that is asked does not agree to be followed, the connection becomes a tunnel.
 #include <utility>
 
+#include "core/io/handshake_log.h"
 #include "core/proxy/session.h"
 
 namespace rq::proxy {
@@ -11,22 +12,20 @@ void Session::on_identify(Instant now) {
   nsq::Identify wish;
   const bool decoded = nsq::decode_identify(text_of(body.bytes()), wish);
   const bool compresses = wish.feature_negotiation && (wish.snappy || wish.deflate);
-  wants_tls_ = wish.feature_negotiation && wish.tls_v1;
-  if (!decoded || compresses || (wants_tls_ && !context_.limits.ends_tls))
-    return begin_handover({client_.head(), std::move(body)});
+  const bool tls = wish.feature_negotiation && wish.tls_v1;
+  if (!decoded || compresses || (tls && !context_.limits.ends_tls)) return begin_handover({client_.head(), std::move(body)});
   handover_ = {client_.head(), std::move(body)};
   first_command_by_ = Instant::never();
-  heartbeat_ms_ = wish.heartbeat_interval;
-  negotiates_ = wish.feature_negotiation;
   fails_all_ = wish.fails_all_on_error;
-  granted_ = nsq::negotiate(wish, {}, {}).value_or(nsq::Negotiated{});
-  if (!wants_tls_) greet_by_ = now + kGreetingNs;
+  greet_by_ = now + (tls ? kPolicy.patience_ns : kGreetingNs);
   client_.start_heartbeats(-1, now);
   wish.follows_auth = true;
-  wish.follows_tls = wants_tls_;
-  router_.identify(std::move(wish));
-  router_.require_connection();
+  wish.follows_tls = tls;
+  wish_ = std::move(wish);
   phase_ = Phase::greeting;
+  if (tls) return;
+  router_.identify(wish_);
+  router_.require_connection();
 }
 
 void Session::on_auth(Instant now) {
@@ -38,7 +37,7 @@ void Session::on_auth(Instant now) {
 }
 
 bool Session::shake_hands(Instant now) {
-  if (phase_ == Phase::greeting) return greet(now);
+  if (phase_ == Phase::greeting) return wish_.follows_tls ? offer_tls(now) : greet(now);
   if (phase_ == Phase::securing) return secure(now);
   return phase_ == Phase::authenticating && authenticate(now);
 }
@@ -46,34 +45,87 @@ bool Session::shake_hands(Instant now) {
 void Session::resume(std::string_view response, Instant now) {
   phase_ = Phase::commands;
   client_.respond(response);
-  client_.start_heartbeats(heartbeat_ms_, now);
+  client_.start_heartbeats(wish_.heartbeat_interval, now);
 }
 
-// Without TLS the proxy answers in a Broker's place when that takes too long. If the Broker that is found later requires AUTH
-// after all, or refuses the client's settings, the connection ends.
+// Every IDENTIFY or AUTH that a Broker refuses, or that finds none, ends here.
+void Session::turn_away() {
+  phase_ = Phase::commands;
+  greet_by_ = Instant::never();
+  wait_.reset();
+  for (const auto* reply : {&router_.greeting(), &router_.auth_reply()})
+    if (*reply && (*reply)->error) return stop((*reply)->text);
+  stop(std::string(kNoBroker));
+}
+
+void Session::fail_tls() {
+  ++context_.counters.failed_handshakes;
+  io::log_failed_handshake(context_.host.log, context_.host.net.info(client_.socket.stream()).address,
+                           client_.socket.input_end());
+  cut();
+}
+
+// The proxy answers in a Broker's place when that takes too long. If the Broker that is found later requires AUTH after all, or
+// refuses the client's settings, the connection ends.
 bool Session::greet(Instant now) {
-  if (!router_.identified()) {
+  const auto& greeting = router_.greeting();
+  if (!greeting && now < greet_by_) return false;
+  greet_by_ = Instant::never();
+  handover_.clear();
+  if (greeting && greeting->error) {
+    turn_away();
+  } else if (!wish_.feature_negotiation) {
+    resume(nsq::kOk, now);
+  } else if (greeting) {
+    resume(greeting->text, now);
+  } else {
+    nsq::Negotiated granted = nsq::negotiate(wish_, {}, {}).value_or(nsq::Negotiated{});
+    granted.followed = false;
+    resume(nsq::identify_reply(granted, {.auth_required = context_.auth_required}), now);
+  }
+  return true;
+}
+
+// Only the client that asks for all has a Router at work. It waits as long as that does, so that each of its dials has a result.
+bool Session::offer_tls(Instant now) {
+  if (router_.identified()) {
+    const auto& greeting = router_.greeting();
+    if (!greeting && !router_.gave_up()) return false;
+    greeting && !greeting->error ? begin_tls(greeting->text) : turn_away();
+    return true;
+  }
+  if (wait_ && (asking_ || wait_->declined())) {
+    wait_.reset();
+    if (asking_) context_.agreement.decline();
+    greet_by_ = Instant::never();
     phase_ = Phase::handover;
     return false;
   }
-  const auto& greeting = router_.greeting();
-  const bool stranded = wants_tls_ && router_.gave_up();
-  if (!greeting && !stranded && now < greet_by_) return false;
-  greet_by_ = Instant::never();
-  handover_.clear();
-  if (stranded || (greeting && greeting->error)) {
-    phase_ = Phase::commands;
-    stop(greeting ? greeting->text : std::string(kNoBroker));
-  } else if (wants_tls_) {
-    phase_ = Phase::securing;
-    client_.respond(greeting->text);
-    client_.queue_output();
-  } else if (negotiates_) {
-    resume(greeting ? greeting->text : nsq::identify_reply(granted_, {.auth_required = context_.auth_required}), now);
-  } else {
-    resume(nsq::kOk, now);
+  if (const auto reply = context_.agreement.reply_to(wish_)) {
+    router_.identify(wish_, reply->auth_required);
+    begin_tls(reply->text);
+    return true;
   }
+  if (now >= greet_by_) {
+    turn_away();
+    return true;
+  }
+  if (!wait_) wait_.emplace(context_.agreement, wakeup_);
+  if (!wait_->asks()) return false;
+  asking_ = true;
+  greet_by_ = Instant::never();
+  router_.identify(wish_);
+  router_.require_connection();
   return true;
+}
+
+void Session::begin_tls(std::string_view reply) {
+  phase_ = Phase::securing;
+  greet_by_ = Instant::never();
+  wait_.reset();
+  handover_.clear();
+  client_.respond(reply);
+  client_.queue_output();
 }
 
 // Whatever the client has sent behind its IDENTIFY belongs to TLS, and is never taken for a command.
@@ -86,6 +138,7 @@ bool Session::secure(Instant now) {
   if (now >= greet_by_) cut();
   if (!socket.has_tls() || socket.connecting()) return false;
   greet_by_ = Instant::never();
+  if (!router_.connected()) router_.require_connection();
   resume(nsq::kOk, now);
   return true;
 }
@@ -102,8 +155,7 @@ bool Session::authenticate(Instant now) {
     return true;
   }
   if (reply || router_.gave_up() || router_.halted()) {
-    phase_ = Phase::commands;
-    stop(reply ? reply->text : std::string(kNoBroker));
+    turn_away();
     return true;
   }
   if (handover_.empty() || !router_.connected()) return false;

@@ -2,10 +2,12 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 
 #include "core/access/watch.h"
 #include "core/base/byte_budget.h"
 #include "core/base/histogram.h"
+#include "core/proxy/agreement.h"
 #include "core/proxy/balancer.h"
 
 namespace rq::proxy {
@@ -52,6 +54,11 @@ struct TcpContext {
   access::Watch access{host, {limits.connections_max, "--max-connections", "--tls-cert-file"}};
   std::uint32_t tls_dials = 0;  // connections to Brokers that have not finished their TLS handshake
   bool auth_required = false;   // by the latest reply of a Broker to IDENTIFY
+  Agreement agreement;
+  struct {
+    std::uint64_t node_id = 0;
+    std::string cause;  // empty: there was none, or that Broker has passed one since
+  } failed_broker_tls;  // the last TLS handshake with a Broker that failed
 };
 
 }  // namespace rq::proxy

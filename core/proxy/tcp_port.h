@@ -41,7 +41,7 @@ class TcpPort {
     for (const io::StreamId client : listener_.take_accepted()) accept(client, now.mono);
     context_.access.tick(listener_, now);
     listener_.settle(now);
-    for (const std::uint32_t slot : due_) run(slot, now.mono);
+    for (std::size_t done = 0; done < due_.size();) run(due_[done++], now.mono);  // A session can wake others.
     due_.clear();
   }
   Instant next_deadline() const { return due_.empty() ? std::min(listener_.next_deadline(), deadlines_.earliest()) : Instant{}; }

@@ -23,7 +23,7 @@ struct Handshake {
   std::int64_t reply_ns = 0;
   bool heartbeats = false;  // the IDENTIFY leaves them on
   bool tls = false;
-  std::optional<bool> auth_required{};  // by the first Broker, which every later one has to match
+  std::optional<bool> auth_required{};  // as the client was told, which every Broker has to match
   Slice auth{};                         // the client's AUTH with its secret
   std::int64_t auth_ns = 0;
 };

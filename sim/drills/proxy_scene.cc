@@ -7,7 +7,7 @@ namespace rq::sim::drills {
 ProxyScene::ProxyScene(World& its_world)
     : Scene(its_world),
       proxy(world, "proxy", spare_disk,
-            [this](io::Host& host, io::Turn&) { return std::make_unique<proxy::Proxy>(host, options); }),
+            [this](io::Host& host, io::Turn&) { return std::make_unique<proxy::Proxy>(equip ? equip(host) : host, options); }),
       discovery_(world, "discovery", spare_disk, [this](io::Host& host, io::Turn&) {
         discovery::Options found;
         for (const Node& node : nodes) found.brokers.insert(node.name + ":4151");

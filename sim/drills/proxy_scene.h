@@ -45,6 +45,7 @@ class ProxyScene : public Scene {
   Number avoidances() const { return lines("proxy broker_avoided"); }
 
   proxy::Options options;
+  std::function<io::Host&(io::Host&)> equip;  // If set, it gives the proxy another Host.
   std::deque<Node> nodes;
   std::deque<WebServer> caches;
   std::array<Responses, 2> cached;

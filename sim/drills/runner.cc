@@ -6,7 +6,7 @@
 
 #include "core/base/check.h"
 #include "sim/drills/broker_scene.h"
-#include "sim/drills/proxy_scene.h"
+#include "sim/drills/secured_scene.h"
 #include "sim/plants/planted.h"
 
 namespace rq::sim::drills {
@@ -109,7 +109,11 @@ namespace rq::sim::drills {
   X(ProxyScene, a_stranger_is_not_believed) \
   X(ProxyScene, a_client_does_not_read) \
   X(ProxyScene, a_tunnel_finds_a_broker) \
-  X(ProxyScene, a_tunnel_closes_when_it_is_quiet)
+  X(ProxyScene, a_tunnel_closes_when_it_is_quiet) \
+  X(SecuredScene, no_tls_handshake_waits_for_a_dial) \
+  X(SecuredScene, the_reply_with_tls_is_that_of_a_broker) \
+  X(SecuredScene, tls_clients_wait_while_no_broker_serves) \
+  X(SecuredScene, secrets_stay_inside_verified_tls)
 // clang-format on
 
 #define RQ_DECLARE_DRILL(Stage, name) void name(Stage& s);

@@ -147,7 +147,7 @@ def java_client():
 
 @functools.cache
 def client(library, mode):
-    """A library's program under a memory limit. The modes are cases, lookup, steady and windows."""
+    """A library's program under a memory limit. The modes are cases, lookup, steady and windows, and for go-nsq storm."""
     if library == "pynsq":
         return (*MEMORY_LIMIT, *python_client(), str(HERE / "python" / (mode + ".py")))
     return (*MEMORY_LIMIT, *{"go-nsq": go_client, "nsqjs": node_client, "nsq-j": java_client}[library](), mode)

@@ -119,11 +119,12 @@ TEST_P(Secured, AfterADenialTheConnectionStaysUntilATunnelWouldClose) {
 TEST_P(Secured, NobodyMovesToTheOtherKindOfBrokerAndAConnectionClosesWhenOnlyThatIsLeft) {
   add();
   add([](auto& security) { security.auth_http_addresses.clear(); });
-  sim::Client &secured = log_in(), &open = identify();
+  sim::Client& secured = log_in();
   list({});
   EXPECT_FALSE(secured.wait_closed(3'000));
   list({all[1]});
   EXPECT_TRUE(secured.wait_closed(1'000));
+  sim::Client& open = identify();
   EXPECT_EQ(publish(open, "m"), "OK");
   list({all[0]});
   EXPECT_TRUE(open.wait_closed(1'000));
@@ -163,13 +164,20 @@ TEST_P(Secured, SubMakesATunnelOrNamesDiscoveryAndOtherErrorsAreTheBrokers) {
 
 TEST_P(Secured, AStormOfTlsClientsTakesTurns) {
   add();
-  begin({.ends_tls = true}, 1 << 20);
-  real[0].process().stand_still(kSecond);
-  for (int i = 0; i < 50; ++i)
-    connect().send(sim::identify_command(fmt::format(R"({{"feature_negotiation":true,"tls_v1":{}}})", GetParam())));
+  identify().close();
+  world.run_for(kSecond);
+  real[0].process().stand_still(2 * kSecond);
+  for (int i = 0; i < 50; ++i) {
+    if (GetParam()) {
+      identify();
+    } else {
+      connect().send(sim::identify_command("{}"));
+    }
+  }
   world.run_for(500 * kMillisecond);
   EXPECT_EQ(connections_to(0), GetParam() ? Router::kTlsDialsMax : 50u);
-  for (sim::Client& client : clients) EXPECT_EQ(client.answer(1'500).type, 0);
+  world.run_for(3 * kSecond);
+  EXPECT_EQ(connections_to(0), 50u);
 }
 
 TEST_P(Secured, ClearTextBehindIdentifyIsNoCommandOfATlsClient) {

@@ -4,6 +4,7 @@
 //	compat publish --tcp ADDR --topic T --ledger FILE          publishes until the connection dies, one line per acknowledged body
 //	compat produce --tcp ADDR --topic T --ledger FILE --count N  publishes N bodies, each again until it is acknowledged
 //	compat steady  --tcp ADDR --topic T                        publishes without retries, prints acknowledged bodies and errors
+//	compat storm   --tcp ADDR --topic T --count N              connects N producers at once, and prints how long they take to publish
 //	compat windows                                             publishes what tests/cluster/refusals_test.py orders on its standard input
 //	compat drain   --tcp ADDR --topic T --ledger FILE          consumes until every line of the ledger has arrived
 //	compat lookup  --lookup ADDR --topic T --count N           finds the server by a nsqlookupd, consumes and prints N bodies
@@ -57,7 +58,7 @@ var cases = []testCase{
 
 func main() {
 	if len(os.Args) < 2 {
-		fmt.Fprintln(os.Stderr, "usage: compat cases|publish|produce|steady|windows|drain|lookup --tcp ADDR ..., or ledger|operational-ledger ...")
+		fmt.Fprintln(os.Stderr, "usage: compat cases|publish|produce|steady|storm|windows|drain|lookup --tcp ADDR ..., or ledger|operational-ledger ...")
 		os.Exit(2)
 	}
 	flags := flag.NewFlagSet(os.Args[1], flag.ExitOnError)
@@ -74,7 +75,7 @@ func main() {
 	key := flags.String("tls-key", "", "its key")
 	ledger := flags.String("ledger", "", "file of publish and drain")
 	lookup := flags.String("lookup", "", "HTTP address of a nsqlookupd")
-	count := flags.Int("count", 0, "messages of produce and lookup")
+	count := flags.Int("count", 0, "messages of produce and lookup, or producers of storm")
 	flags.Parse(os.Args[2:])
 	if err := over.load(*ca, *cert, *key); err != nil {
 		fmt.Fprintln(os.Stderr, err)
@@ -89,6 +90,8 @@ func main() {
 		os.Exit(publishAll(*tcp, *topic, *ledger, *count))
 	case "steady":
 		os.Exit(publishSteadily(*tcp, *topic))
+	case "storm":
+		os.Exit(publishInStorm(*tcp, *topic, *count))
 	case "windows":
 		os.Exit(publishWindows())
 	case "drain":
