@@ -82,8 +82,8 @@ class Session {
   bool secure(Instant now);
   bool authenticate(Instant now);
   void resume(std::string_view response, Instant now);
-  void turn_away();
-  void fail_tls();
+  void turn_away(Instant now);
+  void fail_tls(Instant now);
 
   TcpContext& context_;
   Wakeup& wakeup_;

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "core/io/handshake_log.h"
+#include "core/nsq/rejections.h"
 #include "core/proxy/session.h"
 
 namespace rq::proxy {
@@ -48,20 +49,29 @@ void Session::resume(std::string_view response, Instant now) {
   client_.start_heartbeats(wish_.heartbeat_interval, now);
 }
 
-// Every IDENTIFY or AUTH that a Broker refuses, or that finds none, ends here.
-void Session::turn_away() {
+// Every IDENTIFY or AUTH that a Broker refuses, or that finds none, ends here. The Router has recorded the second kind.
+void Session::turn_away(Instant now) {
   phase_ = Phase::commands;
   greet_by_ = Instant::never();
   wait_.reset();
-  for (const auto* reply : {&router_.greeting(), &router_.auth_reply()})
-    if (*reply && (*reply)->error) return stop((*reply)->text);
+  for (const auto* reply : {&router_.greeting(), &router_.auth_reply()}) {
+    if (!*reply || !(*reply)->error) continue;
+    const std::string& error = (*reply)->text;
+    const std::string code = error.substr(0, error.find(' '));
+    const std::string peer = context_.host.net.info(client_.socket.stream()).address;
+    const std::string cause = code == "E_UNAUTHORIZED" ? "the client's secret was denied" : "a Broker answered " + code;
+    const bool of_broker = code == "E_AUTH_FAILED" || nsq::is_rejection(code);
+    context_.access.refused({peer, cause, of_broker ? access::Blame::server : access::Blame::client, wish_.follows_tls}, now);
+    return stop(error);
+  }
   stop(std::string(kNoBroker));
 }
 
-void Session::fail_tls() {
+void Session::fail_tls(Instant now) {
   ++context_.counters.failed_handshakes;
-  io::log_failed_handshake(context_.host.log, context_.host.net.info(client_.socket.stream()).address,
-                           client_.socket.input_end());
+  const std::string peer = context_.host.net.info(client_.socket.stream()).address;
+  const std::string_view cause = io::log_failed_handshake(context_.host.log, peer, client_.socket.input_end());
+  context_.access.refused({peer, cause, access::Blame::either_side, true}, now);
   cut();
 }
 
@@ -73,7 +83,7 @@ bool Session::greet(Instant now) {
   greet_by_ = Instant::never();
   handover_.clear();
   if (greeting && greeting->error) {
-    turn_away();
+    turn_away(now);
   } else if (!wish_.feature_negotiation) {
     resume(nsq::kOk, now);
   } else if (greeting) {
@@ -91,7 +101,7 @@ bool Session::offer_tls(Instant now) {
   if (router_.identified()) {
     const auto& greeting = router_.greeting();
     if (!greeting && !router_.gave_up()) return false;
-    greeting && !greeting->error ? begin_tls(greeting->text) : turn_away();
+    greeting && !greeting->error ? begin_tls(greeting->text) : turn_away(now);
     return true;
   }
   if (wait_ && (asking_ || wait_->declined())) {
@@ -107,7 +117,7 @@ bool Session::offer_tls(Instant now) {
     return true;
   }
   if (now >= greet_by_) {
-    turn_away();
+    turn_away(now);
     return true;
   }
   if (!wait_) wait_.emplace(context_.agreement, wakeup_);
@@ -155,7 +165,7 @@ bool Session::authenticate(Instant now) {
     return true;
   }
   if (reply || router_.gave_up() || router_.halted()) {
-    turn_away();
+    turn_away(now);
     return true;
   }
   if (handover_.empty() || !router_.connected()) return false;

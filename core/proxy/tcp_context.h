@@ -2,7 +2,6 @@
 #pragma once
 
 #include <cstdint>
-#include <string>
 
 #include "core/access/watch.h"
 #include "core/base/byte_budget.h"
@@ -55,10 +54,6 @@ struct TcpContext {
   std::uint32_t tls_dials = 0;  // connections to Brokers that have not finished their TLS handshake
   bool auth_required = false;   // by the latest reply of a Broker to IDENTIFY
   Agreement agreement;
-  struct {
-    std::uint64_t node_id = 0;
-    std::string cause;  // empty: there was none, or that Broker has passed one since
-  } failed_broker_tls;  // the last TLS handshake with a Broker that failed
 };
 
 }  // namespace rq::proxy

@@ -101,10 +101,7 @@ void Upstream::authenticate(const Handshake& handshake, Instant now) {
 }
 
 void Upstream::send_auth(Instant now) {
-  if (std::exchange(dials_tls_, false)) {
-    --context_.tls_dials;
-    if (context_.failed_broker_tls.node_id == broker_.node_id) context_.failed_broker_tls = {};
-  }
+  if (std::exchange(dials_tls_, false)) --context_.tls_dials;
   RQ_CHECK(socket.has_tls() == handshake_.tls);
   if (handshake_.auth.empty()) return become_ready(now);
   RQ_CHECK(followed_);
@@ -130,7 +127,6 @@ void Upstream::become_ready(Instant now) {
 void Upstream::end(std::string cause, Instant now, End how) {
   if (state_ == State::ended) return;
   if (state_ != State::ready) context_.counters.connects.add_us(static_cast<std::uint64_t>((now - began_) / kMicrosecond));
-  if (state_ == State::securing) context_.failed_broker_tls = {broker_.node_id, cause};
   state_ = State::ended;
   how_ = how;
   cause_ = std::move(cause);
