@@ -100,7 +100,8 @@ class JointTrial final : public cluster::DiagnosisTrial {
     return {pod, [host = site_.broker(pod)->config().node.broadcast_address] { return host; }};
   }
   Server proxy_server(const std::string& pod) {
-    return {pod, [host = process_of(pod).ip()] { return host; }};
+    // A Pod gets a new address when its Node has restarted.
+    return {pod, [this, pod] { return site_.k8s().process(pod) != nullptr ? process_of(pod).ip() : pod; }};
   }
 
   bool settle() {

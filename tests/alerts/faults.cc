@@ -61,7 +61,6 @@ TEST_F(Scraped, a_failed_sync) {
   begin();
   disk("q-1").faults.sync_fail = 1024;
   EXPECT_NE(post("q-1", "/pub?topic=t", "m"), 200);
-  outage({"storage_unhealthy"}, true);
   disk("q-1").faults.sync_fail = 0;
   watch(2);
   fires({"StorageErrors q-1", "BrokerRestarted q-1"});
@@ -212,7 +211,7 @@ TEST_F(TurnedAway, a_leak_of_connections_at_a_proxy) {
 
 TEST_F(TurnedAway, a_revoked_service_is_no_outage) {
   put("Secret", fmt::format(R"({{"apiVersion":"v1","kind":"Secret","metadata":{{"name":"users"}},
-                                "stringData":{{"users.toml":"[[users]]\nname = 'shop'\nsecrets = ['{}']"}}}})",
+                                "stringData":{{"users.toml":"[[users]]\nname = 'shop'\npublish = ['t']\nsecrets = ['{}']"}}}})",
                             users::hash_text(users::digest_of("s"))));
   begin(R"(,"maxBrokers":1,"usersSecretName":"users")");
   std::vector<std::unique_ptr<sim::Client>> hosts(4);
@@ -301,8 +300,9 @@ TEST_F(Scraped, Topics_at_their_limits) {
 }
 
 TEST_F(Scraped, no_room_for_a_declared_Topic) {
-  begin(R"(,"maxBrokers":1,"maxTopics":1)");
-  change(R"({"topics":[{"name":"declared"}]})");
+  begin(R"(,"maxBrokers":1,"maxTopics":2,"topics":[{"name":"t"}])");
+  publish("q-0", "undeclared");
+  change(R"({"topics":[{"name":"t"},{"name":"declared"}]})");
   watch(4);
   outage({"topics_not_created"});
   fires({"TopicsNotCreated q-0"});

@@ -10,6 +10,8 @@ from tests.support import ROOT
 from tests.support.report import Report
 
 SAMPLE = re.compile(r"(\w+)(?:\{(.*)\})? (\S+)")
+# In these states a Broker refuses the request of `doctor`, which therefore reports `broker_unreachable`.
+CONSOLE_ONLY = {"broker_not_ready", "storage_unhealthy"}
 FIRED = ('group by (alertname, named) (label_replace(max_over_time(ALERTS{alertstate="firing"}[1d]), '
          '"named", "$1", "pod", "(q-[0-9]+)"))')
 
@@ -56,7 +58,7 @@ def main() -> None:
         done = subprocess.run([ROOT / "build" / "dev" / "bin" / "alert_faults", f"--gtest_filter=*{pattern}*", "--gtest_brief=1"],
                               cwd=folder, capture_output=True, text=True, timeout=1800)
         report.check("the faults take place", [] if done.returncode == 0 else [done.stdout + done.stderr])
-        unheard = set() if pattern else set((folder / "critical-codes").read_text().split())
+        unheard = set() if pattern else set((folder / "critical-codes").read_text().split()) - CONSOLE_ONLY
         for path in sorted(folder.glob("*.scrapes")):
             scrapes = path.read_text()
             unheard -= outages_with_alerts(scrapes)

@@ -41,11 +41,10 @@ class Scraped : public Incident {
   void fires(std::initializer_list<const char*> alerts) {
     for (const char* alert : alerts) file_ << "# FIRES " << alert << "\n";
   }
-  // The real `doctor` must report these as critical now, and nothing else. A finding that lasts only for a moment needs `hurry`.
-  void outage(const std::set<std::string>& codes, bool hurry = false) {
+  // The real `doctor` must report these as critical now, and nothing else.
+  void outage(const std::set<std::string>& codes) {
     const std::string name = fmt::format("shell-{}", world.now().ns);
-    ctl::Command command{.action = ctl::Action::doctor, .name = "q", .format = ctl::Format::json};
-    if (hurry) command.interval_ns = kMillisecond;
+    const ctl::Command command{.action = ctl::Action::doctor, .name = "q", .format = ctl::Format::json};
     sim::ProgramProcess shell(world, name, world.make_disk(name),
                               [&](io::Host& host, io::Turn&) { return std::make_unique<ctl::Ctl>(host, k8s.config(), command); });
     std::string output;
@@ -74,8 +73,9 @@ class Scraped : public Incident {
   }
   int post(std::string_view pod, std::string_view target, std::string_view body = "") {
     const std::string token = from_base64(kube::text_at(*k8s.find("Secret", "q-auth"), {"data", "admin-token"})).value();
-    return ask(process(pod).ip() + ":4151", sim::http_request("POST", target, body, {{"Authorization", "Bearer " + token}}))
-        .status;
+    const std::string request =
+        sim::http_request("POST", target, body, {{"Authorization", "Bearer " + token}, {"Content-Type", "application/json"}});
+    return ask(process(pod).ip() + ":4151", request).status;
   }
 
   void scrape() {

@@ -68,7 +68,7 @@ def publishes_with_tls(port, ca, seconds=30):
 
 def doctor(cluster, *flags):
     """The findings by their subject and code, and the warnings."""
-    done = cluster.ctl("doctor", "--interval", "100ms", "-o", "json", *flags, status=None)
+    done = cluster.ctl("doctor", "--interval", "1s", "-o", "json", *flags, status=None)
     findings = {(one["subject"], one["code"]): one for one in json.loads(done.stdout)["findings"]}
     assert done.returncode == (1 if findings else 0)
     return findings, done.stderr.decode()
