@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include <csignal>
 #include <cstdio>
 
 #include "core/base/check.h"
@@ -39,11 +40,14 @@ io::End run(real::Runtime& ports, io::Program& program, const RunOptions& option
   io::ProgramShard shard(program);
   if (options.server) {
     // Never destroyed: another SIGTERM does not cut off the last lines.
-    auto* signals = new real::StopSignals(ports.loop(), [&](int signal) {
+    auto* signals = new real::StopSignals(ports.loop(), [&, had_terminal = real::has_terminal()](int signal) {
+      if (signal == SIGHUP && !had_terminal)
+        return ports.log().log(io::Level::info, "sighup_ignored",
+                               "reason=\"files such as certificates reload by themselves, and other settings need a restart\"");
       ports.log().log(io::Level::info, "stop_requested", fmt::format("signal={}", signal));
       program.request_stop();
     });
-    static_cast<void>(signals);
+    if (options.catches_hangup) signals->add_hangup();
   }
   Instant next = options.each_second ? ports.loop().now() : Instant::never();
   while (program.ended() == nullptr) {

@@ -28,6 +28,8 @@ real::Runtime& real_ports(real::RuntimeOptions options);
 struct RunOptions {
   // A server stops gracefully at SIGTERM and SIGINT, and its log says so and how it ended. Anything else is killed by them.
   bool server = true;
+  // SIGHUP stops a server like SIGTERM if it has a terminal. Without one, somebody expects a reload, so the server goes on.
+  bool catches_hangup = true;
   std::function<void()> each_second{};  // between two turns
 };
 

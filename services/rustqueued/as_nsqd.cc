@@ -155,7 +155,7 @@ int run_as_nsqd(std::string_view program, std::span<const std::string> words) {
                                        translated->folder, data_path));
   if (const auto wrong = wrong_directory(data_path, {})) return fatal(*options, *wrong);
   if (translated->shortage) return fatal(*options, *translated->shortage);
-  const io::End end = serve(loaded, nsqd_log(*options));
+  const io::End end = serve(loaded, nsqd_log(*options), {.catches_hangup = false});  // SIGHUP kills nsqd.
   return end.status == 0 ? 0 : fatal(*options, end.reason, end.status);
 }
 

@@ -116,7 +116,7 @@ void log_volume(real::StdoutLog& log, const broker::Config::Storage& storage) {
 
 }  // namespace
 
-io::End serve(const Loaded& loaded, real::LogOptions log) {
+io::End serve(const Loaded& loaded, real::LogOptions log, const RunOptions& run_options) {
   const broker::Config& config = loaded.config;
   const std::optional<std::string> owner_lost = keep_owner(config.storage.data_path);
   broker::Process process{real::process_id(), real::raise_file_limit(), &parse_topics_file};
@@ -165,7 +165,7 @@ io::End serve(const Loaded& loaded, real::LogOptions log) {
   located.storage.volume_id = volume_id_of(config.storage.data_path);
   auto* broker = new broker::Broker(ports.host(), ports.turn(), located, process);  // never destroyed, see run()
   if (broker::starts_drained(config_environment())) broker->set_drain(true, false);
-  return run(ports, *broker);
+  return run(ports, *broker, run_options);
 }
 
 }  // namespace rq::service
