@@ -131,6 +131,10 @@ void Ctl::take_failure(const kube::Failure& failure, Now now) {
   if (step_ == Step::others) return on_others({});
   // Where else there is one is worth a look.
   if (step_ == Step::queue && missing) return ask(Step::others, {.verb = Verb::list, .resource = api::kRustQueues}, now);
+  // A user who has a token for publishing needs no access to the Secret.
+  if (step_ == Step::secret && failure.kind == Kind::denied && command_.action == Action::publish &&
+      !command_.tokens.admin.empty())
+    return find_brokers(now);
   if (step_ == Step::secret && missing)
     return end(1, fmt::format("{}: the Secret with the Brokers' tokens is missing; the operator creates it", failure.message));
   if (failure.may_have_happened) why += "; the change may have been applied: check with `status -o json`";

@@ -112,7 +112,7 @@ std::vector<FileFlag> file_flags(CtlWords& words) {
       {"--token-file", "RUSTQUEUE_TOKEN_FILE", words.files.token, "File with the admin token",
        ", then the Secret or the token of scripts/run"},
       {"--publish-token-file", "RUSTQUEUE_PUBLISH_TOKEN_FILE", words.files.publish_token, "File with the token for pub",
-       ", then the Secret"},
+       ", then the Secret, then --token-file"},
       {"--console-token-file", "RUSTQUEUE_CONSOLE_TOKEN_FILE", words.files.console_token, "File with the token for doctor",
        ", then the Secret"},
       {"--tls-ca", "RUSTQUEUE_TLS_CA", own.ca_file, "Use TLS on the NSQ port, and trust this CA there and for https:// Brokers"},

@@ -82,5 +82,25 @@ TEST_F(Secured, PubShowsThePublishToken) {
   EXPECT_NE(pod.heads.back().find("X-RustQueue-Token: the producer\r\n"), std::string::npos);
 }
 
+TEST_F(Secured, PubFallsBackToTheTokenFileOnlyIfItMayNotReadTheSecret) {
+  sim::WebServer& pod = add_web_pod("rustqueue-0", sim::WebServer::document("OK"));
+  put("rustqueues", "rustqueue", R"({"spec":{"image":"i","requireCredentials":true}})");
+  put_secret("rustqueue-auth", {{"publish-token", "the producer"}});
+  tokens.admin = "the user";
+  EXPECT_EQ(run("pub orders hello").status, 0);
+  EXPECT_NE(pod.heads.at(0).find("X-RustQueue-Token: the producer\r\n"), std::string::npos);
+
+  put("roles", "publisher", R"({"rules":[{"apiGroups":["*"],"resources":["rustqueues","pods","pods/proxy"],"verbs":["*"]}]})");
+  put("rolebindings", "publisher",
+      R"({"roleRef":{"apiGroup":"rbac.authorization.k8s.io","kind":"Role","name":"publisher"},
+          "subjects":[{"kind":"User","name":"jane"}]})");
+  kube.headers.add("Impersonate-User", "jane");
+  const Result result = run("pub orders hello");
+  EXPECT_EQ(result.status, 0) << result.err;
+  EXPECT_NE(pod.heads.back().find("X-RustQueue-Token: the user\r\n"), std::string::npos);
+  tokens.admin.clear();
+  EXPECT_NE(run("pub orders hello").err.find("secrets"), std::string::npos);
+}
+
 }  // namespace
 }  // namespace rq::ctl::test

@@ -21,6 +21,17 @@ def test_new_user_replaces_no_file_and_leaves_none_after_an_error(workspace):
     assert {path.name: path.read_text() for path in workspace.folder.iterdir()} == {"taken.secret": "kept"}
 
 
+def test_pub_falls_back_to_the_token_file(workspace):
+    entries = [run(workspace, "rustqueuectl", "new-user", name, "--publish", name).stdout for name in ("shop", "mail")]
+    cluster = Cluster(workspace, {"security": {"users_file": workspace.file("users.toml", "".join(entries))}}, 1)
+    shop, mail = (str(workspace.folder / name) for name in ("shop.token", "mail.token"))
+    assert b"--token-file" in cluster.ctl("pub", "shop", "refused", status=1).stderr
+    cluster.ctl("pub", "shop", "one", "--token-file", shop)
+    cluster.ctl("pub", "mail", "refused", "--token-file", shop, status=1)
+    cluster.ctl("pub", "mail", "one", "--token-file", shop, "--publish-token-file", mail)
+    assert {name: topic["published_count"] for name, topic in cluster.brokers[0].stats().items()} == {"shop": 1, "mail": 1}
+
+
 def test_a_rotation_shows_which_secret_is_in_use(workspace):
     entry = run(workspace, "rustqueuectl", "new-user", "--publish", "t,logs.*", "app", "--admin").stdout
     added = run(workspace, "rustqueuectl", "new-secret", "second").stdout.strip()

@@ -85,7 +85,8 @@ void Publish::send_batch(Now now) {
   const std::size_t most = command_.defer_ms > 0 ? 1 : std::min(messages_.size(), kBatchMessagesMax);  // only /pub can defer
   for (in_flight_ = 1; in_flight_ < most && bytes + messages_[in_flight_].size() <= kBatchBytesMax; ++in_flight_)
     bytes += messages_[in_flight_].size();
-  Question request{.method = "POST", .token = session_.tokens.publish, .limit_ns = 60 * kSecond, .repeatable = false};
+  const std::string& token = session_.tokens.publish.empty() ? session_.command.tokens.admin : session_.tokens.publish;
+  Question request{.method = "POST", .token = token, .limit_ns = 60 * kSecond, .repeatable = false};
   if (in_flight_ == 1) {
     request.target = target_of("/pub", {{"topic", command_.argument},
                                         {"defer", command_.defer_ms > 0 ? std::to_string(command_.defer_ms) : ""},

@@ -23,7 +23,7 @@ bool is_refused_for_now(std::string_view code) {
 
 std::string_view advice_for(const Answer& answer, const Command& command) {
   if (answer.status == 401 && command.action == Action::publish)
-    return "; name the publish token's file with --publish-token-file";
+    return "; name the publish token's file with --publish-token-file, or a user's with --token-file";
   if (answer.status == 401 && command.action == Action::doctor)
     return "; name the Console token's file with --console-token-file";
   if (answer.status == 401 && !on_kubernetes(command)) return "; name the admin token's file with --token-file";
