@@ -2,8 +2,19 @@
 'use strict';
 const { readFileSync } = require('node:fs');
 const { parseArgs } = require('node:util');
+const { NSQDConnection } = require('nsqjs');
 
 const FLAGS = ['tls-ca', 'tls-cert', 'tls-key', 'auth-secret-file']; // Each names a file.
+
+// nsqjs sends its secret even to a Broker that does not ask for it, and that Broker closes the connection. With this, each
+// connection has the secret only if its Broker asks, so one process works while the Brokers are secured one by one.
+const { connect } = NSQDConnection.prototype;
+NSQDConnection.prototype.connect = function () {
+  const { authSecret } = this.config;
+  const get = () => (this.statemachine.identifyResponse?.auth_required ? authSecret : null);
+  this.config = Object.create(this.config, { authSecret: { get } });
+  return connect.call(this);
+};
 
 // Returns the other arguments, and the options for a Reader or a Writer.
 function parse() {

@@ -1,5 +1,5 @@
 """Runs each producer and worker of examples/ as it stands, on three Brokers. The failures come from the URL that a worker calls."""
-import json, socket, subprocess, threading
+import json, re, socket, subprocess, threading
 
 import pytest
 
@@ -163,6 +163,72 @@ def test_the_examples_work_on_a_secured_Broker(workspace, commands):
     assert producer.wait() == 0, producer.tail()
     worker = start("worker", "worker", None, "billing", "http://%s/" % site.address, secured.broker.address)
     worker.wait_until("has handled the jobs", lambda: sorted(handled) == [b"one", b"two"]).stop()
+
+
+@pytest.mark.parametrize("drains", [True, False])
+def test_the_examples_work_while_a_running_cluster_is_secured(workspace, commands, drains):
+    """It begins after step 3 of the manual. One producer and one worker have their secret, and run through all of step 4."""
+    file, handled, sent = certificates(str(workspace.folder / "certificates")), set(), []
+    site = Site(lambda _method, _path, _query, body: handled.add(body.decode()) or (200, b""))
+    workspace.callback(site.close)
+    users = new_user(workspace, "app", "--publish", "orders", "--subscribe", "orders/billing")
+    cluster = Cluster(workspace, {"security.tls": {"certificate_file": file("node-1.pem"), "private_key_file": file("node-1.key")}}, 2,
+                      admin_token="the admin")
+    cluster.create("orders", "billing")
+    cluster.add_discovery().wait_healthy()
+    proxy = cluster.add_proxy("--tls-cert-file", file("node-1.pem"), "--tls-key-file", file("node-1.key"), "--broker-ca-file", file("ca.pem"))
+    proxy.wait_for_brokers(2)
+
+    def start(role, *arguments):
+        argv = [*build.MEMORY_LIMIT, *commands[role], "--tls-ca", file("ca.pem"), "--auth-secret-file", "app.secret", "orders", *arguments]
+        return workspace.enter_context(Program(workspace.folder, role, argv, subprocess.PIPE, {"no_proxy": "*"}))
+    producer, worker = start("producer", proxy.tcp_address), start("worker", "billing", "http://%s/" % site.address, cluster.lookup)
+    token = {"Authorization": "Bearer " + (workspace.folder / "app.token").read_text().strip()}
+
+    def jobs_flow(phase):
+        sent.extend(feed(producer, [phase]))
+        for broker in cluster.brokers:
+            sent.append(phase + broker.name)
+            broker.post("/pub?topic=orders", json.dumps({"key": sent[-1], "text": sent[-1]}).encode(), token)
+        producer.wait_until("and the worker handle the jobs " + phase, lambda: handled == set(sent))
+    jobs_flow("before")
+    for broker in cluster.brokers:
+        if drains:
+            broker.drain()
+            proxy.wait_for_brokers(1)
+        broker.stop()
+        sent.extend(feed(producer, ["without " + broker.name]))
+        broker.restart({"security": {"users_file": users}, "security.tls": {"required": True}})
+        proxy.wait_for_brokers(2)
+        jobs_flow("after " + broker.name)
+    assert "E_AUTH_DISABLED" not in producer.output() + worker.output()
+    producer.process.stdin.close()
+    assert producer.wait() == 0, producer.tail()
+    worker.stop()
+
+
+def new_user(workspace, *words):
+    """Returns a users file with this one user."""
+    entry = subprocess.check_output([workspace.programs / "rustqueuectl", "new-user", *words], cwd=workspace.folder, text=True)
+    return workspace.file("users.toml", entry)
+
+
+def test_nsq_tail_works_with_the_grant_and_the_option_of_the_manual(workspace):
+    manual = (ROOT / "docs/security.md").read_text()
+    grant, option = re.search(r"`nsq_tail`\s+needs\s+`(.*?)`", manual)[1], re.search(r"`(-consumer-opt skip_.*?)`", manual)[1]
+    users = new_user(workspace, "reader", "--publish", "orders", "--subscribe", grant)
+    cluster = Cluster(workspace, {"security": {"users_file": users}}, 1, admin_token="the admin")
+    [broker], discovery = cluster.brokers, cluster.add_discovery().wait_healthy()
+    secret, token = ((workspace.folder / name).read_text().strip() for name in ("reader.secret", "reader.token"))
+    broker.create("orders")
+    until("discovery lists the Topic", lambda: discovery.get("/lookup?topic=orders")[0] == 200)
+    for options, leaks in ((option.split(), False), ([], True)):
+        tail = workspace.enter_context(Program(workspace.folder, "tail", [
+            *build.MEMORY_LIMIT, build.nsq_programs()["nsq_tail"], "-topic", "orders", "-lookupd-http-address", cluster.lookup,
+            "-consumer-opt", "auth_secret," + secret, *options]))
+        tail.wait_until("prints a message", lambda tail=tail: "hello\n" in tail.output() or
+                        not broker.post("/pub?topic=orders", b"hello", {"Authorization": "Bearer " + token})).kill()
+        assert ("secret_in_lookup" in discovery.output()) == leaks
 
 
 def test_the_benchmark_and_the_ledger_work_on_a_secured_Broker(workspace):
