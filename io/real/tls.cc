@@ -89,7 +89,8 @@ TlsMachine::TlsMachine(SSL_CTX& context, const std::string* server_name)
   // An address is proved by its own kind of name and never sent.
   if (X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(ssl_), server_name->c_str()) == 1) return;
   ERR_clear_error();
-  failed_ = SSL_set1_host(ssl_, server_name->c_str()) != 1 || SSL_set_tlsext_host_name(ssl_, server_name->c_str()) != 1;
+  failed_ = X509_VERIFY_PARAM_set1_host(SSL_get0_param(ssl_), server_name->c_str(), 0) != 1 ||
+            SSL_set_tlsext_host_name(ssl_, server_name->c_str()) != 1;
 }
 
 TlsMachine::~TlsMachine() { SSL_free(ssl_); }
@@ -198,7 +199,7 @@ std::string TlsMachine::cipher() const {
 std::string TlsMachine::common_name() const {
   X509* peer = SSL_get0_peer_certificate(ssl_);
   if (peer == nullptr) return {};
-  X509_NAME* subject = X509_get_subject_name(peer);
+  const X509_NAME* subject = X509_get_subject_name(peer);
   int at = -1;
   for (int next = at; (next = X509_NAME_get_index_by_NID(subject, NID_commonName, next)) >= 0;) at = next;
   if (at < 0) return {};

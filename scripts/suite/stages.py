@@ -106,6 +106,8 @@ SUITE = (
            *pytest("tests/image", f"tests/package {RELEASE}")),
           prepare="build release", after=("release", "ui"), needs="images"),
     Stage("built", Load.COMPUTES, ("scripts/check --built",), needs="llvm go"),
+    Stage("openssl-4", Load.COMPUTES, ("JOBS=$JOBS python3 -m tests.lint.openssl_4 build/dev",), prepare="build dev rq_base",
+          needs="micromamba debian-12"),
     Stage("plants", Load.COMPUTES, ("JOBS=$JOBS python3 scripts/plants/prove.py",), prepare="build dev rustqueue-sim"),
     Stage("sim", Load.COMPUTES, ("scripts/sim",)),
     Stage("fresh", Load.COMPUTES, ("scripts/sim --fresh", "scripts/suite/unit $(commit_seed) properties"), prepare="build dev"),

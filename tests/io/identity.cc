@@ -14,6 +14,7 @@ namespace {
 
 using Certificate = std::unique_ptr<X509, decltype(&X509_free)>;
 using Key = std::unique_ptr<EVP_PKEY, decltype(&EVP_PKEY_free)>;
+using Name = std::unique_ptr<X509_NAME, decltype(&X509_NAME_free)>;
 using Memory = std::unique_ptr<BIO, decltype(&BIO_free_all)>;
 
 Memory reading(const std::string& text) { return {BIO_new_mem_buf(text.data(), static_cast<int>(text.size())), &BIO_free_all}; }
@@ -46,10 +47,12 @@ Identity make_identity(const IdentityWish& wish) {
   X509_gmtime_adj(X509_getm_notBefore(certificate.get()), -3'600);
   X509_gmtime_adj(X509_getm_notAfter(certificate.get()), static_cast<long>(wish.seconds_left));
   X509_set_pubkey(certificate.get(), key.get());
+  const Name subject(X509_NAME_new(), &X509_NAME_free);
   for (const auto& [field, value] : wish.subject) {
-    RQ_CHECK(X509_NAME_add_entry_by_txt(X509_get_subject_name(certificate.get()), field.c_str(), MBSTRING_UTF8,
+    RQ_CHECK(X509_NAME_add_entry_by_txt(subject.get(), field.c_str(), MBSTRING_UTF8,
                                         reinterpret_cast<const unsigned char*>(value.c_str()), -1, -1, 0) == 1);
   }
+  RQ_CHECK(X509_set_subject_name(certificate.get(), subject.get()) == 1);
   Certificate issuer(nullptr, &X509_free);
   Key signer(nullptr, &EVP_PKEY_free);
   if (wish.issuer != nullptr) {
