@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <set>
 
+#include "io/sim/machine_disk.h"
 #include "sim/drills/broker_scene.h"
 
 namespace rq::sim::drills {
@@ -178,6 +179,48 @@ void eviction_leaves_a_record(BrokerScene& s) {
   s.restart();
   s.counts(s.topic().published_count, all, "published_count");
   s.equal(s.finish_all(s.consumer(100)), all - gone, "deliveries");
+}
+
+// Other files keep the usage above the low watermark. It is given in thousandths, and changes with the size of the volume.
+void pressure_ends_after_a_minute_with_a_margin(BrokerScene& s) {
+  constexpr Number kOthersBytes = Number{700} << 30, kLow = 750, kMargin = 10, kReadingMs = 1'100;
+  const Number threshold = s.one_of({850, 820});
+  s.config.storage.disk_low_watermark_percent = kLow / 10;
+  s.config.storage.disk_high_watermark_percent = 85;
+  s.config.storage.min_free_bytes = threshold == 850 ? 0 : kOthersBytes * 1'000 / threshold - kOthersBytes;
+  static_cast<MachineDisk&>(s.disk).occupy(kOthersBytes);
+  s.start();
+  Client& producer = s.connect("broker");
+  const auto stay_at = [&](Number usage, Number ms, Text answer) {
+    s.disk.capacity = kOthersBytes * 1'000 / usage;
+    for (const Number end = s.now() + ms; s.now() + kReadingMs <= end;) {
+      s.pass(kReadingMs);
+      producer.pub("t", "x");
+      s.answers(producer, answer);
+    }
+  };
+  const auto with_margin = [&] { return s.draw(kLow + 1, threshold - kMargin - 1); };
+  const auto without_margin = [&] { return s.draw(threshold - kMargin + 3, threshold - 1); };
+  for (Number round = 1; round <= 2; ++round) {
+    stay_at(without_margin(), 3'000, "OK");
+    stay_at(threshold + s.draw(1, 50), 3'000, "disk pressure");
+    for (Number spells = s.draw(0, 2); spells > 0; --spells) {
+      stay_at(with_margin(), s.draw(2'000, 59'000), "disk pressure");
+      if (s.coin()) {
+        stay_at(without_margin(), s.one_of({2'000, 70'000}), "disk pressure");
+        continue;
+      }
+      s.io.interfere = [](const DiskWatch::Call& call) { return call.name == "usage" ? DiskWatch::kBroken : io::Error{}; };
+      s.pass(kReadingMs);
+      s.io.interfere = nullptr;
+    }
+    const Number began = s.now();
+    stay_at(with_margin(), 30'000, "disk pressure");
+    stay_at(with_margin(), 29'000, "disk pressure");
+    s.await([&] { return s.lines("broker disk_pressure_off") == round; }, 5'000, "the pressure ends");
+    s.between(s.now() - began, 60'000, 60'000 + 2 * kReadingMs, "milliseconds of pressure with a margin");
+    stay_at(with_margin(), 3'000, "OK");
+  }
 }
 
 void an_ephemeral_queue_counts_its_losses(BrokerScene& s) {

@@ -36,6 +36,7 @@ namespace rq::sim::drills {
   X(BrokerScene, messages_expire_on_time) \
   X(BrokerScene, a_size_limit_reports_its_work) \
   X(BrokerScene, eviction_leaves_a_record) \
+  X(BrokerScene, pressure_ends_after_a_minute_with_a_margin) \
   X(BrokerScene, an_ephemeral_queue_counts_its_losses) \
   X(BrokerScene, a_lone_client_waits_for_one_commit) \
   X(BrokerScene, publishes_share_commits) \

@@ -117,6 +117,13 @@ bool DiskGuard::room_for_reserve(std::uint64_t bytes) const {
   return !pressure_after({usage_.total, usage_.available - bytes}, false, storage_);
 }
 
+// The margin is one percent of the volume.
+bool DiskGuard::relieved(const io::DiskUsage& free, Instant now) {
+  const bool has_margin = !failed_ && bytes_until_pressure(free, storage_) >= std::max<std::uint64_t>(free.total / 100, 1);
+  margin_since_ = has_margin ? std::min(margin_since_, now) : Instant::never();
+  return has_margin && now - margin_since_ >= kReliefNs;
+}
+
 void DiskGuard::on_usage(io::Op& op) {
   ++readings_;
   fresh_ = true;
@@ -128,7 +135,8 @@ void DiskGuard::on_usage(io::Op& op) {
   const std::uint64_t chargeable = free.available - std::min(free.available, storage_.min_free_bytes / 8);
   if (storage_.min_free_bytes > 0) charges_max_ = charges_ + std::min(chargeable, UINT64_MAX - charges_);
   const bool before = pressure_;
-  pressure_ = failed_ || pressure_after(free, before, storage_);
+  const bool relief = relieved(free, host_.clock.now());
+  pressure_ = failed_ || pressure_after(free, before && !relief, storage_);
   lacks_redrives_ = lacks_redrives_ && pressure_;
   if (pressure_ == before) return;
   if (pressure_) pressure_since_ = host_.clock.now();

@@ -1,4 +1,5 @@
-// Looks at the volume once a second and says whether publishing must wait. Between the two watermarks the last answer holds; a
+// Looks at the volume once a second and says whether publishing must wait. Between the two watermarks the last answer holds, but
+// pressure also ends after a minute with a margin before both thresholds, since other files may keep the usage there for good. A
 // failed reading counts as pressure. What is missing of the reserve (core/storage/write/space_reserve.h) is not free for
 // publishing: here it counts as used until the reserve is whole again. Writers that could fill the volume within that second
 // bring the next reading forward, so that they are throttled before they meet its end.
@@ -31,6 +32,7 @@ class DiskGuard {
  public:
   static constexpr std::int64_t kPeriodNs = kSecond;
   static constexpr std::int64_t kHastePeriodNs = 10 * kMillisecond;  // of readings that were brought forward
+  static constexpr std::int64_t kReliefNs = 60 * kSecond;            // of readings with a margin, which end the pressure
 
   DiskGuard(io::Host& host, const Config::Storage& storage);
 
@@ -64,6 +66,7 @@ class DiskGuard {
 
  private:
   void on_usage(io::Op& op);
+  bool relieved(const io::DiskUsage& free, Instant now);
 
   io::Host& host_;
   const Config::Storage& storage_;
@@ -71,6 +74,7 @@ class DiskGuard {
   io::DiskUsage reading_, usage_;
   bool begun_ = false, failed_ = false, pressure_ = false, fresh_ = false, lacks_redrives_ = true;
   Instant pressure_since_{};
+  Instant margin_since_ = Instant::never();  // Every reading since then has been good, and has had the margin.
   std::uint64_t free_at_pressure_ = 0;
   std::uint64_t readings_ = 0;
   Instant next_at_{}, last_at_{};
