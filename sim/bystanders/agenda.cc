@@ -21,7 +21,7 @@ void repeat(Traffic& traffic, const Period& period, const Publish& each) {
   for (Number time = period.from; time < period.until; time += period.every) burst(traffic, time, each.count, each);
 }
 
-void change_handler(Traffic& traffic, Number time, const char* topic, const std::string& channel, Handler handler) {
+void change_handler(Traffic& traffic, Number time, const std::string& topic, const std::string& channel, Handler handler) {
   traffic.at(time, [=, &traffic] { traffic.set_handler(topic, channel, handler); });
 }
 
@@ -54,17 +54,19 @@ void trouble_volume(Traffic& traffic, const Plan& plan) {
   change_handler(traffic, plan.end_ms(), "scans", "ocr", Handler::works);
 }
 
-// The backlog is stored once, and each Channel that fails on it needs a copy of its own.
+// A backlog is stored once, and each Channel that fails on it needs a copy of its own.
 void trouble_reports(Traffic& traffic, const Plan& plan) {
   constexpr Number kReports = 100, kEveryMs = 100;
+  const Number bytes = plan.own_topics > 0 ? Plan::kVolumeBytes * 2 / 3 / plan.failing : Plan::kVolumeBytes * 2 / 5;
   for (Number i = 0; i < plan.failing; ++i) {
-    const std::string channel = "r" + std::to_string(i);
-    traffic.set_handler("reports", channel, Handler::away);
-    change_handler(traffic, plan.peak_ms(), "reports", channel, Handler::fails_on_poison);
-    change_handler(traffic, plan.end_ms(), "reports", channel, Handler::works);
+    const std::string topic = plan.topic_of_report(i), channel = "r" + std::to_string(i);
+    traffic.set_handler(topic, channel, Handler::away);
+    change_handler(traffic, plan.peak_ms(), topic, channel, Handler::fails_on_poison);
+    change_handler(traffic, plan.end_ms(), topic, channel, Handler::works);
+    if (i > 0 && plan.own_topics == 0) continue;
+    repeat(traffic, {Plan::kBeginMs, Plan::kBeginMs + kReports * kEveryMs, kEveryMs},
+           {.topic = topic, .kind = Kind::poison, .bytes = bytes / kReports});
   }
-  repeat(traffic, {Plan::kBeginMs, Plan::kBeginMs + kReports * kEveryMs, kEveryMs},
-         {.topic = "reports", .kind = Kind::poison, .bytes = Plan::kVolumeBytes * 2 / 5 / kReports});
 }
 
 }  // namespace

@@ -68,8 +68,9 @@ std::vector<Cause> causes_of(const Plan& plan, const Record& record) {
        "feature_level_low", ""},
   };
   for (Number i = 0; i < plan.failing; ++i) {
-    causes.push_back({true, true, "dead_letters", fmt::format("reports/r{}", i)});
-    causes.push_back({true, false, "dead_letters_refused", fmt::format("reports/r{}", i)});
+    const std::string subject = fmt::format("{}/r{}", plan.topic_of_report(i), i);
+    causes.push_back({true, true, "dead_letters", subject});
+    causes.push_back({true, false, "dead_letters_refused", subject});
   }
   for (Number i = 0; i < plan.history; ++i)
     causes.push_back({plan.long_history(), false, "history_released", fmt::format("events{}", i)});

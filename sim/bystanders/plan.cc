@@ -42,6 +42,7 @@ constexpr AddTrouble kTroubles[] = {
     [](Plan& plan, const PlanDraws&) { plan.heavy_letters = 1; },
     [](Plan& plan, const PlanDraws& draws) {
       plan.failing = draws.one_of("failing", {1, 2, 3, 3});
+      plan.own_topics = plan.failing > 1 ? draws.maybe("own_topics", 4, 1, 1) : 0;
     },
 };
 
@@ -68,6 +69,7 @@ std::span<const Plan::Key> Plan::keys() {
       {"full_letters", &Plan::full_letters},
       {"heavy_letters", &Plan::heavy_letters},
       {"failing", &Plan::failing},
+      {"own_topics", &Plan::own_topics},
       {"crowded", &Plan::crowded},
       {"history", &Plan::history},
       {"history_s", &Plan::history_s},
@@ -111,6 +113,10 @@ Plan Plan::draw(const Random& random) {
   return plan;
 }
 
+std::string Plan::topic_of_report(std::int64_t channel) const {
+  return own_topics > 0 ? fmt::format("reports{}", channel) : "reports";
+}
+
 std::int64_t Plan::limit_of(std::string_view topic) const {
   const std::int64_t poison_bytes = std::max<std::int64_t>(poison, 100) * kBodyBytes;
   if (topic == "orders.billing.DLQ" && full_letters > 0) return (poison_bytes + aged * kBodyBytes) / 2;
@@ -143,10 +149,9 @@ std::string Plan::topics_file() const {
   };
   if (history > 0 && history_s > 0) declare("events*", "keep_finished_seconds", history_s);
   if (heavy_letters > 0) out += "[[topics]]\nname = \"scans\"\nchannels = [{ name = \"ocr\", max_deliveries = 1 }]\n";
-  if (failing > 0) {
-    out += "[[topics]]\nname = \"reports\"\nchannels = [";
-    for (std::int64_t i = 0; i < failing; ++i) out += fmt::format("{{ name = \"r{}\", max_deliveries = 1 }},", i);
-    out += "]\n";
+  for (std::int64_t i = 0; i < failing; ++i) {
+    if (i == 0 || own_topics > 0) out += fmt::format("[[topics]]\nname = \"{}\"\n", topic_of_report(i));
+    out += fmt::format("[[topics.channels]]\nname = \"r{}\"\nmax_deliveries = 1\n", i);
   }
   for (const char* topic : {"orders", "orders.billing.DLQ", "exports"})
     if (limit_of(topic) > 0) declare(topic, "max_backlog_bytes", limit_of(topic));

@@ -34,6 +34,7 @@ struct Plan : WrittenPlan<Plan> {
   std::int64_t full_letters = 0;                 // The letters of `poison` have a limit (1), and so has their own Topic (2).
   std::int64_t heavy_letters = 0;                // Large letters fill a short volume.
   std::int64_t failing = 0;                      // So many Channels of reports fail on a backlog of two fifths of a short volume.
+  std::int64_t own_topics = 0;                   // Each of those Channels has a Topic, and their backlogs take two thirds.
   std::int64_t crowded = 0;                      // Other files take 77 % of a large volume.
   std::int64_t history = 0, history_s = 86'400;  // So many Topics get more than a short volume holds, and are consumed.
   std::int64_t restart = 0, restart_ms = 0;      // A stop (1), a kill (2) or a power loss (3), so long after the peak.
@@ -57,7 +58,8 @@ struct Plan : WrittenPlan<Plan> {
   std::int64_t peak_ms() const { return late_peak > 0 ? end_ms() - 100'000 : 35'000; }
   std::int64_t end_ms() const { return short_volume() ? 335'000 : 135'000; }
 
-  std::int64_t limit_of(std::string_view topic) const;  // in bytes, or 0
+  std::string topic_of_report(std::int64_t channel) const;  // of `failing`
+  std::int64_t limit_of(std::string_view topic) const;      // in bytes, or 0
   broker::Config config() const;
   std::string topics_file() const;
 };

@@ -7,6 +7,7 @@
 #include "io/sim/machine_disk.h"
 #include "sim/bystanders/agenda.h"
 #include "sim/bystanders/causes.h"
+#include "sim/bystanders/letter_space.h"
 #include "sim/bystanders/service.h"
 #include "sim/plants/planted.h"
 
@@ -38,10 +39,12 @@ class Day {
       scene_.start();
       schedule_ordinary(traffic_, plan_);
       if (troubled) schedule_troubles(traffic_, plan_);
-      traffic_.run_until(plan_.end_ms() - 9'000);
+      const FreeSpace free = watch_space_until(plan_.end_ms() - 9'000);
       const std::vector<Finding> findings = on_call_.doctor();
       traffic_.run_until(plan_.end_ms() + 1);
       object(troubled ? judge_causes(plan_, record, findings) : judge_silence(findings));
+      object(judge_borrowed_space(plan_, free));
+      object(judge_turns(plan_, findings));
       cure(findings);
       await_space();
       record.recovered = scene_.now();
@@ -77,6 +80,16 @@ class Day {
   }
 
   MachineDisk& disk() { return static_cast<MachineDisk&>(scene_.disk); }
+
+  FreeSpace watch_space_until(Number time) {
+    FreeSpace free;
+    traffic_.run_until(time, [&] {
+      free.last = static_cast<Number>(disk().capacity) - static_cast<Number>(disk().used());
+      free.least = std::min(free.least, free.last);
+      return false;
+    });
+    return free;
+  }
 
   // A redrive on a full volume takes several rounds, because its copies stay for the bootstrap window.
   void cure(std::vector<Finding> findings) {

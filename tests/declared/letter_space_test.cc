@@ -187,6 +187,79 @@ TEST(LetterSpace, WithEvictionAMoveBeyondTheBudgetCausesNoPressure) {
   EXPECT_EQ(b.logged("disk_pressure_on"), 0u);
 }
 
+// The Topics x and y are beyond the budget, and their Channel has set aside every `nth` message.
+struct TwoTopics : SmallVolume {
+  TwoTopics(int count, std::size_t bytes, int nth, const BrokerHarness::Tweak& tweak) : SmallVolume("a", 1, tweak) {
+    for (const char* name : {"x", "y"}) {
+      post(fmt::format("/topic/create?topic={}", name));
+      post(fmt::format("/channel/create?topic={}&channel=a", name));
+      std::string lines;
+      for (int i = 1; i <= count; ++i) {
+        lines.append(bytes, i % nth == 0 ? '!' : '.').push_back('\n');
+        if (lines.size() > kPercent / 2 || i == count)
+          h.http("POST", fmt::format("/mpub?topic={}", name), std::exchange(lines, {}));
+      }
+    }
+  }
+  void fail(const char* name) {
+    Client& consumer = h.consumer(name, "a", 2'500);
+    while (const std::optional<Message> message = consumer.message(300))
+      message->body.ends_with('!') ? consumer.req(message->id, 0) : consumer.fin(message->id);
+  }
+  std::uint64_t moved() { return h.broker().engine().metrics().dead_letter_messages; }
+};
+
+void one_large_segment(broker::Config& c) {
+  c.queue.max_delivery_attempts = 2;
+  c.storage.max_segment_bytes = 50 * kPercent;
+}
+
+TEST(LetterSpace, ATopicWaitsUntilTheSegmentOfAnotherIsFreed) {
+  TwoTopics b(20, 10'000, 1, [](broker::Config& c) {
+    one_large_segment(c);
+    c.queue.bootstrap_retention_seconds = 90;
+  });
+  b.fill_to(90);
+  b.fail("x");
+  b.fail("y");
+  b.h.run_for(60'000);
+  EXPECT_EQ(b.moved(), 20u);
+  ASSERT_TRUE(b.h.run_until([&] { return b.moved() > 20; }, 60'000));
+  EXPECT_EQ(b.topic("x").message_count, 0u);
+}
+
+TEST(LetterSpace, ATopicThatCannotProceedLosesItsTurn) {
+  for (const bool deleted : {false, true}) {
+    TwoTopics b(30, 10'000, 1, [](broker::Config& c) {
+      one_large_segment(c);
+      c.storage.max_reserve_bytes = 0;
+    });
+    b.rewrite("[[topics]]\nname = 'x.a.DLQ'\nmax_backlog_bytes = 10000");
+    b.fill_to(90);
+    b.fail("x");
+    b.h.run_for(1'500);
+    ASSERT_TRUE(b.moved() > 0 && b.moved() < 30) << b.moved();
+    const std::uint64_t before = b.moved();
+    if (deleted) b.post("/topic/delete?topic=x");
+    b.fail("y");
+    b.h.run_for(deleted ? 2'000 : 8'000);
+    EXPECT_EQ(b.moved() - before, 30u);
+  }
+}
+
+TEST(LetterSpace, OnlyTheDeadMessagesOfASegmentHaveToFit) {
+  for (const auto& [nth, moves] : {std::pair(10, 1'000u), std::pair(1, 0u)}) {
+    TwoTopics b(10'000, 150, nth, [](broker::Config& c) {
+      one_large_segment(c);
+      c.storage.max_segment_bytes = 15 * kPercent;
+    });
+    b.fill_to(90);
+    b.fail("x");
+    b.h.run_for(30'000);
+    EXPECT_EQ(b.moved(), moves);
+  }
+}
+
 TEST(Revival, KeepsTheIdRenewsTheAttemptsAndObeysIdAndLimit) {
   SmallVolume b("a", 3, refuse_letters);
   b.publish("t", 1, 5);

@@ -93,27 +93,29 @@ TEST(Letters, UnderDiskPressureRedrivesUseHalfOfTheFreeSpaceUnlessThatCouldEvict
   }
 }
 
-TEST(Letters, OnAFullVolumeTheyLeaveHalfOfTheReserveSoThatAPurgeFreesIt) {
-  DeclaredBroker b("[[topics]]\nname = 't'\nchannels = [{name = 'c', max_deliveries = 1}]", 1, [](broker::Config& c) {
-    c.storage.max_segment_bytes = 100 << 20;
-    c.storage.max_reserve_bytes = 2 << 20;
-  });
-  for (int i = 0; i < 300; ++i) ASSERT_EQ(b.h.publish("t", std::string(10'000, 'x')), "OK");
-  b.h.run_for(2'000);
-  b.h.disk().capacity = b.h.disk().used() + 100'000;
-  b.h.run_for(2'000);
-  Client& consumer = b.h.consumer("t", "c", 100);
-  while (const std::optional<Message> message = consumer.message(1'000)) consumer.req(message->id, 0);
-  b.h.run_for(60'000);
-  EXPECT_GT(b.topic("t.c.DLQ").message_count, 50u);
-  EXPECT_EQ(b.topic("t").channels.at(0).dead_letters_refused, "storage");
-  EXPECT_GT(b.h.broker().engine().reserve_held(), 800'000u);
-  for (int round = 0; round < 5; ++round) {
-    EXPECT_EQ(b.post("/v1/dead-letters/purge?topic=t&channel=c"), "200");
+TEST(Letters, OnAFullVolumeASegmentMovesOnlyIfItLeavesHalfOfTheReserve) {
+  for (const std::uint64_t count : {90u, 130u}) {
+    DeclaredBroker b("[[topics]]\nname = 't'\nchannels = [{name = 'c', max_deliveries = 1}]", 1, [](broker::Config& c) {
+      c.storage.max_segment_bytes = 100 << 20;
+      c.storage.max_reserve_bytes = 2 << 20;
+    });
+    for (std::uint64_t i = 0; i < count; ++i) ASSERT_EQ(b.h.publish("t", std::string(10'000, 'x')), "OK");
+    b.h.run_for(2'000);
+    b.h.disk().capacity = b.h.disk().used() + 100'000;
+    b.h.run_for(2'000);
+    Client& consumer = b.h.consumer("t", "c", 200);
+    while (const std::optional<Message> message = consumer.message(1'000)) consumer.req(message->id, 0);
     b.h.run_for(60'000);
+    const bool fits = count < 100;
+    EXPECT_EQ(b.topic("t").channels.at(0).dead_letters_pending, fits ? 0 : count);
+    EXPECT_EQ(b.topic("t").channels.at(0).dead_letters_refused, fits ? "" : "storage");
+    EXPECT_EQ(b.h.broker().engine().metrics().dead_letter_messages, fits ? count : 0);
+    EXPECT_GT(b.h.broker().engine().reserve_held(), 800'000u);
+    EXPECT_EQ(b.post("/v1/dead-letters/purge?topic=t&channel=c&with_refused=true"), "200");
+    b.h.run_for(120'000);
+    EXPECT_EQ(b.topic("t").message_count, 0u);
+    EXPECT_EQ(b.logged("reserve_used_up"), 0u);
   }
-  EXPECT_EQ(b.topic("t").message_count, 0u);
-  EXPECT_EQ(b.logged("reserve_used_up"), 0u);
 }
 
 TEST(Letters, APowerLossInAMoveNeverMakesTheMessageLookFinished) {

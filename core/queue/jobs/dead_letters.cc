@@ -6,7 +6,7 @@
 namespace rq::queue {
 
 DeadLetters::DeadLetters(Shared& shared, TopicTable& topics, LetterOrigins& origins)
-    : shared_(shared), topics_(topics), origins_(origins), reader_(shared) {
+    : shared_(shared), topics_(topics), origins_(origins), reader_(shared), freeing_(shared, topics) {
   load_op_.done = &DeadLetters::on_load;
   load_op_.self = this;
 }
@@ -152,6 +152,7 @@ bool DeadLetters::clear(Now now) {
 bool DeadLetters::end_move(Now now) {
   const Move move = std::exchange(move_, {});
   step_ = Step::idle;
+  freeing_.end_move(move.topic, move.copied ? move.freeing_through.value_or(0) : 0, now);
   if (Topic* topic = topics_.find(move.topic); topic != nullptr && move.pin != 0) topic->retention.intents.remove(move.pin);
   if (!move.replays) turns_.emplace(now.mono + move.pause_ns, move.lane);
   const auto lane = shared_.lanes.find(move.lane);

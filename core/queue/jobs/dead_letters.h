@@ -72,7 +72,7 @@ class DeadLetters final : public Job, public LetterMover, private Requester {
     std::vector<LetterCause> causes;
     std::vector<Slice> bodies;
     std::uint64_t bytes = 0, encoded_bytes = 0;
-    std::optional<FreeingMoves> freeing;  // once the budget has been too small
+    std::optional<Position> freeing_through;  // of FreeingMoves, once the budget has been too small
 
     Position pin = 0;           // Its segment stays until the move ends.
     Position select_from = 0;   // where the selection goes on
@@ -108,11 +108,11 @@ class DeadLetters final : public Job, public LetterMover, private Requester {
   // dead_letters_batch.cc
   bool begin_batch(Now now);
   bool select(Now now);
-  bool fill_batch(ChannelLane& lane);
+  bool fill_batch(ChannelLane& lane, Now now);
   bool take_bodies(Now now);
 
   // dead_letters_refusal.cc
-  Code refusal_of_size(ChannelLane& lane, const MessageMeta& next);
+  std::optional<Code> refusal_of_size(ChannelLane& lane, const MessageMeta& next, Now now);
   Code refusal_of_target(const std::string& name);
   bool refuse(Code code, Now now);
   bool retry_kept_intent(Now now);
@@ -133,6 +133,7 @@ class DeadLetters final : public Job, public LetterMover, private Requester {
   Outcome published_;
   Move move_;
   BodyReader reader_;
+  FreeingMoves freeing_;
   std::unique_ptr<storage::Script> script_, finished_;
   int policy_changes_ = 0;
   std::vector<TopicId> waiting_changes_;

@@ -44,7 +44,7 @@ bool DeadLetters::begin_batch(Now now) {
 }
 
 bool DeadLetters::select(Now now) {
-  if (ChannelLane* from = source(); from != nullptr && !fill_batch(*from)) return false;
+  if (ChannelLane* from = source(); from != nullptr && !fill_batch(*from, now)) return false;
   Topic& topic = topics_.at(move_.topic);
   topic.retention.reads.remove(move_.pin);
   topic.mark();  // A deletion or an eviction may wait for the hold.
@@ -56,7 +56,7 @@ bool DeadLetters::select(Now now) {
   return true;
 }
 
-bool DeadLetters::fill_batch(ChannelLane& lane) {
+bool DeadLetters::fill_batch(ChannelLane& lane, Now now) {
   std::vector<MessageMeta>& batch = move_.messages;
   while (batch.size() < kLetterBatchMax && move_.too_large < kTooLargeMax) {
     MessageMeta message;
@@ -66,11 +66,14 @@ bool DeadLetters::fill_batch(ChannelLane& lane) {
       if (batch.size() < kFewLetters) move_.pause_ns = kGatherLettersNs;
       break;
     }
-    move_.select_from = message.position + 1;
     const std::uint64_t bytes = move_.bytes + message.body_bytes;
+    if (!batch.empty() && bytes > kBatchBytesMax) break;
+    const std::optional<Code> by_size = refusal_of_size(lane, message, now);
+    if (!by_size) return false;
+    move_.select_from = message.position + 1;
     if (!batch.empty()) {
-      if (bytes > kBatchBytesMax || refusal_of_size(lane, message) != Code::ok) break;
-    } else if (move_.refusal = refusal_of_size(lane, message); move_.refusal != Code::ok) {
+      if (*by_size != Code::ok) break;
+    } else if (move_.refusal = *by_size; move_.refusal != Code::ok) {
       ++move_.too_large;
       continue;
     } else if (move_.refusal = refusal_of_target(move_.names.target_topic); move_.refusal != Code::ok) {

@@ -41,15 +41,16 @@ constexpr std::int64_t kLogRefusalEveryNs = 60 * kSecond;
 
 }  // namespace
 
-// Of the batch, if `next` joined it.
-Code DeadLetters::refusal_of_size(ChannelLane& lane, const MessageMeta& next) {
+// Of the batch, if `next` joined it. It is empty while an index is being read.
+std::optional<Code> DeadLetters::refusal_of_size(ChannelLane& lane, const MessageMeta& next, Now now) {
   const std::uint64_t encoded = move_.bytes + next.body_bytes + storage::batch_frame_bytes(move_.messages.size() + 1);
   const std::uint64_t bytes = move_.messages.empty() ? next.body_bytes : encoded;
   if (bytes > dead_letter_body_max(shared_.options.feature_level)) return Code::message_too_large;
   if (!shared_.copies.fits(2 * bytes)) return Code::storage;  // There may be an intent beside the copy.
   if (encoded <= shared_.copies.for_moves()) return Code::ok;
-  if (!move_.freeing) move_.freeing = FreeingMoves::of(lane);
-  return move_.freeing->include(next) ? Code::ok : Code::storage;
+  if (!move_.freeing_through) move_.freeing_through = freeing_.through(lane, now);
+  if (!move_.freeing_through) return std::nullopt;
+  return next.position <= *move_.freeing_through ? Code::ok : Code::storage;
 }
 
 // It creates the Topic if it may.

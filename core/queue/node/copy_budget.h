@@ -38,12 +38,20 @@ class CopyBudget {
   std::uint64_t for_redrives() const { return left_of(room_.redrive_bytes); }
   // Every copy has to pass this.
   bool fits(std::uint64_t bytes) const {
-    const std::uint64_t wanted = copied_ + bytes, spared = (reserve_.held() + reserve_.missing()) / 2;
+    const std::uint64_t wanted = copied_ + bytes;
     return bytes <= left_of(room_.utmost_bytes) && reserve_.room_for(wanted) &&
-           wanted + spared <= reserve_.free() + reserve_.held();
+           wanted + spared() <= reserve_.free() + reserve_.held();
+  }
+  // Whether fits() will say so once `earlier` bytes have been copied, if nothing else changes the volume.
+  bool fits_after(std::uint64_t earlier, std::uint64_t bytes) const {
+    const std::uint64_t taken = copied_ + unseen_ + earlier, space = reserve_.free() + reserve_.held();
+    if (earlier + bytes > left_of(room_.utmost_bytes) || taken + bytes + spared() > space) return false;
+    const std::uint64_t held = std::min(reserve_.held(), space - taken);
+    return bytes <= std::max(held, space - taken - held) / 2;
   }
 
  private:
+  std::uint64_t spared() const { return (reserve_.held() + reserve_.missing()) / 2; }  // I2
   std::uint64_t left_of(std::uint64_t bytes) const { return bytes - std::min(bytes, copied_ + unseen_); }
 
   const storage::SpaceReserve& reserve_;
