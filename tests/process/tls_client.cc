@@ -85,7 +85,7 @@ bool TlsClient::start_tls(const TlsClientOptions& options) {
     EXPECT_EQ(SSL_CTX_load_verify_file(context_, options.trusted->file("ca.pem").c_str()), 1);
   }
   ssl_ = SSL_new(context_);
-  SSL_set1_host(ssl_, "localhost");
+  X509_VERIFY_PARAM_set1_host(SSL_get0_param(ssl_), "localhost", 0);
   SSL_set_fd(ssl_, fd_);
   return SSL_connect(ssl_) == 1;
 }
