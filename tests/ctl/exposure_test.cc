@@ -88,7 +88,7 @@ TEST_F(Secured, PubFallsBackToTheTokenFileOnlyIfItMayNotReadTheSecret) {
   put_secret("rustqueue-auth", {{"publish-token", "the producer"}});
   tokens.admin = "the user";
   EXPECT_EQ(run("pub orders hello").status, 0);
-  EXPECT_NE(pod.heads.at(0).find("X-RustQueue-Token: the producer\r\n"), std::string::npos);
+  EXPECT_NE(pod.heads.back().find("X-RustQueue-Token: the producer\r\n"), std::string::npos);
 
   put("roles", "publisher", R"({"rules":[{"apiGroups":["*"],"resources":["rustqueues","pods","pods/proxy"],"verbs":["*"]}]})");
   put("rolebindings", "publisher",
