@@ -6,15 +6,6 @@
 
 namespace rq::proxy {
 
-Agreement::Wait::Wait(Agreement& agreement, Wakeup& wakeup)
-    : agreement_(agreement), wakeup_(wakeup), place_(agreement.waits_.insert(agreement.waits_.end(), this)) {}
-
-Agreement::Wait::~Wait() {
-  const bool was_first = asks();
-  agreement_.waits_.erase(place_);
-  if (was_first && !agreement_.waits_.empty()) agreement_.waits_.front()->wakeup_.set();
-}
-
 std::optional<Agreement::Reply> Agreement::reply_to(const nsq::Identify& wish) const {
   if (!terms_) return std::nullopt;
   auto granted = nsq::negotiate(wish, nsq::defaults(*terms_), *terms_);
@@ -44,7 +35,7 @@ void Agreement::renew(const nsq::Identify& wish, std::string_view greeting) {
   if (wish.output_buffer_timeout > 0)
     terms.min_output_buffer_timeout_ms = std::min(terms.min_output_buffer_timeout_ms, wish.output_buffer_timeout);
   terms_ = terms;
-  for (Wait* wait : waits_) wait->wakeup_.set();
+  queue_.wake_all();
 }
 
 // While a cluster is being secured, the connections of the old kind close one by one, and must not undo the new terms.
@@ -54,10 +45,8 @@ void Agreement::forget(bool auth_required) {
 
 void Agreement::decline() {
   terms_.reset();
-  for (Wait* wait : waits_) {
-    wait->declined_ = true;
-    wait->wakeup_.set();
-  }
+  ++declines_;
+  queue_.wake_all();
 }
 
 }  // namespace rq::proxy

@@ -5,13 +5,13 @@
 //  I2 Of the clients that the terms do not cover, only the first asks a Broker. The others wait for its answer.
 #pragma once
 
-#include <list>
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
 
 #include "core/nsq/identify.h"
-#include "core/proxy/socket.h"
+#include "core/proxy/wait_queue.h"
 
 namespace rq::proxy {
 
@@ -20,19 +20,16 @@ class Agreement {
   // One client's place in the queue. Its session is woken when it has to ask, and when there is an answer.
   class Wait {
    public:
-    Wait(Agreement& agreement, Wakeup& wakeup);
-    ~Wait();
-    Wait(const Wait&) = delete;
+    Wait(Agreement& agreement, Wakeup& wakeup)
+        : agreement_(agreement), place_(agreement.queue_, wakeup), declines_before_(agreement.declines_) {}
 
-    bool asks() const { return place_ == agreement_.waits_.begin(); }
-    bool declined() const { return declined_; }
+    bool asks() const { return place_.is_first(); }
+    bool declined() const { return agreement_.declines_ != declines_before_; }
 
    private:
-    friend class Agreement;
-    Agreement& agreement_;
-    Wakeup& wakeup_;
-    std::list<Wait*>::iterator place_;
-    bool declined_ = false;
+    const Agreement& agreement_;
+    const WaitQueue::Place place_;
+    const std::uint64_t declines_before_;
   };
 
   struct Reply {
@@ -47,7 +44,8 @@ class Agreement {
 
  private:
   std::optional<nsq::IdentifyLimits> terms_;
-  std::list<Wait*> waits_;
+  WaitQueue queue_;
+  std::uint64_t declines_ = 0;
 };
 
 }  // namespace rq::proxy

@@ -155,7 +155,14 @@ void Router::receive(Instant now) {
   if (paused_until_ && now >= *paused_until_) paused_until_.reset();
 }
 
+// A place that is kept without need would hold up all who wait behind it.
 void Router::forward(Instant now) {
+  needs_place_ = false;
+  advance(now);
+  if (!needs_place_) place_.reset();
+}
+
+void Router::advance(Instant now) {
   if (poisoned_ && outstanding_ == 0) retire(current_);
   if (halted_ || paused_until_) return;
   if (trial_ == Trial::running && outstanding_ == 0) {
@@ -194,13 +201,14 @@ Instant Router::next_deadline() const {
   Instant next = reply_deadline();
   if (next != Instant::never()) next = std::min(next, suspicion_deadline());
   if (next_ != nullptr) return std::min(next, next_->next_deadline());
-  if (halted_) return next;
+  if (halted_ || place_) return next;
   return std::min(next, paused_until_.value_or(move_at_));
 }
 
 // --- the end
 
 void Router::halt() {
+  place_.reset();
   halted_ = true;
   abandon();
   retire(next_);
@@ -210,6 +218,7 @@ void Router::halt() {
 }
 
 void Router::close() {
+  place_.reset();
   halted_ = true;
   retire(next_);
   retire(current_);

@@ -54,7 +54,6 @@ struct Outcome {
 class Router {
  public:
   static constexpr std::int64_t kRoundNs = 500 * kMillisecond;  // between attempts while no Broker is usable
-  static constexpr std::uint32_t kTlsDialsMax = 32;             // at once, of all clients
   static constexpr std::int64_t kRepeatedAuthNs = 10 * kSecond;
   static constexpr std::int64_t kFloodNs = kSecond, kFloodPauseNs = 10 * kMillisecond;
 
@@ -127,6 +126,7 @@ class Router {
   // router.cc: the queue
   const Publish* first(State state) const;
   Publish* first(State state);
+  void advance(Instant now);
   void send(Publish& publish, Instant now);
   void answer(Publish& publish, Outcome::Kind kind, std::string text);
   void give_up(Publish& publish);
@@ -154,7 +154,7 @@ class Router {
   void adopt_next(Instant now);
   void move_voluntarily(Instant now);
   void end_move();
-  std::optional<Instant> turn_to_dial(Instant now);
+  bool may_dial();
   void note_exhausted_search(Instant now);
   bool accepts(const Publish& publish) const;
   bool search(Publish* publish, Instant now);
@@ -183,10 +183,12 @@ class Router {
   Shunned shunned_;                          // since the last move
   Instant move_at_ = Instant::never(), aged_at_, close_by_ = Instant::never();
   std::optional<Instant> stranded_since_, flooding_since_, paused_until_;
-  bool departed_ = false;   // the current Broker has left the list
-  bool repelled_ = false;   // it is sick, and another one is better
-  bool poisoned_ = false;   // the current connection ends in an abandoned publish
-  bool voluntary_ = false;  // next_ is for a move by age, by the list or by health
+  std::optional<WaitQueue::Place> place_;  // among those who wait to dial with TLS
+  bool needs_place_ = false;               // in this turn
+  bool departed_ = false;                  // the current Broker has left the list
+  bool repelled_ = false;                  // it is sick, and another one is better
+  bool poisoned_ = false;                  // the current connection ends in an abandoned publish
+  bool voluntary_ = false;                 // next_ is for a move by age, by the list or by health
   Trial trial_ = Trial::none;
   bool admitted_ = false;
   std::string refusal_;  // why the latest Broker of the running search did not take the connection, unless it drains

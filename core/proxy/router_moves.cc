@@ -38,10 +38,13 @@ void Router::reconsider(Instant now) {
 
 // --- the next connection
 
-// When to ask again, if too many handshakes run. In a storm they would all be late, and healthy Brokers would get the blame.
-std::optional<Instant> Router::turn_to_dial(Instant now) {
-  if (!handshake_.tls || context_.tls_dials < kTlsDialsMax) return std::nullopt;
-  return now + static_cast<std::int64_t>(context_.ages.between(kMillisecond, kRoundNs));
+// False: the session is woken when its turn has come.
+bool Router::may_dial() {
+  TlsHandshakes& handshakes = context_.handshakes;
+  if (!handshake_.tls) return true;
+  needs_place_ = !handshakes.has_room() || !(place_ ? place_->is_first() : handshakes.queue.empty());
+  if (needs_place_ && !place_) place_.emplace(handshakes.queue, wakeup_);
+  return !needs_place_;
 }
 
 bool Router::dial(std::vector<wire::Producer> excluded, Balancer::Need need, Instant now, std::string_view room_for) {
@@ -141,10 +144,7 @@ std::unique_ptr<Upstream> Router::release_connection() {
 // A move by age must not make the balance worse, or producers that share one of two Brokers would all change sides together.
 void Router::move_voluntarily(Instant now) {
   if (!shunned_.denial().empty()) return close_like_a_tunnel(now);
-  if (const auto later = turn_to_dial(now)) {
-    move_at_ = *later;
-    return;
-  }
+  if (!may_dial()) return;
   voluntary_ = true;
   const wire::Producer& broker = current_->broker();
   const bool urgent = departed_ || repelled_;
@@ -197,10 +197,7 @@ bool Router::accepts(const Publish& publish) const { return connected() && !amon
 
 // Looks for a Broker for `publish`, or for the required connection if that is null. False: there is none.
 bool Router::search(Publish* publish, Instant now) {
-  if (const auto later = turn_to_dial(now)) {
-    paused_until_ = later;
-    return true;
-  }
+  if (!may_dial()) return true;
   voluntary_ = false;
   if (publish == nullptr) return dial({}, Balancer::Need::any, now) || wait_for_broker(nullptr, now);
   if (publish->tried.size() >= policy_.brokers_max || now - publish->since > policy_.attempt_by_ns) return false;

@@ -153,6 +153,7 @@ void Session::stop(std::string last_words) {
 
 void Session::cut() {
   wait_.reset();
+  securing_.reset();
   if (tunnel_ != nullptr) tunnel_->close();
   router_.close();
   client_.socket.close();

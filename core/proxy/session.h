@@ -95,6 +95,7 @@ class Session {
   std::vector<Slice> handover_;  // input that a tunnel would have to pass on first
   nsq::Identify wish_;           // the client's IDENTIFY
   std::optional<Agreement::Wait> wait_;
+  std::optional<TlsHandshakes::Running> securing_;
   bool fails_all_ = false;  // its fails_all_on_error
   bool streaming_ = false;  // the parser is inside the body of a publish
   bool batched_ = false;    // that publish is an MPUB

@@ -131,6 +131,7 @@ bool Session::offer_tls(Instant now) {
 
 void Session::begin_tls(std::string_view reply) {
   phase_ = Phase::securing;
+  securing_.emplace(context_.handshakes, TlsHandshakes::Side::client);
   greet_by_ = Instant::never();
   wait_.reset();
   handover_.clear();
@@ -148,6 +149,7 @@ bool Session::secure(Instant now) {
   if (now >= greet_by_) cut();
   if (!socket.has_tls() || socket.connecting()) return false;
   greet_by_ = Instant::never();
+  securing_.reset();
   if (!router_.connected()) router_.require_connection();
   resume(nsq::kOk, now);
   return true;

@@ -8,6 +8,7 @@
 #include "core/base/histogram.h"
 #include "core/proxy/agreement.h"
 #include "core/proxy/balancer.h"
+#include "core/proxy/tls_handshakes.h"
 
 namespace rq::proxy {
 
@@ -51,8 +52,8 @@ struct TcpContext {
   Random ages;
   TcpCounters counters;
   access::Watch access{host, {limits.connections_max, "--max-connections", "--tls-cert-file"}};
-  std::uint32_t tls_dials = 0;  // connections to Brokers that have not finished their TLS handshake
-  bool auth_required = false;   // by the latest reply of a Broker to IDENTIFY
+  TlsHandshakes handshakes;
+  bool auth_required = false;  // by the latest reply of a Broker to IDENTIFY
   Agreement agreement;
 };
 

@@ -16,7 +16,7 @@ namespace rq::proxy {
 Upstream::Upstream(TcpContext& context, Wakeup& wakeup, wire::Producer broker, Handshake handshake, Instant now)
     : socket(context.host, wakeup), context_(context), broker_(std::move(broker)), handshake_(std::move(handshake)), began_(now) {
   context.balancer.leases(Port::tcp).take(broker_);
-  if (dials_tls_) ++context.tls_dials;
+  if (handshake_.tls) tls_dial_.emplace(context.handshakes, TlsHandshakes::Side::broker);
   socket.connect(join_host_port(broker_.address, broker_.tcp_port), now + kConnectNs);
 }
 
@@ -101,7 +101,7 @@ void Upstream::authenticate(const Handshake& handshake, Instant now) {
 }
 
 void Upstream::send_auth(Instant now) {
-  if (std::exchange(dials_tls_, false)) --context_.tls_dials;
+  tls_dial_.reset();
   RQ_CHECK(socket.has_tls() == handshake_.tls);
   if (handshake_.auth.empty()) return become_ready(now);
   RQ_CHECK(followed_);
@@ -144,7 +144,7 @@ void Upstream::flush() {
 }
 
 void Upstream::close() {
-  if (std::exchange(dials_tls_, false)) --context_.tls_dials;
+  tls_dial_.reset();
   if (!socket.closed()) context_.balancer.leases(Port::tcp).give(broker_);
   state_ = State::ended;
   socket.close();

@@ -91,7 +91,7 @@ class Upstream {
   std::string cause_;
   End how_ = End::failed;
   bool garbled_ = false, followed_ = false;
-  bool dials_tls_ = handshake_.tls;
+  std::optional<TlsHandshakes::Running> tls_dial_;  // from the connect to the end of the TLS handshake
 };
 
 }  // namespace rq::proxy

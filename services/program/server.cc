@@ -1,11 +1,16 @@
 #include "services/program/server.h"
 
+#include <algorithm>
 #include <utility>
 
+#include "io/real/cores.h"
 #include "io/real/process.h"
 #include "services/program/run.h"
 
 namespace rq::service {
+namespace {
+constexpr unsigned kHandshakeThreadsMax = 8;
+}  // namespace
 
 int serve(const ServerOptions& options, const std::function<io::Program*(io::Host&)>& make) {
   real::grow_file_table(real::raise_file_limit());
@@ -13,6 +18,8 @@ int serve(const ServerOptions& options, const std::function<io::Program*(io::Hos
   ports.log.program = options.program;
   ports.log.filter = real::LogFilter::parse(real::environment_value("RUST_LOG"), options.program);
   ports.log.format = options.log_format == "json" ? real::LogFormat::json : real::LogFormat::text;
+  // One core stays free for the event loop.
+  ports.pool.computing_max = std::clamp(real::usable_cores() - 1, 1u, kHandshakeThreadsMax);
   real::Runtime& runtime = real_ports(std::move(ports));
   if (!options.certificate_file.empty()) {
     auto read = runtime.certificates().serve(

@@ -175,7 +175,7 @@ TEST_P(Secured, AStormOfTlsClientsTakesTurns) {
     }
   }
   world.run_for(500 * kMillisecond);
-  EXPECT_EQ(connections_to(0), GetParam() ? Router::kTlsDialsMax : 50u);
+  EXPECT_EQ(connections_to(0), GetParam() ? TlsHandshakes::kRunningMax : 50u);
   world.run_for(3 * kSecond);
   EXPECT_EQ(connections_to(0), 50u);
 }
