@@ -207,6 +207,7 @@ void Forwarder::answer(http::ExchangeId id, http::Response response) { respond(*
 
 void Forwarder::respond(Exchange& exchange, http::Response response) {
   exchange.status = response.status;
+  if (is_denied_publish(exchange)) exchange.caller = server_.peer(exchange.id);
   if (exchange.wants_json) put_error_in_json(response);
   if (!keeps_alive_) response.close = true;
   // Only a relayed response to HEAD has this header: it announces the length of a body that is not here.
@@ -220,6 +221,10 @@ void Forwarder::respond(Exchange& exchange, http::Response response) {
   end(exchange);
 }
 
+bool Forwarder::is_denied_publish(const Exchange& exchange) {
+  return exchange.route == HttpRoute::publish && (exchange.status == 401 || exchange.status == 403);
+}
+
 // The Brokers see only the proxy's address. A caller that has left has the status 0, and may still have changed something.
 void Forwarder::log_caller(const Exchange& exchange) const {
   std::string fields = "route=" + json_quoted(exchange.target.path.substr(0, 128));
@@ -228,8 +233,9 @@ void Forwarder::log_caller(const Exchange& exchange) const {
     if (const std::string* value = query ? query->find(key) : nullptr)
       fields += fmt::format(" {}={}", key, json_quoted(value->substr(0, 64)));
   const bool may_have_changed = !exchange.safe && (exchange.status < 400 || exchange.status == 502);
-  host_.log.log(io::Level::info, may_have_changed ? kChangeEvent : "admin_forwarded",
-                fmt::format("{} status={} peer={}", fields, exchange.status, exchange.caller));
+  fields += fmt::format(" status={} peer={}", exchange.status, exchange.caller);
+  if (is_denied_publish(exchange)) return host_.log.log(io::Level::warn, "access_denied", fields);
+  host_.log.log(io::Level::info, may_have_changed ? kChangeEvent : "admin_forwarded", fields);
 }
 
 void Forwarder::end(Exchange& exchange) {

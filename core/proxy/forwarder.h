@@ -81,7 +81,7 @@ class Forwarder {
     HttpRoute route = HttpRoute::own;
     http::Target target;
     std::string topic;   // of a publish
-    std::string caller;  // of an administrative request, for the log
+    std::string caller;  // of an administrative request or a denied publish, for the log
     int status = 0;      // of the response
     bool safe = false;
     bool wants_json = false;  // for the errors of the proxy itself
@@ -114,6 +114,7 @@ class Forwarder {
   void forward(Exchange& exchange, Now now);
   void refuse(Exchange& exchange, int status, std::string_view text, bool close = false);
   void respond(Exchange& exchange, http::Response response);
+  static bool is_denied_publish(const Exchange& exchange);
   void log_caller(const Exchange& exchange) const;
   void end(Exchange& exchange);
 

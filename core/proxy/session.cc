@@ -103,6 +103,7 @@ void Session::deliver(Outcome outcome) {
   using Kind = Outcome::Kind;
   if (in_doubt_ && outcome.kind != Kind::ambiguous) mute_ = true;
   if (mute_) return;
+  client_.log_failure(outcome);
   if (outcome.kind == Kind::not_stored && outcome.text.ends_with(nsq::kDisconnectSuffix)) {
     mute_ = fails_all_;
     outcome.text.resize(outcome.text.size() - nsq::kDisconnectSuffix.size());

@@ -159,4 +159,27 @@ void secrets_stay_inside_verified_tls(SecuredScene& s) {
   }
 }
 
+void a_denied_producer_is_named(SecuredScene& s) {
+  s.start(s.draw(1, 2), {});
+  const auto post = [&](Text token, Text topic) -> Client& {
+    const std::string target = fmt::format("/{}?topic={}", s.coin() ? "pub" : "mpub", topic);
+    return s.send_http("proxy", http_request("POST", target, "m", {{"Authorization", fmt::format("Bearer {}", token)}}));
+  };
+  s.replies(post("token", "t"), 200, "OK");
+  s.equal(s.lines("proxy access_denied"), 0, "lines about a publish that is allowed");
+  const bool stale = s.coin();
+  Client& caller = post(stale ? "stale" : "token", "u");
+  const std::string peer = caller.local_address();
+  s.replies(caller, stale ? 401 : 403, "E_");
+  s.equal(s.lines("proxy access_denied"), 1, "lines about a denied publish");
+  s.has(s.logged("proxy access_denied")[0], fmt::format(R"(topic="u" status={} peer={})", stale ? 401 : 403, peer), "a line");
+
+  Client& client = s.identify();
+  s.expect(s.log_in(client), "a login");
+  const std::string line = fmt::format("proxy client_error peer={} code=E_UNAUTHORIZED", client.local_address());
+  client.pub("u", "m");
+  s.answers(client, "E_UNAUTHORIZED");
+  s.equal(s.lines(line), 1, "lines that name the producer");
+}
+
 }  // namespace rq::sim::drills
