@@ -170,7 +170,8 @@ void Router::advance(Instant now) {
     reconsider(now);
   }
   if (next_ != nullptr && next_->ready()) adopt_next(now);
-  if (next_ == nullptr && now >= move_at_) move_voluntarily(now);
+  if (next_ == nullptr && now >= move_at_) current_ != nullptr ? move_voluntarily(now) : reconnect(now);
+  if (current_ == nullptr && auth_reply_ && shunned_.denial().empty()) move_at_ = std::min(move_at_, now + kRoundNs);
   // A move by age keeps using the old connection until the new one is ready, so an unreachable Broker delays nobody.
   // So does a move from a sick Broker that has failed before, because a hanging auth server would be worse than a slow disk.
   const bool leaving = next_ != nullptr && (next_->ready() || departed_ || (repelled_ && !shunned_.any()) || !voluntary_);

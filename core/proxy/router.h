@@ -13,6 +13,7 @@
 //  I6 A connection that makes the balancer's trial sends one publish there, and stays only if that Broker is well afterwards.
 //  I7 Each Broker gets the client's AUTH, and the client only the first reply. A connection that no other Broker takes stays
 //     where it is. It is spent once that Broker has gone, or after a denial when a tunnel would close.
+//  I8 A client with a secret gets a Broker connection again even while it is quiet, so that the Brokers see the secret in use.
 #pragma once
 
 #include <cstdint>
@@ -153,6 +154,7 @@ class Router {
   void find_no_broker_of_its_kind();
   void adopt_next(Instant now);
   void move_voluntarily(Instant now);
+  void reconnect(Instant now);
   void end_move();
   bool may_dial();
   void note_exhausted_search(Instant now);

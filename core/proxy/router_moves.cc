@@ -159,6 +159,21 @@ void Router::move_voluntarily(Instant now) {
   move_at_ = urgent ? now + kRoundNs : context_.draw_age(now);
 }
 
+// Nobody waits for this connection, so it respects the backoff and uses none of the patience that a later publish has.
+void Router::reconnect(Instant now) {
+  if (queue_.empty() && !may_dial()) return;
+  move_at_ = Instant::never();
+  if (!queue_.empty()) return;
+  voluntary_ = false;
+  const bool last_chance = shunned_.are_of_another_kind(now);
+  if (dial({}, last_chance ? Balancer::Need::any : Balancer::Need::promising, now)) {
+    move_at_ = now;  // If this Broker fails, the next one follows at once.
+    return;
+  }
+  unreachable_.clear();
+  if (last_chance) find_no_broker_of_its_kind();
+}
+
 // The client's next connection must not be promised the same again.
 void Router::find_no_broker_of_its_kind() {
   spent_ = true;

@@ -182,4 +182,31 @@ void a_denied_producer_is_named(SecuredScene& s) {
   s.equal(s.lines(line), 1, "lines that name the producer");
 }
 
+void a_quiet_producer_keeps_its_secret_in_use(SecuredScene& s) {
+  s.start(s.draw(1, 3), {});
+  const bool tls = s.coin();
+  Client& client = s.identify(tls ? SecuredScene::kWantsTls : R"({"feature_negotiation":true})");
+  if (tls) {
+    s.expect(s.log_in(client), "a login");
+  } else {
+    client.send(SecuredScene::auth_command());
+    s.answers(client, "auth_required");
+    s.answers(client, "shop");
+  }
+  for (ProxyScene::Node& node : s.nodes) s.restart(node, {});
+  s.pass(9'000);
+  s.equal(s.connections_with_the_secret(), 1, "connections with the secret after a rolling restart");
+
+  for (ProxyScene::Node& node : s.nodes) s.ail(node, Ailment::dead);
+  const Number dials = s.dials();
+  s.pass(s.draw(1'000, 60'000));
+  s.at_most(s.dials() - dials, 12 * std::ssize(s.nodes), "dials to dead Brokers");
+  for (ProxyScene::Node& node : s.nodes) s.cure(node, Ailment::dead);
+  if (s.coin()) s.publish(&client, 1'000);
+  s.pass(9'000);
+  s.equal(s.connections_with_the_secret(), 1, "connections with the secret after an outage");
+  s.expect(client.frames().empty() && !client.closed(), "the producer notices nothing");
+  s.publish(&client);
+}
+
 }  // namespace rq::sim::drills

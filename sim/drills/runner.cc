@@ -115,7 +115,8 @@ namespace rq::sim::drills {
   X(SecuredScene, the_reply_with_tls_is_that_of_a_broker) \
   X(SecuredScene, tls_clients_wait_while_no_broker_serves) \
   X(SecuredScene, secrets_stay_inside_verified_tls) \
-  X(SecuredScene, a_denied_producer_is_named)
+  X(SecuredScene, a_denied_producer_is_named) \
+  X(SecuredScene, a_quiet_producer_keeps_its_secret_in_use)
 // clang-format on
 
 #define RQ_DECLARE_DRILL(Stage, name) void name(Stage& s);

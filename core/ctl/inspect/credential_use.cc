@@ -60,8 +60,10 @@ std::string CredentialUse::table(Now now) const {
                use.last_ms ? when(*use.last_ms) : ""});
   }
   if (command_.format != Format::table) return table.text();
+  constexpr std::int64_t kReconnectMs = 30'000;  // for discovery's poll, the proxy's poll and its backoff
   return table.text() +
-         fmt::format("\nA Broker knows only the uses since its start, and the last one started {}.\n", when(since_ms_));
+         fmt::format("\nA Broker knows only the uses since its start, and the last one started {}.\n", when(since_ms_)) +
+         (since_ms_ > now.wall.ms() - kReconnectMs ? "Clients may still be reconnecting, so remove no secret yet.\n" : "");
 }
 
 std::string CredentialUse::json() const {
