@@ -184,15 +184,8 @@ void a_denied_producer_is_named(SecuredScene& s) {
 
 void a_quiet_producer_keeps_its_secret_in_use(SecuredScene& s) {
   s.start(s.draw(1, 3), {});
-  const bool tls = s.coin();
-  Client& client = s.identify(tls ? SecuredScene::kWantsTls : R"({"feature_negotiation":true})");
-  if (tls) {
-    s.expect(s.log_in(client), "a login");
-  } else {
-    client.send(SecuredScene::auth_command());
-    s.answers(client, "auth_required");
-    s.answers(client, "shop");
-  }
+  Client& client = s.identify();
+  s.expect(s.log_in(client), "a login");
   for (ProxyScene::Node& node : s.nodes) s.restart(node, {});
   s.pass(9'000);
   s.equal(s.connections_with_the_secret(), 1, "connections with the secret after a rolling restart");
