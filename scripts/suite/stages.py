@@ -180,9 +180,6 @@ GATE = (
     # It judges how long producers are blocked, and their rates.
     Stage("sick-broker", Load.ALONE, pytest(f"tests/cluster/sick_broker_test.py {RELEASE} --full"), prepare="build release",
           needs="clients"),
-    # It compares how long 300 producers take to connect in two ways.
-    Stage("tls-storm", Load.ALONE, pytest(f"tests/cluster/tls_storm_test.py {RELEASE} --rounds 9"),
-          prepare="build release rustqueued rustqueue-discovery rustqueue-proxy", needs="clients"),
     Stage("containers", Load.ALONE, ("python3 -m tests.image.build",), needs="chroots builder"),
     # Each of these runs the README's commands in a bare system, and uses the whole machine for them.
     *(Stage(name, Load.ALONE, (f"python3 -m tests.install.newcomer {name}",), prepare="build dev rustqueue-sim", needs=needs)

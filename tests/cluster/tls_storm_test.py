@@ -1,7 +1,8 @@
 """Default go-nsq producers with TLS connect at once, as after a restart of the proxy. Each gives up a connection whose handshake has
 not ended a second after its IDENTIFY.
 
-With --rounds, 300 of them must all have published within twice the time that they need through tunnels.
+With --rounds, 300 of them must all have published within twice the time that they need through tunnels. The proxy's dials
+follow the system's OpenSSL configuration, which Go ignores. If that prefers P-384 to X25519, they cost several times as much.
 """
 import statistics, subprocess
 
