@@ -70,7 +70,6 @@ void Session::deliver(proxy::Outcome outcome) {
   if (mute_) return;
   for (; unplaced_ > 0; --unplaced_) client_.refuse(kFailOver);
   if (outcome.kind == Result::stored) return client_.respond(nsq::kOk);
-  client_.log_failure(outcome);
   client_.refuse(final_error_text(std::move(outcome.text)));
   mute_ = fails_all_;
 }

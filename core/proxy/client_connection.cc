@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "core/nsq/error_log.h"
-#include "core/proxy/router.h"
 
 namespace rq::proxy {
 
@@ -35,12 +34,6 @@ void ClientConnection::start_heartbeats(std::int64_t interval_ms, Instant now) {
 
 void ClientConnection::log_closing_error(std::string_view error) const {
   nsq::log_closing_error(context_.host, context_.host.net.info(socket.stream()).address, error);
-}
-
-// A Broker logs its fatal errors too, but sees only the proxy's address. A secret that is denied in a move also ends the
-// connection.
-void ClientConnection::log_failure(const Outcome& outcome) const {
-  if (outcome.kind == Outcome::Kind::failed || outcome.text.starts_with("E_UNAUTHORIZED")) log_closing_error(outcome.text);
 }
 
 void ClientConnection::stop_taking() {

@@ -18,8 +18,6 @@
 
 namespace rq::proxy {
 
-struct Outcome;
-
 class ClientConnection {
  public:
   static constexpr std::int64_t kHandshakeNs = 5 * kSecond;
@@ -47,7 +45,6 @@ class ClientConnection {
   void excuse_silence() { unanswered_ = 0; }
 
   void log_closing_error(std::string_view error) const;
-  void log_failure(const Outcome& outcome) const;
   void stop_taking();
   bool taking() const { return state_ == State::taking; }
   void end();

@@ -103,7 +103,8 @@ void Session::deliver(Outcome outcome) {
   using Kind = Outcome::Kind;
   if (in_doubt_ && outcome.kind != Kind::ambiguous) mute_ = true;
   if (mute_) return;
-  client_.log_failure(outcome);
+  // The Broker logs these too, but sees only the proxy's address. A secret that is denied in a move also ends the connection.
+  if (outcome.kind == Kind::failed || outcome.text.starts_with("E_UNAUTHORIZED")) client_.log_closing_error(outcome.text);
   if (outcome.kind == Kind::not_stored && outcome.text.ends_with(nsq::kDisconnectSuffix)) {
     mute_ = fails_all_;
     outcome.text.resize(outcome.text.size() - nsq::kDisconnectSuffix.size());
