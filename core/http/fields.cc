@@ -3,9 +3,12 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <vector>
 
+#include "core/base/base64.h"
 #include "core/base/text.h"
 #include "core/base/utc.h"
+#include "core/http/query.h"
 #include "core/io/token_file.h"
 
 namespace rq::http {
@@ -16,13 +19,36 @@ bool frames_the_request(std::string_view name) {
   return std::ranges::any_of(kFraming, [&](std::string_view each) { return equal_ignoring_case(each, name); });
 }
 
-// Unix seconds of "Sun, 06 Nov 1994 08:49:37 GMT".
-std::optional<std::int64_t> parse_http_date(std::string_view text) {
-  constexpr std::string_view kMonths = " Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec ";
-  if (text.size() != 29 || !text.ends_with(" GMT")) return std::nullopt;
-  const std::size_t month = kMonths.find(text.substr(7, 5));
-  if (month == kMonths.npos || month % 4 != 0) return std::nullopt;
-  return parse_rfc3339(fmt::format("{}-{:02}-{}T{}Z", text.substr(12, 4), month / 4 + 1, text.substr(5, 2), text.substr(17, 8)));
+std::vector<std::string_view> date_parts(std::string_view text) {
+  std::vector<std::string_view> parts;
+  while (!text.empty()) {
+    const std::size_t end = std::min(text.find_first_of(" ,-"), text.size());
+    if (end > 0) parts.push_back(text.substr(0, end));
+    text.remove_prefix(std::min(end + 1, text.size()));
+  }
+  return parts;
+}
+
+// A year of two digits is the latest one that is at most 50 years ahead.
+std::string full_year(std::string_view year, WallTime now) {
+  const auto digits = year.size() == 2 ? parse_decimal(year) : std::nullopt;
+  if (!digits) return std::string(year);
+  const std::uint64_t latest = parse_decimal(rfc3339_seconds(now.ns / kSecond).substr(0, 4)).value_or(1970) + 50;
+  return std::to_string(latest - (latest - *digits) % 100);
+}
+
+// Unix seconds of the three forms in RFC 9110 section 5.6.7: "Sun, 06 Nov 1994 08:49:37 GMT", "Sunday, 06-Nov-94 08:49:37 GMT"
+// and "Sun Nov  6 08:49:37 1994".
+std::optional<std::int64_t> parse_http_date(std::string_view text, WallTime now) {
+  constexpr std::string_view kMonths[] = {"Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"};
+  std::vector<std::string_view> parts = date_parts(text);
+  if (parts.size() == 5) parts = {parts[0], parts[2], parts[1], parts[4], parts[3], "GMT"};
+  if (parts.size() != 6 || parts[5] != "GMT") return std::nullopt;
+  const auto month = std::ranges::find(kMonths, parts[2]) - kMonths + 1;
+  const bool leap_second = parts[4] == "23:59:60";
+  const auto date = parse_rfc3339(
+      fmt::format("{}-{:02}-{:0>2}T{}Z", full_year(parts[3], now), month, parts[1], leap_second ? "23:59:59" : parts[4]));
+  return date && leap_second ? *date + 1 : date;
 }
 
 }  // namespace
@@ -48,6 +74,22 @@ tl::expected<Headers, std::string> read_header_file(std::string_view text) {
   return out;
 }
 
+tl::expected<UrlWithUser, std::string> parse_url_with_user(std::string_view text) {
+  const std::size_t mark = text.find("://"), authority = mark == text.npos ? text.size() : mark + 3;
+  const std::string_view rest = text.substr(authority);
+  const std::size_t at = rest.substr(0, rest.find_first_of("/?#")).rfind('@');
+  auto url = parse_url(at == rest.npos ? std::string(text) : fmt::format("{}{}", text.substr(0, authority), rest.substr(at + 1)));
+  if (!url) return tl::unexpected(url.error());
+  if (at == rest.npos || at == 0) return UrlWithUser{std::move(*url)};
+  const std::string_view given = rest.substr(0, at);
+  const std::size_t colon = std::min(given.find(':'), given.size());
+  const auto user = percent_decode(given.substr(0, colon), false);
+  const auto password = percent_decode(given.substr(std::min(colon + 1, given.size())), false);
+  if (!user || !password) return tl::unexpected<std::string>("has a % in its user or password that must be written as %25");
+  if (user->find(':') != user->npos) return tl::unexpected<std::string>("has a colon in its user, which HTTP cannot carry");
+  return UrlWithUser{std::move(*url), "Basic " + to_base64(*user + ":" + *password)};
+}
+
 std::optional<std::int64_t> retry_after_ns(std::string_view value, WallTime now) {
   constexpr std::int64_t kSecondsMax = kRetryAfterNsMax / kSecond;
   value = trimmed(value, " \t");
@@ -57,7 +99,7 @@ std::optional<std::int64_t> retry_after_ns(std::string_view value, WallTime now)
     for (const char digit : value) seconds = std::min(seconds * 10 + (digit - '0'), kSecondsMax);
     return seconds * kSecond;
   }
-  const auto date = parse_http_date(value);
+  const auto date = parse_http_date(value, now);
   if (!date) return std::nullopt;
   return std::clamp<std::int64_t>(*date - now.ns / kSecond, 0, kSecondsMax) * kSecond;
 }

@@ -99,7 +99,7 @@ void ResponseParser::take_head(std::string_view text) {
   if (!parse_status_line(text.substr(0, fields - 2), head_) || !parse_fields(text.substr(fields), head_.headers)) return;
   if (head_.status < 100 || head_.status == 101) return;
   if (head_.status < 200) {
-    if (++interim_ <= kInterimMax) stage_ = Stage::head;
+    stage_ = Stage::head;
     return;
   }
   if (!frame()) return;

@@ -2,7 +2,7 @@
 //
 //  I1 feed() never uses bytes behind the answer, and stops right behind the head.
 //  I2 Memory: at most head_bytes_max for an incomplete head; body bytes go straight to the sink.
-//  I3 Interim answers (1xx) are skipped, at most kInterimMax of them. 101 is no answer to anything that is asked here.
+//  I3 Any number of interim answers (1xx) is skipped, so the caller needs a time limit. 101 is no answer to anything asked here.
 //  I4 How the bytes are cut into pieces changes nothing.
 #pragma once
 
@@ -29,8 +29,6 @@ struct ResponseHead {
 
 class ResponseParser {
  public:
-  static constexpr int kInterimMax = 16;
-
   // `to_head`: a HEAD request is answered, so no body follows whatever the head says.
   explicit ResponseParser(std::size_t head_bytes_max, bool to_head = false)
       : head_bytes_max_(head_bytes_max), to_head_(to_head) {}
@@ -55,7 +53,6 @@ class ResponseParser {
   bool to_head_;
   Stage stage_ = Stage::head;
   bool has_head_ = false;
-  int interim_ = 0;
   std::string text_;  // of the head, as far as it has arrived
   ResponseHead head_;
   bool chunked_body_ = false;

@@ -72,7 +72,7 @@ TEST(ResponseParser, SomeAnswersHaveNoBodyWhateverTheirHeadSays) {
   EXPECT_EQ(answer("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n", false, true), "200 |");
 }
 
-TEST(ResponseParser, InterimAnswersAreSkippedWithinABound) {
+TEST(ResponseParser, AnyNumberOfInterimAnswersIsSkipped) {
   const auto interim = [](int count) {
     std::string text;
     for (int i = 0; i < count; ++i)
@@ -81,8 +81,7 @@ TEST(ResponseParser, InterimAnswersAreSkippedWithinABound) {
   };
   const std::string last = "HTTP/1.1 200 OK\r\nContent-Length: 1\r\n\r\nx";
   EXPECT_EQ(answer(interim(1) + last), "200 x|");
-  EXPECT_EQ(answer(interim(ResponseParser::kInterimMax) + last), "200 x|");
-  EXPECT_EQ(answer(interim(ResponseParser::kInterimMax + 1) + last), "failed");
+  EXPECT_EQ(answer(interim(40) + last), "200 x|");
   EXPECT_EQ(answer("HTTP/1.1 101 Switching Protocols\r\n\r\n" + last), "failed");
 }
 
