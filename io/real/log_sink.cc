@@ -6,7 +6,9 @@
 #include <algorithm>
 #include <optional>
 
+#include "core/base/json_writer.h"
 #include "core/base/text.h"
+#include "core/base/utf8.h"
 
 namespace rq::real {
 namespace {
@@ -160,13 +162,14 @@ std::string nsqd_line(std::string_view prefix, WallTime at, std::string_view lev
   return line + '\n';
 }
 
-std::string format_line(const LogOptions& options, WallTime at, io::Level level, std::string_view event,
-                        std::string_view fields) {
+std::string format_line(const LogOptions& options, WallTime at, io::Level level, std::string_view event, std::string_view fields,
+                        std::string_view sentence) {
   if (options.format == LogFormat::nsqd)
     return nsqd_line(options.prefix, at, level == io::Level::warn ? "WARNING" : name_of(level), nsqd_text(event, fields));
   if (options.format == LogFormat::text) {
     std::string line = fmt::format("{} {:>5} {}: ", timestamp(at), name_of(level), options.program);
     append_text(line, event);
+    if (!sentence.empty()) return fmt::format("{}: {}\n", line, escaped_controls(sentence));
     if (!fields.empty()) line.push_back(' ');
     append_text(line, fields);
     line.push_back('\n');
@@ -176,6 +179,7 @@ std::string format_line(const LogOptions& options, WallTime at, io::Level level,
       fmt::format("{{\"timestamp\":\"{}\",\"level\":\"{}\",\"fields\":{{\"message\":", timestamp(at), name_of(level));
   append_quoted(line, event);
   append_json_fields(line, fields);
+  if (!sentence.empty()) line += ",\"detail\":" + json_quoted(escaped_controls(sentence));
   line += fmt::format("}},\"target\":\"{}\"}}\n", options.program);
   return line;
 }

@@ -32,8 +32,10 @@ struct LogOptions {
   std::string prefix{};
 };
 
-// One line with its line feed. `fields` is "key=value key=\"quoted value\"".
-std::string format_line(const LogOptions& options, WallTime at, io::Level level, std::string_view event, std::string_view fields);
+// One line with its line feed. `fields` is "key=value key=\"quoted value\"". A `sentence` says the same for people. It stands in
+// place of the fields in the text form, and beside them, as `detail`, in JSON.
+std::string format_line(const LogOptions& options, WallTime at, io::Level level, std::string_view event, std::string_view fields,
+                        std::string_view sentence = {});
 
 // A line as nsqd writes it, where `level` is one of its words, such as FATAL.
 std::string nsqd_line(std::string_view prefix, WallTime at, std::string_view level, std::string_view text);

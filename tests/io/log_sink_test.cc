@@ -14,6 +14,15 @@ constexpr WallTime kAt{1'700'000'000'123'456'789};
 const real::LogOptions kText{.program = "rustqueued"};
 const real::LogOptions kJson{.program = "rustqueued", .format = real::LogFormat::json};
 
+TEST(LogLine, ASentenceKeepsItsQuotesAndLettersAndStaysOneLine) {
+  const auto line = [](const real::LogOptions& options) {
+    return real::format_line(options, kAt, Level::warn, "failed", "id=7", "HTTP 422 \"M\xc3\xbcller\"\n\xff");
+  };
+  EXPECT_EQ(line(kText), "2023-11-14T22:13:20.123456Z  WARN rustqueued: failed: HTTP 422 \"M\xc3\xbcller\"\\n\\xff\n");
+  EXPECT_EQ(boost::json::parse(line(kJson)).at("fields"),
+            (boost::json::value{{"message", "failed"}, {"id", "7"}, {"detail", "HTTP 422 \"M\xc3\xbcller\"\\n\\xff"}}));
+}
+
 TEST(LogFilter, TakesALevelOrDirectives) {
   EXPECT_FALSE(LogFilter::parse("", "rustqueued").passes(Level::debug));
   EXPECT_TRUE(LogFilter::parse("", "rustqueued").passes(Level::info));
