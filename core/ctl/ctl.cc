@@ -74,7 +74,8 @@ Instant Ctl::next_deadline() const {
 }
 
 void Ctl::complain_once(const std::string& line) {
-  if (line != std::exchange(told_, line)) terminal_.complain(line);
+  if (line == std::exchange(told_, line)) return;
+  command_.action == Action::consume ? terminal_.log(io::Level::warn, "lookup_warning", line) : terminal_.complain(line);
 }
 
 // ---- the API server

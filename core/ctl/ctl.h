@@ -38,6 +38,7 @@ class Ctl final : public io::Program {
   void request_stop() override;
   const io::End* ended() const override { return session_.ended ? &*session_.ended : nullptr; }
 
+  const Command& command() const { return command_; }
   Terminal& terminal() { return terminal_; }
   void check_invariants() const {
     if (task_) task_->check_invariants();

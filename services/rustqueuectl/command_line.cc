@@ -124,6 +124,7 @@ std::string take(const CtlWords& words, bool terminal, CtlLine& out) {
     command.screen = terminal && command.format == Format::table;
   }
   out.files = words.files;
+  out.json_log = lower(words.log_format) == "json";
   const std::string wrong = take_cluster_options(words, command);
   return wrong.empty() ? take_queue_options(words, terminal, command) : wrong;
 }

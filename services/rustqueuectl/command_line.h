@@ -33,6 +33,7 @@ struct CtlLine {
   std::optional<http::Url> server{};  // instead of these
   SecretFiles files{};
   NewCredentials generate{};  // instead of the command
+  bool json_log = false;      // of a worker
 };
 
 // What was asked for, or the exit status of a process that has said all it was to say: 0 after --help, 2 after wrong use.

@@ -38,6 +38,12 @@ Text token_in(const std::string& path) {
   return std::string(*token);
 }
 
+// A pipe, as from `--header-file <(...)`, can be read only once.
+bool can_be_read_again(const std::string& path) {
+  std::error_code ignored;
+  return std::filesystem::is_regular_file(path, ignored);
+}
+
 // Where `scripts/run --admin-token` and `scripts/cluster --admin-token` put theirs.
 std::string local_token_path() {
   const std::string state = real::environment_value("XDG_STATE_HOME");
@@ -59,8 +65,7 @@ std::string read_endpoint(const std::string& header_file, ctl::Endpoint& endpoin
     auto headers = http::read_header_file(*text);
     if (!headers) return fmt::format("--header-file: {}: {}", header_file, headers.error());
     endpoint.headers = std::move(*headers);
-    std::error_code ignored;  // A pipe, as from `--header-file <(...)`, can be read only once.
-    if (std::filesystem::is_regular_file(header_file, ignored)) endpoint.header_file = header_file;
+    if (can_be_read_again(header_file)) endpoint.header_file = header_file;
   }
   return endpoint.ca_file.empty() ? "" : check_tls("--post-ca", {.roots = {.file = endpoint.ca_file}});
 }
@@ -85,6 +90,7 @@ std::string read_credentials(const SecretFiles& files, ctl::Command& command) {
     if (!token) return fmt::format("{}: {}", row.flag, token.error());
     row.token = std::move(*token);
   }
+  if (can_be_read_again(files.auth_secret)) command.credentials.secret_file = files.auth_secret;
   if (!ctl::on_kubernetes(command)) command.tokens.local_admin = token_in(local_token_path()).value_or("");
   if (command.credentials.want_tls() && (ctl::subscribes(action) || !command.https.empty())) {
     if (std::string wrong = check_tls("--tls-ca, --tls-cert or --tls-key", ctl::tls_of(command, {})); !wrong.empty())

@@ -81,7 +81,7 @@ int run(const service::CtlLine& line) {
     return service::fail("cannot run " + worker.front() + ": " + why);
   service::Children children(worker);
   const auto program = make(line);
-  return program ? service::run_on_terminal(*g_ports, **program, children) : service::fail(program.error());
+  return program ? service::run_on_terminal(*g_ports, **program, children, line.json_log) : service::fail(program.error());
 }
 
 // The first column of what a command prints, without its heading; nothing of one that takes too long for somebody who types.

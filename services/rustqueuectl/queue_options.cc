@@ -13,6 +13,8 @@
 #include "core/ctl/common/table.h"
 #include "core/ctl/worker/consume.h"
 #include "core/ctl/worker/poster.h"
+#include "core/ctl/worker/rate_limit.h"
+#include "core/http/fields.h"
 #include "core/wire/tail.h"
 #include "services/rustqueuectl/command_line.h"
 #include "services/rustqueuectl/since.h"
@@ -105,6 +107,21 @@ std::string take_rejections(const CtlWords& words, std::set<int>& out) {
   return {};
 }
 
+std::string take_rate(std::string_view text, ctl::Rate& out) {
+  constexpr std::pair<std::string_view, std::int64_t> kUnits[] = {{"s", 1},    {"sec", 1},     {"second", 1}, {"m", 60},
+                                                                  {"min", 60}, {"minute", 60}, {"h", 3'600},  {"hour", 3'600}};
+  if (text.empty()) return {};
+  const std::size_t slash = std::min(text.find('/'), text.size());
+  const auto runs = parse_decimal(trimmed(text.substr(0, slash), " \t\r\n"));
+  const std::string unit = lower(trimmed(text.substr(std::min(slash + 1, text.size())), " \t\r\n"));
+  const auto* known = std::ranges::find_if(kUnits, [&](const auto& each) { return each.first == unit; });
+  if (!runs || *runs == 0 || *runs > ctl::RateLimit::kRunsMax || known == std::end(kUnits))
+    return fmt::format("--rate: \"{}\" is not a rate such as 10/s, 500/m or 100/h, with a whole number from 1 to {}",
+                       ctl::printable(text), ctl::RateLimit::kRunsMax);
+  out = {*runs, known->second * kSecond};
+  return {};
+}
+
 std::string take_worker_options(const CtlWords& words, ctl::Command& command) {
   constexpr std::int64_t kPostTimeoutNs = 60 * kSecond;
   command.route = ctl::Route::direct;  // The API server relays only HTTP.
@@ -116,19 +133,23 @@ std::string take_worker_options(const CtlWords& words, ctl::Command& command) {
   if (command.parallel > ctl::Consume::kParallelMax)
     return fmt::format("--parallel must be at most {}", ctl::Consume::kParallelMax);
   if (std::string wrong = take_rejections(words, command.reject); !wrong.empty()) return wrong;
+  if (std::string wrong = take_rate(words.rate, command.rate); !wrong.empty()) return wrong;
+  if (const std::string format = lower(words.log_format); !format.empty() && format != "text" && format != "json")
+    return fmt::format("--log-format or RUSTQUEUE_LOG_FORMAT: \"{}\" is not text or json", ctl::printable(words.log_format));
   if (words.post.empty() && !words.content_type.empty()) return "--content-type needs --post";
   if (words.post.empty())
     return (words.files.headers + words.post_ca + words.hold).empty() ? values.wrong
                                                                       : "--header-file, --post-ca and --hold need --post";
-  auto url = http::parse_url(trimmed(words.post, " \t\r\n"));
-  if (!url) return "--post: " + url.error();  // The URL may contain a secret.
-  if (!url->https && !words.post_ca.empty()) return "--post-ca has no effect without an https:// URL";
-  ctl::Endpoint& endpoint = command.post.emplace(ctl::Endpoint{.url = std::move(*url), .ca_file = words.post_ca});
+  auto given = http::parse_url_with_user(trimmed(words.post, " \t\r\n"));
+  if (!given) return "--post: " + given.error();  // The URL may contain a secret.
+  if (!given->url.https && !words.post_ca.empty()) return "--post-ca has no effect without an https:// URL";
+  ctl::Endpoint& endpoint = command.post.emplace(
+      ctl::Endpoint{.url = std::move(given->url), .authorization = std::move(given->authorization), .ca_file = words.post_ca});
   const std::string& type = endpoint.content_type = trimmed(words.content_type, " \t\r\n");
   const std::size_t slash = type.find('/');
   if (!type.empty() && (slash == type.npos || !http::is_token(type.substr(0, slash)) || ctl::printable(type) != type))
     return fmt::format("--content-type: \"{}\" is not a media type such as application/json", ctl::printable(type));
-  endpoint.hold_ns = values.duration_ns("--hold", words.hold).value_or(endpoint.hold_ns);
+  endpoint.hold_ns = values.duration_ns("--hold", words.hold, 0).value_or(endpoint.hold_ns);
   return values.wrong;
 }
 
@@ -152,6 +173,7 @@ std::string take_environment(CtlWords& words) {
                          words.name_space.empty() ? "RUSTQUEUE_NAME" : "RUSTQUEUE_NAMESPACE");
   }
   if (words.name.empty()) words.name = "rustqueue";
+  if (words.log_format.empty()) words.log_format = variable("RUSTQUEUE_LOG_FORMAT");
   for (const FileFlag& flag : file_flags(words))
     if (flag.value.empty()) flag.value = variable(flag.variable);
   const ctl::Credentials& own = words.command.credentials;

@@ -87,12 +87,15 @@ class QueueUsage {
           "PATH");
     value(consume, "--post-ca", words_.post_ca, "CA that signs the certificate of an https:// URL (default: the system's)",
           "PATH");
-    value(consume, "--hold", words_.hold, "Try a message for so long while the URL is unavailable (default: 5m)", "TIME");
+    value(consume, "--hold", words_.hold, "Try a refused message for so long; with 0, a refusal counts like a 500 (default: 5m)",
+          "TIME");
     value(consume, "--timeout", words_.timeout, "End a command or request after this time (default: none, or 1m with --post)",
           "TIME");
     value(consume, "--parallel", words_.parallel, "Handle so many messages at once (default: 1)", "N");
+    value(consume, "--rate", words_.rate, "Start at most so many runs, such as 10/s or 500/m, retries included", "RATE");
     value(consume, "-c,--count", words_.limit, "Exit after this many messages, with 1 if one has failed", "N");
     value(consume, "--backoff", words_.backoff, "Delay after a first failure, which doubles up to 10m (default: 1s)", "TIME");
+    value(consume, "--log-format", words_.log_format, "Log on standard error as text or json; RUST_LOG sets the level", "FORMAT");
     value(consume, "--broker", command_.broker, "Use only this Broker", "NAME");
   }
 

@@ -11,20 +11,28 @@
 #include <string>
 
 #include "services/program/run.h"
+#include "services/rustqueuectl/worker_log.h"
 
 namespace rq::service {
 namespace {
 
 constexpr int kLookMs = 100;  // the longest time for which a signal goes unnoticed
 
-volatile std::sig_atomic_t g_stop_signal = 0;
+volatile std::sig_atomic_t g_stop_signal = 0, g_signalled = 0;
 
-// The handler serves once, so a second signal ends a process that is stuck. A signal that the parent ignores stays ignored.
+void note_stop_signal(int number) {
+  if (number != SIGHUP || g_signalled == 0) g_stop_signal = number;
+  g_signalled = 1;
+}
+
+// Except for SIGHUP, the handler serves once, so a second signal ends a process that is stuck. A signal that the parent ignores
+// stays ignored.
 void catch_stop_signal(int number) {
   struct sigaction action {};
   if (::sigaction(number, nullptr, &action) != 0 || action.sa_handler == SIG_IGN) return;
-  action.sa_handler = [](int received) { g_stop_signal = received; };
-  action.sa_flags = static_cast<int>(SA_RESETHAND);
+  action.sa_handler = &note_stop_signal;
+  action.sa_flags = number == SIGHUP ? 0 : static_cast<int>(SA_RESETHAND);
+  ::sigfillset(&action.sa_mask);
   ::sigaction(number, &action, nullptr);
 }
 
@@ -65,9 +73,15 @@ int read_input(ctl::Terminal& terminal) {
 
 bool can_ask() { return ::isatty(STDERR_FILENO) == 1 && controlling_terminal() >= 0; }
 
-int run_on_terminal(real::Runtime& ports, ctl::Ctl& program, Children& children) {
+int run_on_terminal(real::Runtime& ports, ctl::Ctl& program, Children& children, bool json_log) {
   catch_stop_signal(SIGINT);
   catch_stop_signal(SIGTERM);
+  const bool is_worker = program.command().action == ctl::Action::consume;
+  const WorkerLog log(ports.host().clock, json_log);
+  if (is_worker) {
+    catch_stop_signal(SIGHUP);
+    write_all(STDERR_FILENO, log.start_line(program.command()));
+  }
   io::ProgramShard shard(program);
   ctl::Terminal& terminal = program.terminal();
   std::string failure;
@@ -93,7 +107,7 @@ int run_on_terminal(real::Runtime& ports, ctl::Ctl& program, Children& children)
     }
     if (const int error = write_all(STDOUT_FILENO, terminal.take_output()))
       failure = std::string("cannot write the output: ") + std::strerror(error);
-    write_all(STDERR_FILENO, terminal.take_errors());
+    write_all(STDERR_FILENO, terminal.take_errors() + log.take_lines(terminal));
   }
   children.terminate();
   if (const int last = g_stop_signal != 0 ? g_stop_signal : winding_down_for; last != 0) {
@@ -103,7 +117,11 @@ int run_on_terminal(real::Runtime& ports, ctl::Ctl& program, Children& children)
   if (program.ended() == nullptr) return ctl::Ctl::kInterrupted;  // The first process of a container survives its own signal.
   if (!failure.empty()) return fail(failure);
   const io::End& end = *program.ended();
-  return end.reason.empty() ? end.status : fail(end.reason, end.status);
+  if (end.reason.empty()) return end.status;
+  const std::string line = is_worker ? log.error_line(end.reason, end.status) : "";
+  if (line.empty()) return fail(end.reason, end.status);
+  write_all(STDERR_FILENO, line);
+  return end.status;
 }
 
 }  // namespace rq::service

@@ -4,6 +4,7 @@
 //  I2 Writing blocks, so a slow reader of the output slows the command instead of filling memory.
 //  I3 After SIGINT or SIGTERM the command says what is left to do, and the process then dies of that signal, so that a shell loop
 //     around it stops too. `consume` first lets its children finish, unless a second signal comes.
+//  I4 SIGHUP stops `consume` in the same way, but is never the second signal, because a closing terminal can send it twice.
 #pragma once
 
 #include "core/ctl/ctl.h"
@@ -14,6 +15,6 @@ namespace rq::service {
 
 bool can_ask();  // somebody would see a question, and can answer it
 
-int run_on_terminal(real::Runtime& ports, ctl::Ctl& program, Children& children);  // returns the exit status
+int run_on_terminal(real::Runtime& ports, ctl::Ctl& program, Children& children, bool json_log);  // returns the exit status
 
 }  // namespace rq::service

@@ -30,6 +30,7 @@ struct CtlWords {
   std::string since{};  // of --to and --from
   std::string limit{}, body_bytes{}, up_to{}, message{};
   std::string parallel{}, backoff{}, timeout{}, hold{}, post{}, post_ca{}, content_type{};
+  std::string rate{}, log_format{};
   std::vector<std::string> reject{};
   bool reliable = false, all = false, body = false;
 };

@@ -36,6 +36,27 @@ TEST_F(Consuming, TheBackoffDoubles) {
   for (std::size_t i = 1; i < 4; ++i) EXPECT_EQ((started.at(i) - started[i - 1]) / kSecond, 1 << i);
 }
 
+TEST_F(Consuming, TheLogPromisesNoAttemptAfterTheLast) {
+  failures = 1'024;
+  fill(1);
+  const std::string declared = run("consume orders billing --count 1 -- work").err;
+  EXPECT_TRUE(has(declared, "that was its last attempt") && !has(declared, "next attempt")) << declared;
+  EXPECT_EQ(letters(), 1u);
+  EXPECT_TRUE(has(run("consume orders shipping --count 1 -- work").err, "comes after 1s, unless this was the last"));
+}
+
+TEST_F(Consuming, TheLogFollowsAChangedLimitOnDeliveries) {
+  failures = 1'024;
+  meanwhile = [&](sim::ProgramProcess&, const Result&) {
+    world.run_for(kSecond);
+    brokers[0]->process().disk().put("topics.toml",
+                                     "[[topics]]\nname = 'orders'\nchannels = [{name = 'shipping', max_deliveries = 2}]");
+    world.run_for(20 * kSecond);
+    fill(1);
+  };
+  EXPECT_TRUE(has(run("consume orders shipping --count 2 -- work").err, "attempt 2: exit status 1; that was its last attempt"));
+}
+
 TEST_F(Consuming, ABusyOwnerStarvesNoOtherAndAStopWaitsForTheRuns) {
   run_ns = kSecond;
   publish(*brokers[0], "orders", 100);
@@ -131,12 +152,15 @@ TEST_F(Consuming, ALookupWithOnlyTheOwnersNsqPortsIsEnough) {
 }
 
 TEST_F(Consuming, ALineWithoutItsPartsOrAClusterWithoutBrokersIsRefused) {
-  for (const char* line : {"consume orders billing", "consume orders billing work", "consume orders -- work now",
-                           "consume orders billing --parallel 0 -- work", "consume orders billing --timeout 0 -- work",
-                           "consume orders billing --post http://a/ -- work", "consume orders billing --hold 1m -- work",
-                           "consume orders billing --post a/b", "consume orders billing --post http://a/ --post-ca ca.pem",
-                           "consume orders billing --tls-cert own.pem -- work"})
+  for (const char* line :
+       {"consume orders billing", "consume orders billing work", "consume orders -- work now",
+        "consume orders billing --parallel 0 -- work", "consume orders billing --timeout 0 -- work",
+        "consume orders billing --post http://a/ -- work", "consume orders billing --hold 1m -- work",
+        "consume orders billing --post a/b", "consume orders billing --post http://a/ --post-ca ca.pem",
+        "consume orders billing --tls-cert own.pem -- work", "consume orders billing --log-format xml -- work"})
     EXPECT_EQ(run(line).status, 2) << line;
+  for (const std::string rate : {"10", "0/s", "1.5/s", "/s", "10/", "10/d", "1000001/s"})
+    EXPECT_TRUE(has(run("consume orders billing --rate " + rate + " -- work").err, "is not a rate such as 10/s")) << rate;
   for (const auto& broker : brokers) broker->kill();
   EXPECT_TRUE(has(run("consume orders billing -- work").err, "no Broker could be followed"));
 }

@@ -100,13 +100,16 @@ TEST_F(Posting, RetryAfterOnlyLengthensAWait) {
 
 TEST_F(Posting, AnEndpointThatIsDownCostsNoDelivery) {
   const auto through_an_outage = [&](const std::string& kind) {
-    fill(60);
+    fill(180);
     meanwhile = [&, name = "ctl-" + std::to_string(processes + 1)](sim::ProgramProcess& process, const Result& so_far) {
       if (kind == "silent") world.partition(name, "function");
       kind == "closed" ? function.stop() : answer_all(kind);
       world.run_for(200 * kSecond);
-      EXPECT_LE(of_clients("in_flight"), kind == "closed" || kind == "silent" ? 4 : 36) << kind;  // with the probes
+      const bool listens = kind != "closed" && kind != "silent";
+      EXPECT_LE(of_clients("in_flight"), listens ? 150 : 4) << kind;  // with the probes
       EXPECT_TRUE(has(so_far.err, "the endpoint is unavailable")) << kind << ": " << so_far.err;
+      EXPECT_EQ(has(so_far.err, "--hold 0"), listens) << so_far.err;
+      EXPECT_EQ(has(so_far.err, "--hold"), listens) << so_far.err;
       world.heal();
       if (kind == "closed") function.start();
       answer_all("200");
@@ -118,7 +121,7 @@ TEST_F(Posting, AnEndpointThatIsDownCostsNoDelivery) {
     EXPECT_EQ(depth("orders billing"), 0) << kind;
   };
   for (const char* kind : {"closed", "silent", "crash", "429", "502", "503"}) through_an_outage(kind);
-  EXPECT_EQ(function.accepted.size(), 360u);
+  EXPECT_EQ(function.accepted.size(), 1'080u);
   EXPECT_EQ(letters(), 0u);
   fill(1);
   answer_all("503");
@@ -156,6 +159,58 @@ TEST_F(Posting, AnOutageBeyondTheHoldCostsOneDeliveryForEachHold) {
   must(line("billing --parallel 8"));
   EXPECT_EQ(letters(), 8u + 4u);
   EXPECT_EQ(function.accepted.size(), 48u);
+}
+
+TEST_F(Posting, WithoutAHoldARefusalIsAFailureButAFailedConnectionIsNot) {
+  for (const char* status : {"crash", "429", "502", "503"}) {
+    fill(1);
+    answer_all(status);
+    function.requests.clear();
+    EXPECT_TRUE(has(run(line("billing --count 1 --hold 0")).err, "the request failed for 1 of 1")) << status;
+    EXPECT_EQ(function.requests.size(), 1u) << status;
+  }
+  fill(30);
+  function.stop();
+  meanwhile = [&](sim::ProgramProcess&, const Result& so_far) {
+    world.run_for(200 * kSecond);
+    EXPECT_TRUE(has(so_far.err, "the intake stops") && !has(so_far.err, "--hold")) << so_far.err;
+    answer_all("200");
+    function.start();
+  };
+  must(line("billing --count 30 --parallel 4 --hold 0"));
+  EXPECT_EQ(letters(), 4u);
+}
+
+TEST_F(Posting, TheFirstProbesOfAnOutageAreAtMostASecondApart) {
+  fill(150);
+  answer_all("503");
+  function.answer_ns = 300 * kMillisecond;
+  meanwhile = [&](sim::ProgramProcess& process, const Result&) {
+    world.run_for(280 * kSecond);
+    interrupt(process);
+  };
+  must(line("shipping"));
+  std::set<std::string> seen;
+  std::vector<Instant> firsts;
+  for (const Function::Request& request : function.requests)
+    if (seen.insert(request.body).second) firsts.push_back(request.at);
+  ASSERT_GT(firsts.size(), 4u + 128u);
+  for (std::size_t i = 4; i < 4 + 128; ++i) EXPECT_LE(firsts[i] - firsts[i - 1], kSecond) << i;
+  EXPECT_GT(firsts.back() - firsts[firsts.size() - 2], 20 * kSecond);
+}
+
+TEST_F(Posting, RetriesAndNewMessagesShareTheRate) {
+  function.answer = [](const std::string& body) { return body == "bad" ? "503" : "200"; };
+  publish_everywhere("orders", 1, "bad");
+  fill(30);
+  meanwhile = [&](sim::ProgramProcess& process, const Result&) {
+    EXPECT_TRUE(world.run_until([&] { return function.accepted.size() == 30; }, 200 * kSecond)) << function.accepted.size();
+    interrupt(process);
+  };
+  must(line("shipping --parallel 4 --rate 20/m"));
+  EXPECT_GT(function.requests.size(), 40u);
+  for (std::size_t i = 20; i < function.requests.size(); ++i)
+    EXPECT_GE(function.requests[i].at - function.requests[i - 20].at, 60 * kSecond);
 }
 
 TEST_F(Posting, AMessageThatIsAlwaysRefusedDoesNotStopTheOthers) {
@@ -217,8 +272,11 @@ TEST_F(Posting, ABusyEndpointCostsNoDelivery) {
 TEST_F(Posting, OnlyACompleteResponseFinishesAMessage) {
   const std::string ok = "HTTP/1.1 200 OK\r\n", chunked = "Transfer-Encoding: chunked\r\n";
   const auto padded = [&](std::size_t bytes) { return ok + "X-Debug: " + std::string(bytes, 'x') + "\r\n\r\n"; };
+  std::string interim;
+  for (int i = 0; i < 1'000; ++i) interim += "HTTP/1.1 102 Processing\r\n\r\n";
   const std::pair<std::string, std::string> cases[] = {
       {padded(250'000), ""},
+      {interim + ok + "\r\n", ""},
       {"HTTP/1.1 200 OK\nContent-Length: 2\n\nok", ""},
       {ok + chunked + "\r\n2\r\nok\r\n", "the connection failed after the status 200"},
       {ok + "Content-Length: 9\r\n\r\nok", "the connection failed after the status 200"},

@@ -9,7 +9,8 @@ from tests.support import ROOT
 pytestmark = pytest.mark.namespaces(*sandbox.NAMESPACES)
 
 MARK = "=== next block ==="
-VARYING = {r"\b[0-9a-f]{16}\b": "ID", r"\d{4}-\d\d-\d\dT[\d:.]+Z": "TIME", r"(?<=  )\d+[sm](?=  )": "AGE", r"[ \r]+": " "}
+VARYING = {r"\b[0-9a-f]{16}\b": "ID", r"\d{4}-\d\d-\d\dT[\d:.]+Z": "TIME", r"(?<=  )\d+[sm](?=  )": "AGE",
+           r"version=\S+": "VERSION", r"[ \r]+": " "}
 
 
 def steps():

@@ -12,7 +12,8 @@ LOGS = ("docs/reference/logs.md", "docs/contributing/log-events.md")
 # What belongs to the other programs. Everything else may be logged by the Broker, and by them as well.
 OTHERS = {"Discovery and proxy": ("core/discovery/", "core/proxy/", "core/gateway/", "services/rustqueue-discovery/", "services/rustqueue-proxy/"),
           "Operator": ("core/operator/", "core/kube/election", "services/rustqueue-operator/"),
-          "Console": ("core/console/", "core/manage/", "services/rustqueue-console/")}
+          "Console": ("core/console/", "core/manage/", "services/rustqueue-console/"),
+          "Worker": ("core/ctl/", "services/rustqueuectl/")}
 
 
 def second_arguments(source):

@@ -62,7 +62,7 @@ def test_variables_serve_every_command_and_a_wrong_file_is_named(cluster, tmp_pa
     idle = ctl("topics").splitlines()[0], ctl("topics", "alias").splitlines()[0]
     ctl("pub", "alias", "hello")
     assert idle == (ctl("topics").splitlines()[0], ctl("topics", "alias").splitlines()[0])
-    assert ctl("consume", "alias", "billing", "-c", "1", "--", "cat") == "hello"
+    assert ctl("consume", "alias", "billing", "-c", "1", "--", "cat").startswith("hello")
     until("completion has the Channels", lambda: ctl("__complete", "peek", "alias", "") == "billing\nshipping\n:4\n")
     subprocess.run(["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-subj", "/CN=other", "-keyout", tmp_path / "other.key",
                     "-out", tmp_path / "other.pem"], check=True, capture_output=True)

@@ -76,9 +76,10 @@ def test_one_signal_waits_for_the_commands_and_a_second_ends_them(cluster: Clust
     line = cluster.command_line("consume", topic, "c", "--parallel", "2", "--", "sh", "-c", script, str(gate))
     with subprocess.Popen(line, stdout=subprocess.PIPE, stderr=subprocess.STDOUT) as worker:
         try:
-            assert worker.stdout and [worker.stdout.readline() for _ in range(2)] == [b"started\n"] * 2
+            assert worker.stdout and b" starting " in worker.stdout.readline()
+            assert [worker.stdout.readline() for _ in range(2)] == [b"started\n"] * 2
             worker.terminate()
-            assert worker.stdout.readline().startswith(b"waiting for 2 commands")
+            assert b"waiting for 2 commands" in worker.stdout.readline()
             (gate.touch if signals == 1 else worker.terminate)()
             assert worker.communicate(timeout=120)[0] == b"" and worker.returncode == -signal.SIGTERM
         finally:
@@ -134,9 +135,9 @@ def test_the_function_of_the_manual(cluster: Cluster, tmp_path: Path) -> None:
     manual, port = (ROOT / "docs/workers.md").read_text(), str(free_port())
     source, line = re.search(r"```python\n(.*?)```.*?```sh\nrustqueuectl (.*?)```", manual.replace("8080", port), re.S).groups()
     cluster.create("invoices", "billing")
-    cluster.brokers[0].publish("invoices", ['{"order": 7, "cents": 100}'] * 2 + ["no JSON"])
+    cluster.brokers[0].publish("invoices", ['{"order": 7, "cents": 100}'] * 2 + ["no JSON", '{"order": 1e999, "cents": 1}'])
     with Program(tmp_path, "function", [sys.executable, "-c", source]):
-        done = cluster.ctl(*line.replace("\\", "").replace("--lookup discovery:4161", "-c 3").split(), status=1)
-    assert b'HTTP 422 "not an invoice' in done.stderr
-    until("all have left", lambda: sum(cluster.depths("invoices", "billing")) == 0)
+        done = cluster.ctl(*line.replace("\\", "").replace("--lookup discovery:4161", "-c 4 --backoff 1h").split(), status=1)
+    assert b'HTTP 422 "not an invoice' in done.stderr and b'HTTP 500 "OverflowError' in done.stderr
+    until("only the failed one is left", lambda: sum(cluster.depths("invoices", "billing")) == 1)
     assert [row["body"] for row in rows(cluster, "dead-letters", "list", "invoices", "billing")] == ["no JSON"]

@@ -88,17 +88,26 @@ struct Tokens {
 // For the NSQ port, and the files also for Brokers that are named with https://.
 struct Credentials {
   std::string ca_file{}, certificate_file{}, key_file{};  // Without a CA, the system's are trusted.
-  std::string secret{};                                   // for AUTH
+  std::string secret{};                                   // for AUTH, as it was at the start
+  std::string secret_file{};                              // Each connection reads it again, unless this is empty.
   bool want_tls() const { return !ca_file.empty() || !certificate_file.empty(); }
 };
 
 // Where `consume --post` sends each message.
 struct Endpoint {
+  static constexpr std::int64_t kHoldNs = 300 * kSecond;
+
   http::Url url;
   http::Headers headers{};  // as `header_file` had them at the start
   std::string header_file{}, content_type{};
-  std::string ca_file{};                 // empty: the system's CAs are trusted
-  std::int64_t hold_ns = 300 * kSecond;  // for which a refused message is tried again
+  std::string authorization{};     // of the user and the password that were in the URL
+  std::string ca_file{};           // empty: the system's CAs are trusted
+  std::int64_t hold_ns = kHoldNs;  // for which a refused message is tried again; 0: a refusal is a failure
+};
+
+struct Rate {
+  std::uint64_t runs = 0;  // 0: no limit
+  std::int64_t per_ns = kSecond;
 };
 
 struct Command {
@@ -149,6 +158,7 @@ struct Command {
   std::optional<Endpoint> post{};      // instead of it
   std::int64_t timeout_ns = 0;         // of one run or request; 0: none
   std::uint64_t parallel = 1;
+  Rate rate{};
   std::int64_t backoff_ms = 1'000;  // after the first failure
   std::set<int> reject{};           // the HTTP statuses or exit statuses that make a dead letter at once
 

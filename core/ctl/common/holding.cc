@@ -46,6 +46,7 @@ Holding holding_of(const Command& command, std::string broker, const kube::Json&
     if (command.channel.empty()) continue;
     out.provisional = channel.provisional;
     out.declared = channel.declared;
+    out.max_deliveries = channel.max_deliveries;
   }
   out.has_target = command.channel.empty() || !out.channels.empty();
   return out;

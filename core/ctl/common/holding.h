@@ -32,7 +32,8 @@ struct Holding {
   bool provisional = false;  // The Channel only holds messages here, because other owners have it.
   bool declared = false;     // The topics file names the target.
   std::optional<DeliveryPolicy> declared_policy{};
-  std::optional<wire::Rewound> rewound{};  // what a rewind would do here, and later what it has done
+  std::optional<std::uint64_t> max_deliveries{};  // as declared for the Channel
+  std::optional<wire::Rewound> rewound{};         // what a rewind would do here, and later what it has done
 };
 
 std::uint64_t history_of(const wire::TopicCounts& topic);

@@ -21,6 +21,7 @@ Subscription::Subscription(io::Host& host, const Command& command, const NsqPort
       port_(port),
       channel_(std::move(channel)),
       role_(role),
+      secret_(command.credentials.secret_file),
       output_(nsq::kMagic),
       silent_at_(now.mono + 2 * kConnectNs) {
   const boost::json::object wish{{"feature_negotiation", true},
@@ -33,6 +34,7 @@ Subscription::Subscription(io::Host& host, const Command& command, const NsqPort
   send_with_body("IDENTIFY", boost::json::serialize(wish));
   io::bind<&Subscription::on_write>(write_, this);
   io::bind<&Subscription::on_read>(read_, this);
+  disk_.done = [](io::Op&) noexcept {};  // settle() follows in the same turn.
   host.net.connect(write_, port.address, now.mono + kConnectNs);
 }
 
@@ -56,6 +58,7 @@ void Subscription::ask_for_receipt() {
 
 void Subscription::settle(Now now) {
   if (failure_.empty() && now.mono >= silent_at_) fail("timed out");
+  if (step_ == Step::secret && !disk_.in_flight) read_secret();
   if (!failure_.empty() || step_ == Step::connect || step_ == Step::handshake) return;
   if (step_ == Step::quiet_for_tls) {
     if (!at_rest()) return;
@@ -174,8 +177,15 @@ void Subscription::authenticate() {
   if (!auth_required_) return subscribe();
   if (command_.credentials.secret.empty())
     return give_up("the Broker requires AUTH; name the secret's file with --auth-secret-file");
+  step_ = Step::secret;
+  secret_.begin();
+}
+
+// The reading goes on after a failure, because its last step closes the file.
+void Subscription::read_secret() {
+  if (!secret_.path().empty() && !secret_.poll({host_.disk, disk_})) return;
   step_ = Step::auth;
-  send_with_body("AUTH", command_.credentials.secret);
+  send_with_body("AUTH", secret_.token().value_or(command_.credentials.secret));
 }
 
 void Subscription::subscribe() {
@@ -192,7 +202,9 @@ void Subscription::take_error(std::string_view text) {
   } else if (text.starts_with("E_FIN_FAILED") || text.starts_with("E_REQ_FAILED") || text.starts_with("E_REJ_FAILED")) {
     if (role_ == Role::worker) refusals_.push_back(escaped_controls(text));
   } else if (!subscribed() && text.starts_with("E_UNAUTHORIZED")) {
-    give_up(fmt::format("refused: {}; check --auth-secret-file and its permission to subscribe", escaped_controls(text)));
+    const bool unusable = !secret_.path().empty() && !secret_.token() && step_ >= Step::auth && auth_required_;
+    give_up(fmt::format("refused: {}; check --auth-secret-file and its permission to subscribe{}", escaped_controls(text),
+                        unusable ? fmt::format("; {} {}", secret_.path(), secret_.defect()) : ""));
   } else if (!subscribed() && text.starts_with("E_INVALID")) {
     const bool needs_tls = !port_.tls && text.find("TLS required") != text.npos;
     give_up(needs_tls ? "the Broker requires TLS; name its CA's file with --tls-ca" : "refused: " + escaped_controls(text));

@@ -7,6 +7,8 @@
 //  I2 Input is bounded by the size of one frame.
 //  I3 If TLS is wanted, nothing but IDENTIFY is sent without it.
 //  I4 Nothing but IDENTIFY is sent to a Broker that turns out not to be the one that advertised the port.
+//  I5 It reads the secret's file itself, so a rotation needs no restart. If the file is unusable, it sends the secret of the
+//  start.
 #pragma once
 
 #include <string>
@@ -16,6 +18,7 @@
 #include "core/ctl/common/brokers.h"
 #include "core/ctl/common/message.h"
 #include "core/io/ports.h"
+#include "core/io/token_file.h"
 #include "core/nsq/frame_reader.h"
 #include "core/nsq/frames.h"
 
@@ -37,7 +40,7 @@ class Subscription {
 
   bool subscribed() const { return step_ == Step::subscribed; }
   const std::string& failure() const { return failure_; }
-  bool at_rest() const { return !write_.in_flight && !read_.in_flight; }
+  bool at_rest() const { return !write_.in_flight && !read_.in_flight && !disk_.in_flight; }
 
   // --- a worker's
   void send(std::string_view line) { output_.append(line).append("\n"); }
@@ -64,7 +67,7 @@ class Subscription {
   static constexpr std::int64_t kSilenceNs = 70 * kSecond;  // two heartbeats are missing
 
   // Each is named after what the connection waits for.
-  enum class Step : std::uint8_t { connect, identify, quiet_for_tls, handshake, tls_ok, auth, sub, subscribed };
+  enum class Step : std::uint8_t { connect, identify, quiet_for_tls, handshake, tls_ok, secret, auth, sub, subscribed };
 
   void on_write(io::Op& op);
   void on_read(io::ReadOp& op);
@@ -74,6 +77,7 @@ class Subscription {
   void take_settings(std::string_view json);
   bool check_identity(const kube::Json& settings);
   void authenticate();
+  void read_secret();
   void subscribe();
   void take_error(std::string_view text);
   void lose(const io::Error& error);
@@ -89,6 +93,8 @@ class Subscription {
   ChunkPool chunks_;
   io::Op write_;  // also the connect and the handshake
   io::ReadOp read_;
+  io::Op disk_;
+  io::TokenFile secret_;
   io::StreamId stream_ = io::StreamId::none;
   nsq::FrameReader frames_;
   std::string output_, writing_, failure_, warning_;

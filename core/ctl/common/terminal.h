@@ -7,6 +7,8 @@
 #include <utility>
 #include <vector>
 
+#include "core/io/ports.h"
+
 namespace rq::ctl {
 
 class Terminal {
@@ -30,10 +32,21 @@ class Terminal {
     int status = 0;  // if it has exited by itself
   };
 
+  // One line of a worker's log.
+  struct Event {
+    io::Level level;
+    std::string_view name;  // a literal
+    std::string sentence;
+    std::string fields;  // "key=value ...": what a program may want of the sentence
+  };
+
   // --- the command's side
   void print(std::string_view text) { output_ += text; }
   void say(std::string_view line) { output_.append(line).append("\n"); }
   void complain(std::string_view line) { errors_.append(line).append("\n"); }
+  void log(io::Level level, std::string_view event, std::string sentence, std::string fields = {}) {
+    events_.push_back({level, event, std::move(sentence), std::move(fields)});
+  }
   void ask(std::string_view question) {
     errors_ += question;
     wanted_ = Input::answer;
@@ -48,6 +61,7 @@ class Terminal {
   // --- the owner's side
   std::string take_output() { return std::exchange(output_, {}); }
   std::string take_errors() { return std::exchange(errors_, {}); }
+  std::vector<Event> take_events() { return std::exchange(events_, {}); }
   Input wanted() const { return wanted_; }
   std::vector<Run> take_runs() { return std::exchange(runs_, {}); }
   std::vector<std::uint64_t> take_overdue() { return std::exchange(overdue_, {}); }
@@ -61,6 +75,7 @@ class Terminal {
 
  private:
   std::string output_, errors_, input_;
+  std::vector<Event> events_;
   std::vector<Run> runs_;
   std::vector<std::uint64_t> overdue_;
   std::vector<Exit> exits_;

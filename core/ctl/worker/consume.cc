@@ -18,8 +18,8 @@
 namespace rq::ctl {
 namespace {
 
-std::unique_ptr<Handler> make_handler(Session& session) {
-  if (session.command.post) return std::make_unique<Poster>(session.host, session.terminal, session.command);
+std::unique_ptr<Handler> make_handler(Session& session, RateLimit& rate) {
+  if (session.command.post) return std::make_unique<Poster>(session.host, session.terminal, session.command, rate);
   return std::make_unique<CommandRuns>(session.terminal, session.command.timeout_ns);
 }
 
@@ -35,10 +35,20 @@ std::string new_channel_note(const Command& command, const kube::Json& stats) {
       target_text(command), others.empty() ? "" : fmt::format(" beside {}", fmt::join(others, ", ")));
 }
 
+// A Topic with a TTL and a Topic of dead letters have no dead letters themselves, whatever is declared.
+std::optional<std::uint64_t> max_deliveries_in(const Command& command, const Holding& holding, const kube::Json& stats) {
+  const std::string_view suffix = kube::text_at(stats, {"dead_letter_suffix"});
+  if (holding.policy.ttl_discard || (!suffix.empty() && command.argument.ends_with(suffix))) return 0;
+  return holding.max_deliveries;
+}
+
 }  // namespace
 
 Consume::Consume(Session& session)
-    : Task(session), handler_(make_handler(session)), channel_known_(command_.channel.ends_with(nsq::kEphemeralSuffix)) {}
+    : Task(session),
+      rate_(command_.rate),
+      handler_(make_handler(session, rate_)),
+      channel_known_(command_.channel.ends_with(nsq::kEphemeralSuffix)) {}
 
 void Consume::start(Now now) {
   begin_at_ = now.mono + kRetryNs;
@@ -58,12 +68,14 @@ void Consume::on_brokers(Now now) {
 void Consume::interrupt() {
   if (std::exchange(stopping_, true) || jobs_.empty()) return;
   if (const std::uint64_t runs = jobs_.size() - handler_->waiting(); runs > 0)
-    session_.terminal.complain(fmt::format("waiting for {}; a second signal ends them", count_of(runs, work_noun(command_))));
+    session_.terminal.log(io::Level::info, "stop_requested",
+                          fmt::format("waiting for {}; a second signal ends them", count_of(runs, work_noun(command_))));
   for (const Job& job : jobs_) handler_->give_up(job.run);
 }
 
 void Consume::settle(Now now) {
   for (auto& [name, owner] : owners_) tend(owner, now);
+  rate_.reserve(offers_.size() + unstarted());
   for (const Handler::Outcome& outcome : handler_->take_outcomes(now)) take_outcome(outcome, now);
   announce();
   if (session_.ended) return;
@@ -72,6 +84,8 @@ void Consume::settle(Now now) {
   tend_jobs(now);
   if (begin_at_ == Instant::never()) tend_offers(now);
   end_when_done(now);
+  rate_.reserve(offers_.size() + unstarted());
+  settled_at_ = now.mono;
   handler_->settle(now);
   for (auto& [name, owner] : owners_) {
     if (!owner.link) continue;
@@ -84,7 +98,7 @@ void Consume::settle(Now now) {
 }
 
 Instant Consume::next_deadline() const {
-  Instant next = std::min({begin_at_, end_at_, handler_->next_deadline()});
+  Instant next = std::min({begin_at_, end_at_, handler_->next_deadline(), rate_.grows_at(settled_at_)});
   for (const auto& [name, owner] : owners_)
     next = std::min({next, owner.confirm_at, owner.link ? owner.link->next_deadline() : owner.listed ? owner.ask_at : next});
   for (const Offer& offer : offers_) next = std::min(next, offer.until);
@@ -98,7 +112,7 @@ void Consume::check_invariants() const {
   RQ_CHECK(started_ == count(jobs_, [](const Job& job) { return job.run != 0; }) && handler_->waiting() <= started_);
   RQ_CHECK(taken_ <= command_.limit && overdue_.size() <= kParallelMax);
   if (session_.ended) return;
-  RQ_CHECK(started_ == jobs_.size() || running() == command_.parallel);                                            // I2
+  RQ_CHECK(started_ == jobs_.size() || running() == command_.parallel || rate_.allowance(settled_at_) == 0);       // I2
   RQ_CHECK(running() + count(offers_, [](const Offer& offer) { return !offer.withdrawn; }) <= command_.parallel);  // I3
   for (const Offer& offer : offers_) RQ_CHECK(offer.owner->link != nullptr);
   for (const Job& job : jobs_) RQ_CHECK(job.held ? job.owner->link != nullptr : job.run != 0);
@@ -110,6 +124,10 @@ void Consume::check_invariants() const {
 void Consume::on_answer(Answer answer, Now now) {
   Owner& owner = owners_.at(answer.broker);
   const Holding holding = answer.failure.empty() ? holding_of(command_, owner.name, answer.document) : Holding{};
+  owner.asking = false;
+  owner.stats_until = now.mono + kStatsNs;
+  owner.max_deliveries = max_deliveries_in(command_, holding, answer.document);
+  if (owner.link) return;
   if (!holding.has_topic) {
     owner.ask_at = now.mono + kRetryNs;
     return note(owner, answer.failure);
@@ -117,6 +135,11 @@ void Consume::on_answer(Answer answer, Now now) {
   channel_known_ = channel_known_ || holding.has_target;
   if (!channel_known_) new_channel_note_ = new_channel_note(command_, answer.document);
   connect(owner, session_.calls.take_nsq_port(answer), now);
+}
+
+void Consume::ask_for_stats(Owner& owner, Now now) {
+  if (std::exchange(owner.asking, true)) return;
+  session_.calls.ask(owner.name, {.target = target_of("/v1/stats", {{"topic", command_.argument}}), .limit_ns = kReadNs}, now);
 }
 
 void Consume::connect(Owner& owner, const NsqPort& port, Now now) {
@@ -129,15 +152,17 @@ void Consume::tend(Owner& owner, Now now) {
     if (!owner.listed || now.mono < owner.ask_at) return;
     owner.ask_at = Instant::never();
     if (!owner.port.address.empty()) return connect(owner, owner.port, now);
-    return session_.calls.ask(owner.name, {.target = target_of("/v1/stats", {{"topic", command_.argument}}), .limit_ns = kReadNs},
-                              now);
+    return ask_for_stats(owner, now);
   }
   Subscription& link = *owner.link;
-  if (const std::string warning = link.take_warning(); !warning.empty()) session_.terminal.complain(warning);
+  if (const std::string warning = link.take_warning(); !warning.empty())
+    session_.terminal.log(io::Level::warn, "configuration_doubtful", warning, "broker=" + owner.name);
   for (const std::string& id : link.take_lost()) take_loss(owner, id, now);
   for (const std::string& refusal : link.take_refusals()) {
     in_doubt_ = true;
-    session_.terminal.complain(fmt::format("{}: {}; the Broker had taken the message back", owner.name, refusal));
+    session_.terminal.log(io::Level::warn, "message_taken_back",
+                          fmt::format("{}: {}; the Broker had taken the message back", owner.name, refusal),
+                          "broker=" + owner.name);
   }
   owner.unconfirmed = owner.unconfirmed && (owner.confirm_at != Instant::never() || link.awaits_receipt());
   if (link.subscribed() && !std::exchange(owner.limits_known, true)) take_limits(owner);
@@ -150,10 +175,12 @@ void Consume::tend(Owner& owner, Now now) {
 void Consume::take_limits(const Owner& owner) {
   const Subscription& link = *owner.link;
   ready_max_ = std::min(ready_max_, link.ready_max());
-  handler_->hold_at_most(ready_max_);
+  hold_ns_max_ = std::min(hold_ns_max_, link.hold_ns_max());
+  handler_->hold_at_most(ready_max_, hold_ns_max_);
   const auto warn = [&](const char* flag, const std::string& why) {
     if (warned_.insert(flag).second)
-      session_.terminal.complain(fmt::format("Warning: {} cannot work on {}: {}.", flag, owner.name, why));
+      session_.terminal.log(io::Level::warn, "configuration_doubtful",
+                            fmt::format("Warning: {} cannot work on {}: {}.", flag, owner.name, why), "broker=" + owner.name);
   };
   const std::string too_long =
       fmt::format("it takes a message back after {} and delivers it again; raise its queue.max_message_timeout_ms",
@@ -174,8 +201,7 @@ void Consume::disconnect(Owner& owner, Now now) {
   taken_ -= jobs_.remove_if([&](const Job& job) { return job.owner == &owner && job.run == 0; });
   for (Job& job : jobs_) {
     if (job.owner != &owner || !std::exchange(job.held, false)) continue;
-    session_.terminal.complain(
-        fmt::format("message {} was taken back when its connection ended, and may run twice", job.message.id));
+    log_loss(job.message, fmt::format("message {} was taken back when its connection ended, and may run twice", job.message.id));
     handler_->give_up(job.run);
   }
   if (!owner.link->at_rest()) return;
@@ -187,8 +213,11 @@ void Consume::disconnect(Owner& owner, Now now) {
 void Consume::note(Owner& owner, const std::string& trouble) {
   owner.tried = true;
   const std::string before = std::exchange(owner.trouble, trouble);
-  if (before.empty() != trouble.empty() || (before != trouble && owner.link && owner.link->hopeless()))
-    session_.terminal.complain(owner.name + ": " + (trouble.empty() ? "following again" : trouble));
+  if (before == trouble) return;
+  const std::string fields = "broker=" + owner.name;
+  if (trouble.empty()) return session_.terminal.log(io::Level::info, "broker_answers", owner.name + ": following again", fields);
+  if (before.empty() || (owner.link && owner.link->hopeless()))
+    session_.terminal.log(io::Level::warn, "broker_failed", owner.name + ": " + trouble, fields);
 }
 
 // ---- the beginning and the end
@@ -201,12 +230,13 @@ void Consume::announce() {
   if (!all([](const Owner& owner) { return owner.tried || !owner.listed; })) return;
   if (!served_ && !hopeless_.empty()) return session_.end(1, hopeless_);
   if (served_ && !new_channel_note_.empty() && !std::exchange(channel_known_, true))
-    session_.terminal.complain(new_channel_note_);
+    session_.terminal.log(io::Level::warn, "channel_created", new_channel_note_);
   if (std::exchange(announced_, true)) return;
   if (!owners_.empty() && fatal_.empty() && jobs_.empty() && all([](const Owner& owner) { return !owner.trouble.empty(); }))
     return session_.end(1, "no Broker could be followed");
   if (!stopping_ && all([](const Owner& owner) { return !owner.serves(); }))
-    session_.terminal.complain(fmt::format("waiting for a Broker with the Topic {}", command_.argument));
+    session_.terminal.log(io::Level::info, "waiting_for_topic",
+                          fmt::format("waiting for a Broker with the Topic {}", command_.argument));
 }
 
 void Consume::end_when_done(Now now) {

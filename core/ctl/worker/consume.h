@@ -5,7 +5,7 @@
 //
 //  I1 A message is finished only after its run has succeeded, and is touched until then.
 //  I2 It asks for no message that it cannot start at once, because a message that is handed back has used up a delivery. One that
-//     comes all the same waits for a place, and is handed back only beyond --count.
+//     comes all the same waits for a place and for --rate, and is handed back only beyond --count.
 //  I3 At most --parallel runs are under way, and only the other places are offered. An owner without an offer has RDY 0, because
 //     a Broker can take a message back without a word, and would refill any other count.
 //  I4 A busy owner keeps a place for kTurnNs, so it starves no other. A silent one loses it within two seconds.
@@ -18,6 +18,7 @@
 #include <list>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -25,6 +26,7 @@
 #include "core/ctl/common/subscription.h"
 #include "core/ctl/common/task.h"
 #include "core/ctl/worker/handler.h"
+#include "core/ctl/worker/rate_limit.h"
 
 namespace rq::ctl {
 
@@ -50,16 +52,20 @@ class Consume final : public Task {
   static constexpr std::int64_t kTouchNsMax = 5 * kSecond;       // so that a lost message is noticed soon
   static constexpr std::int64_t kConfirmNs = 20 * kMillisecond;  // The answers of this time share one receipt.
   static constexpr std::int64_t kReceiptNs = 10 * kSecond;       // then a Broker counts as hung
+  static constexpr std::int64_t kStatsNs = 10 * kSecond;         // While runs fail, a Channel's limit is read again so often.
 
   struct Owner {
     std::string name;
     NsqPort port{};    // if the lookup has said that it has the Topic; otherwise the Broker is asked
     Instant ask_at{};  // whether it has the Topic; never during a request or a connection
     std::unique_ptr<Subscription> link{};
-    bool tried = false, listed = true, limits_known = false;
+    bool tried = false, listed = true, limits_known = false, asking = false;
     bool unconfirmed = false;               // It has been sent answers, and no receipt has followed.
     Instant confirm_at = Instant::never();  // when that receipt is asked for
     std::string trouble{};                  // as it was last reported
+    // The Channel's limit, where 0 is none. A Broker tells only one that is declared, and only on its HTTP port.
+    std::optional<std::uint64_t> max_deliveries{};
+    Instant stats_until = Instant::never();
     bool serves() const { return link && link->subscribed() && link->failure().empty(); }
   };
   struct Offer {
@@ -78,6 +84,7 @@ class Consume final : public Task {
 
   // The owners (consume.cc).
   void tend(Owner& owner, Now now);
+  void ask_for_stats(Owner& owner, Now now);
   void connect(Owner& owner, const NsqPort& port, Now now);
   void disconnect(Owner& owner, Now now);
   void note(Owner& owner, const std::string& trouble);
@@ -91,8 +98,11 @@ class Consume final : public Task {
   void take_loss(Owner& owner, const std::string& id, Now now);
   void tend_jobs(Now now);
   void take_outcome(const Handler::Outcome& outcome, Now now);
+  static std::string next_attempt_text(const Job& job, bool rejects, std::int64_t delay_ms);
+  void log_loss(const Message& message, std::string sentence);
   void requeue(const Job& job, const Handler::Outcome& outcome, Now now);
   std::uint64_t running() const { return started_ - handler_->waiting(); }
+  std::uint64_t unstarted() const { return jobs_.size() - started_; }
   void answer(Owner& owner, const std::string& line, Now now);
 
   // The offers (consume_offers.cc).
@@ -102,6 +112,7 @@ class Consume final : public Task {
   void offer_spare_place(Now now);
   void update_ready(Owner& owner);
 
+  RateLimit rate_;
   const std::unique_ptr<Handler> handler_;
   std::map<std::string, Owner> owners_;
   std::vector<Offer> offers_;
@@ -111,8 +122,9 @@ class Consume final : public Task {
   Owner* supplier_ = nullptr;    // of the latest message
   Instant supplier_turn_end_{};
   std::uint64_t ready_max_ = UINT64_MAX;  // the lowest of the owners
+  std::int64_t hold_ns_max_ = INT64_MAX;  // likewise
   std::set<std::string> warned_;          // the flags that an owner cannot honour
-  Instant begin_at_{}, end_at_ = Instant::never();
+  Instant settled_at_{}, begin_at_{}, end_at_ = Instant::never();
   std::uint64_t taken_ = 0, runs_ = 0, failed_ = 0;
   bool announced_ = false, served_ = false, stopping_ = false, in_doubt_ = false;
   bool channel_known_ = false;  // An owner had the Channel, or the user was told that it is new.

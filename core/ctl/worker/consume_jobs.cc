@@ -19,6 +19,10 @@ std::int64_t backoff_ms(const Command& command, std::uint64_t attempts) {
                   std::min(std::min(command.backoff_ms, Consume::kBackoffMsMax) << doublings, Consume::kBackoffMsMax));
 }
 
+std::string fields_about(const Message& message) {
+  return fmt::format("id={} attempt={} broker={}", message.id, message.attempts, message.broker);
+}
+
 }  // namespace
 
 void Consume::take(Owner& owner, Message message, Now now) {
@@ -42,8 +46,7 @@ void Consume::take(Owner& owner, Message message, Now now) {
   // A message comes again during its run if that has outlasted a connection, or the longest time for which it can be touched.
   auto job = std::ranges::find_if(jobs_, is_same, &Job::message);
   if (job != jobs_.end() && job->held)
-    session_.terminal.complain(
-        fmt::format("message {} has come again, and goes on in its run: {}", message.id, loss_text(*job, now)));
+    log_loss(message, fmt::format("message {} has come again, and goes on in its run: {}", message.id, loss_text(*job, now)));
   if (job == jobs_.end()) {
     if (taken_ == command_.limit || !fatal_.empty()) return answer(owner, fmt::format("REQ {} 0", message.id), now);
     ++taken_;
@@ -60,10 +63,14 @@ std::string Consume::loss_text(const Job& job, Now now) {
                      duration_text(job.owner->link->hold_ns_max()));
 }
 
+void Consume::log_loss(const Message& message, std::string sentence) {
+  session_.terminal.log(io::Level::warn, "message_taken_back", std::move(sentence), fields_about(message));
+}
+
 void Consume::take_loss(Owner& owner, const std::string& id, Now now) {
   const auto job = std::ranges::find_if(jobs_, [&](const Job& each) { return each.owner == &owner && each.message.id == id; });
   if (job == jobs_.end() || !std::exchange(job->held, false)) return;
-  session_.terminal.complain(fmt::format("message {} was taken back: {}", id, loss_text(*job, now)));
+  log_loss(job->message, fmt::format("message {} was taken back: {}", id, loss_text(*job, now)));
   if (job->run != 0) return handler_->give_up(job->run);
   jobs_.erase(job);
   --taken_;
@@ -71,7 +78,8 @@ void Consume::take_loss(Owner& owner, const std::string& id, Now now) {
 
 void Consume::tend_jobs(Now now) {
   for (Job& job : jobs_) {
-    if (job.run == 0 && running() < command_.parallel) {
+    if (job.run == 0 && running() < command_.parallel && rate_.allowance(now.mono) > 0) {
+      rate_.start(now.mono);
       job.run = ++runs_;
       ++started_;
       handler_->start(job.run, job.message, now);
@@ -108,10 +116,22 @@ void Consume::take_outcome(const Handler::Outcome& outcome, Now now) {
   }
   if (!job.held) {
     in_doubt_ = true;
-    return session_.terminal.complain(fmt::format("message {}: {}; it was taken back before, so it gets no answer", message.id,
-                                                  succeeded ? "it has succeeded" : outcome.failure));
+    return log_loss(message, fmt::format("message {}: {}; it was taken back before, so it gets no answer", message.id,
+                                         succeeded ? "it has succeeded" : outcome.failure));
   }
   succeeded ? answer(*job.owner, "FIN " + message.id, now) : requeue(job, outcome, now);
+}
+
+std::string Consume::next_attempt_text(const Job& job, bool rejects, std::int64_t delay_ms) {
+  const std::optional<std::uint64_t> limit = job.owner->max_deliveries;
+  if (rejects && limit != 0u)
+    return fmt::format("it is rejected, and becomes a dead letter{}", limit ? "" : " if its Channel has them, as by default");
+  if (limit > 0u && job.message.attempts >= limit)
+    return "that was its last attempt (max_deliveries), so it becomes a dead letter";
+  return fmt::format("{}any next attempt comes after {}{}{}",
+                     rejects ? "it is rejected, but its Channel has no dead letters; " : "",
+                     job.owner->link->delay_ms_max() ? "" : "at most ", duration_text(delay_ms * kMillisecond),
+                     limit ? "" : ", unless this was the last that the Broker allows");
 }
 
 void Consume::requeue(const Job& job, const Handler::Outcome& outcome, Now now) {
@@ -121,10 +141,11 @@ void Consume::requeue(const Job& job, const Handler::Outcome& outcome, Now now) 
       std::max(backoff_ms(command_, message.attempts), (outcome.least_delay_ns + kMillisecond - 1) / kMillisecond);
   const std::int64_t delay_ms = std::min(wanted_ms, link.delay_ms_max().value_or(wanted_ms));
   const bool rejects = command_.reject.contains(outcome.status) && link.can_reject();
-  const std::string next = rejects ? "it is rejected, and becomes a dead letter if its Channel has them"
-                                   : fmt::format("any next attempt comes after {}{}", link.delay_ms_max() ? "" : "at most ",
-                                                 duration_text(delay_ms * kMillisecond));
-  session_.terminal.complain(fmt::format("message {}, attempt {}: {}; {}", message.id, message.attempts, outcome.failure, next));
+  session_.terminal.log(io::Level::warn, "attempt_failed",
+                        fmt::format("message {}, attempt {}: {}; {}", message.id, message.attempts, outcome.failure,
+                                    next_attempt_text(job, rejects, delay_ms)),
+                        fields_about(message));
+  if (job.owner->listed && now.mono >= job.owner->stats_until) ask_for_stats(*job.owner, now);
   answer(*job.owner, fmt::format("{} {} {}", rejects ? "REJ" : "REQ", message.id, delay_ms), now);
 }
 

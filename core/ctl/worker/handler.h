@@ -34,7 +34,9 @@ class Handler {
   virtual void give_up(std::uint64_t /*number*/) {}
   // The messages that wait for another try, which take no place.
   virtual std::uint64_t waiting() const { return 0; }
-  virtual void hold_at_most(std::uint64_t /*messages*/) {}  // A Broker hands out no more than its limit on RDY.
+  virtual bool wants_retry(Now) const { return false; }  // One of them would start now if --rate allowed it.
+  // A Broker hands out no more than its limit on RDY, and takes each message back after some time.
+  virtual void hold_at_most(std::uint64_t /*messages*/, std::int64_t /*ns*/) {}
   // How many further messages it wants now.
   virtual std::uint64_t intake(Now) const { return UINT64_MAX; }
   virtual void check_invariants() const {}

@@ -29,9 +29,14 @@ std::optional<http::Headers> HeaderFile::take_change(Now now) {
   read_at_ = now.mono + kSecond;
   const Reading reading = parse();
   if (std::exchange(previous_, reading) != reading || std::exchange(told_, reading) == reading) return std::nullopt;
-  terminal_.complain(reading ? fmt::format("--header-file: {} has changed, and its headers are in use", path_)
-                             : fmt::format("--header-file: {}: {}; the previous headers stay in use", path_, reading.error()));
-  return reading ? std::optional(*reading) : std::nullopt;
+  if (!reading) {
+    terminal_.log(io::Level::warn, "header_file_invalid",
+                  fmt::format("--header-file: {}: {}; the previous headers stay in use", path_, reading.error()));
+    return std::nullopt;
+  }
+  terminal_.log(io::Level::info, "header_file_changed",
+                fmt::format("--header-file: {} has changed, and its headers are in use", path_));
+  return *reading;
 }
 
 HeaderFile::Reading HeaderFile::parse() {

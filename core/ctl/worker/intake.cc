@@ -5,9 +5,11 @@
 namespace rq::ctl {
 
 void Intake::taken(const Held& held, Instant now) {
+  taken_at_ = now;
   if (!narrowed(held)) return;
   if (earned_probes_ > 0) return void(--earned_probes_);
-  probe_ns_ = std::min(probe_ns_ + probe_ns_ / 3, kProbeNsMax);
+  const bool quick = ++probes_ < kQuickProbes && !held.too_much_work;
+  probe_ns_ = std::min(probe_ns_ + probe_ns_ / 3, quick ? kQuickNs : kProbeNsMax);
   probe_at_ = now + probe_ns_;
 }
 
@@ -17,7 +19,7 @@ void Intake::refused(bool first_time, bool reached, Instant now) {
   if (!first_time) return;
   age_answers(now);
   ++deficit_;
-  probe_at_ = now + probe_ns_;
+  probe_at_ = probe_ns_ > kQuickNs ? now + probe_ns_ : std::min(now + probe_ns_, taken_at_ + kQuickNs);
 }
 
 void Intake::answered(const Held& held, bool first_time, Instant sent, Instant now) {
@@ -25,6 +27,7 @@ void Intake::answered(const Held& held, bool first_time, Instant sent, Instant n
     down_since_.reset();
     reachable_ = true;
   }
+  probes_ = 0;
   if (first_time) {
     age_answers(now);
     ++recent_answers_;
@@ -34,6 +37,7 @@ void Intake::answered(const Held& held, bool first_time, Instant sent, Instant n
     probe_at_ = std::min(probe_at_, now + probe_ns_);
   } else {
     recent_answers_ = earned_probes_ = 0;
+    if (!held.too_much_work) probe_ns_ = std::min(probe_ns_, kQuickNs);
     probe_at_ = now + probe_ns_;
   }
   deficit_ = std::min(deficit_, held.refused);
@@ -52,6 +56,11 @@ void Intake::age_answers(Instant now) {
 bool Intake::narrowed(const Held& held) const {
   return down_since_ || held.nearly_full ||
          std::min(deficit_, held.unexplained) >= kRefusalsMin + std::min(recent_answers_ / 2, kGrantedMax);
+}
+
+bool Intake::probe_is_due(const Held& held, Instant now) const {
+  const bool quick = probes_ < kQuickProbes && !held.too_much_work;
+  return quick && narrowed(held) && reachable_ && now >= std::max(probe_at_, taken_at_ + kQuickNs);
 }
 
 std::uint64_t Intake::allowance(const Held& held, Instant now) const {

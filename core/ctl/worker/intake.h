@@ -8,6 +8,9 @@
 //  I2 A probe that is answered admits two more, so the intake widens again if the endpoint serves most messages.
 //  I3 A refused message that gets through shows that the whole endpoint was short. The others go first then, and probes wait.
 //  I4 No probe goes to an endpoint that cannot be reached, because that never depends on the message.
+//  I5 The first kQuickProbes after the start or an answer are at most kQuickNs apart, so that a row of bad messages passes soon.
+//     Later pauses grow to a minute, or a long outage would cost an attempt each second. They grow earlier if the worker holds
+//     as much as it could work off before the Broker takes it back.
 #pragma once
 
 #include <cstdint>
@@ -19,7 +22,8 @@ namespace rq::ctl {
 
 class Intake {
  public:
-  static constexpr std::uint64_t kRefusalsMin = 4, kGrantedMax = 64;
+  static constexpr std::uint64_t kRefusalsMin = 4, kGrantedMax = 64, kQuickProbes = 128;
+  static constexpr std::int64_t kQuickNs = 600 * kMillisecond;  // The rest of a second is for a place and the message.
   static constexpr std::int64_t kProbeNsFirst = 50 * kMillisecond, kProbeNsMax = 60 * kSecond;
 
   // What the worker holds.
@@ -28,6 +32,7 @@ class Intake {
     std::uint64_t unexplained = 0;  // Nothing has shown yet that these were refused for their own sake.
     std::optional<Instant> newest_post{};
     bool nearly_full = false;
+    bool too_much_work = false;  // Another message could not be worked off in time.
   };
 
   void taken(const Held& held, Instant now);
@@ -37,6 +42,7 @@ class Intake {
 
   bool narrowed(const Held& held) const;
   std::uint64_t allowance(const Held& held, Instant now) const;
+  bool probe_is_due(const Held& held, Instant now) const;
   Instant probe_at() const { return probe_at_; }
 
  private:
@@ -46,7 +52,8 @@ class Intake {
   bool reachable_ = true;
   std::uint64_t deficit_ = 0;  // refusals of new messages, less the answers to new ones
   std::uint64_t earned_probes_ = 0, recent_answers_ = 0;
-  Instant aged_at_{}, probe_at_{};
+  std::uint64_t probes_ = 0;  // since the start or an answer
+  Instant aged_at_{}, taken_at_{}, probe_at_{};
   std::int64_t probe_ns_ = kProbeNsFirst;
 };
 

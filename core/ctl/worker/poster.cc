@@ -12,10 +12,12 @@
 
 namespace rq::ctl {
 
-Poster::Poster(io::Host& host, Terminal& terminal, const Command& command)
+Poster::Poster(io::Host& host, Terminal& terminal, const Command& command, RateLimit& rate)
     : terminal_(terminal),
       command_(command),
       endpoint_(*command.post),
+      hold_ns_(endpoint_.hold_ns > 0 ? endpoint_.hold_ns : Endpoint::kHoldNs),
+      rate_(rate),
       header_file_(host.disk, terminal, endpoint_),
       http_(
           host,
@@ -24,7 +26,7 @@ Poster::Poster(io::Host& host, Terminal& terminal, const Command& command)
              .method = "POST",
              .target = endpoint_.url.target,
              .limits = {.connect_ns = kConnectNs, .all_ns = command.timeout_ns}},
-      retries_(command.parallel, endpoint_.hold_ns, host.random.split("retries")) {
+      retries_(command.parallel, hold_ns_, rate.interval_ns(), host.random.split("retries")) {
   use_headers(endpoint_.headers);
 }
 
@@ -34,17 +36,20 @@ void Poster::use_headers(http::Headers headers) {
   };
   if (!endpoint_.content_type.empty()) headers.set("Content-Type", endpoint_.content_type);
   by_default("Host", endpoint_.url.authority);
+  if (!endpoint_.authorization.empty()) by_default("Authorization", endpoint_.authorization);
   by_default("Content-Type", "application/octet-stream");
   by_default("User-Agent", "rustqueuectl consume");
   model_.headers = std::move(headers);
 }
 
-// A rewind or a redrive starts the attempts again, and with them the doubt.
+// A rewind or a redrive starts the attempts again, and with them the doubt. With --hold 0, no message is singled out, so any
+// that has failed may have crashed.
 void Poster::start(std::uint64_t number, Message& message, Now now) {
   const std::string body = std::exchange(message.body, {}).value_or("");
   Identity identity{message.id, message.timestamp_ns};
   const bool singled_out = message.attempts > 1 && singled_out_.contains(identity);
-  posts_.emplace(number, Post{std::move(identity), message.attempts, Slice::copy_of(bytes_of(body)), singled_out});
+  const bool crashed = singled_out || (message.attempts > 1 && endpoint_.hold_ns == 0);
+  posts_.emplace(number, Post{std::move(identity), message.attempts, Slice::copy_of(bytes_of(body)), crashed});
   retries_.post_new(number, body.size(), singled_out, now.mono);
   send(number, now);
 }
@@ -56,7 +61,13 @@ std::vector<Handler::Outcome> Poster::take_outcomes(Now now) {
   http_.expire(now);
   while (const auto event = http_.next()) take_event(*event, now);
   for (const Retries::HandedBack& message : retries_.take_handed_back(now.mono)) hand_back(message, now);
-  while (const auto number = retries_.post_again(now.mono)) send(*number, now);
+  while (rate_.spare(now.mono) > 0) {
+    const auto number = retries_.post_again(now.mono);
+    if (!number) break;
+    rate_.start(now.mono);
+    send(*number, now);
+    if (rate_.allowance(now.mono) == 0) retries_.let_new_go_first(rate_.grows_at(now.mono));
+  }
   return std::exchange(outcomes_, {});
 }
 
@@ -66,7 +77,9 @@ void Poster::settle(Now now) {
 }
 
 Instant Poster::next_deadline() const {
-  return std::min({http_.next_deadline(), header_file_.next_deadline(), retries_.next_deadline(settled_at_)});
+  const Instant retry_at = retries_.post_at(settled_at_);
+  return std::min({http_.next_deadline(), header_file_.next_deadline(), retries_.next_deadline(settled_at_),
+                   retry_at > settled_at_ || rate_.spare(settled_at_) > 0 ? retry_at : Instant::never()});
 }
 
 void Poster::check_invariants() const {
@@ -78,7 +91,7 @@ void Poster::check_invariants() const {
 // ---- one request
 
 // The client repeats a request at once if a kept connection ends, since the server may just have closed it as idle. That would
-// double every crash of a message that is known for them.
+// double every crash of a message that is known for them, and --rate would not count it.
 void Poster::send(std::uint64_t number, Now now) {
   Post& post = posts_.at(number);
   post.status = 0;
@@ -87,7 +100,7 @@ void Poster::send(std::uint64_t number, Now now) {
   call.headers.set("X-RustQueue-Message-Id", post.identity.first);
   call.headers.set("X-RustQueue-Attempts", std::to_string(post.attempts));
   call.body = post.body;
-  call.repeatable = !post.has_crashed;
+  call.repeatable = !post.has_crashed && !rate_.limits();
   calls_.emplace(http_.start(std::move(call), now), number);
 }
 
@@ -130,7 +143,7 @@ void Poster::take_failure(std::uint64_t number, const http::CallFailure& failure
     return take_refusal(number, failure.may_have_arrived() ? crash : unreachable,
                         fmt::format("cannot connect to {}: {}", endpoint_.url.authority, failure.reason), now);
   if (failure.reason == http::kTimedOut) {
-    retries_.timed_out(number);
+    retries_.timed_out(number, now.mono);
     const std::string_view what = status == 0 ? "no response" : "the response did not end";
     return conclude(number, fmt::format("{} within {} (--timeout)", what, duration_text(command_.timeout_ns)), now);
   }
@@ -143,28 +156,38 @@ void Poster::take_failure(std::uint64_t number, const http::CallFailure& failure
 // ---- what becomes of the message
 
 void Poster::take_refusal(std::uint64_t number, Retries::Refusal kind, std::string why, Now now) {
+  const bool reached = kind != Retries::Refusal::unreachable;
+  if (reached && endpoint_.hold_ns == 0) return take_answer(number, std::move(why), now);
   Post& post = posts_.at(number);
   post.has_crashed = post.has_crashed || kind == Retries::Refusal::crash;
   retries_.refused(number, kind, post.not_before, now.mono);
-  const std::string hold = duration_text(endpoint_.hold_ns);
-  if (!outage_told_ && now.mono >= outage_quiet_until_ && retries_.narrowed()) {
+  log_refusal(post, reached, why, now);
+  post.refusal = std::move(why);
+}
+
+// A long row of bad messages looks like an outage, so the log names the cure. No flag cures a failure to connect.
+void Poster::log_refusal(const Post& post, bool reached, const std::string& why, Now now) {
+  if (outage_told_) return;
+  const std::string hold = duration_text(hold_ns_) + (reached ? " (--hold)" : "");
+  if (now.mono >= outage_quiet_until_ && retries_.narrowed()) {
     outage_told_ = true;
     outage_quiet_until_ = now.mono + kQuietNs;
-    terminal_.complain(
-        fmt::format("the endpoint is unavailable ({}); the intake stops, and each message is tried for {} (--hold)", why, hold));
-  } else if (!outage_told_ && now.mono >= refusal_quiet_until_ && !post.refusal.empty()) {
+    terminal_.log(io::Level::warn, "endpoint_unavailable",
+                  fmt::format("the endpoint is unavailable ({}); the intake stops, and each message is tried for {}{}", why, hold,
+                              reached ? "; if the messages are at fault, --hold 0 counts each refusal like a 500" : ""));
+  } else if (now.mono >= refusal_quiet_until_ && !post.refusal.empty()) {
     refusal_quiet_until_ = now.mono + kQuietNs;
-    terminal_.complain(
-        fmt::format("message {} is refused ({}), and is tried for up to {} (--hold)", post.identity.first, why, hold));
+    terminal_.log(io::Level::warn, "message_refused",
+                  fmt::format("message {} is refused ({}), and is tried for up to {}", post.identity.first, why, hold),
+                  fmt::format("id={} attempt={}", post.identity.first, post.attempts));
   }
-  post.refusal = std::move(why);
 }
 
 void Poster::take_answer(std::uint64_t number, std::string failure, Now now) {
   retries_.answered(number, failure.empty(), now.mono);
   if (outage_told_ && !retries_.narrowed()) {
     outage_told_ = false;
-    terminal_.complain("the endpoint answers again");
+    terminal_.log(io::Level::info, "endpoint_answers", "the endpoint answers again");
   }
   conclude(number, std::move(failure), now);
 }

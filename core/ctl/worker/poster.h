@@ -4,6 +4,8 @@
 //  I2 A failed or broken connection, 429, 502 and 503 are refusals, and Retries decides what follows. Anything else is a failure,
 //     also a redirect, a timeout and a response that cannot be read.
 //  I3 Retry-After never shortens a wait.
+//  I4 With --hold 0, the only refusal is a failure to connect. It says nothing about the message, so the default hold applies.
+//  I5 A retry counts against --rate. If it takes the last start, the next one is kept for a new message.
 #pragma once
 
 #include <deque>
@@ -17,6 +19,7 @@
 #include "core/ctl/common/terminal.h"
 #include "core/ctl/worker/handler.h"
 #include "core/ctl/worker/header_file.h"
+#include "core/ctl/worker/rate_limit.h"
 #include "core/ctl/worker/retries.h"
 #include "core/http/client.h"
 
@@ -24,7 +27,7 @@ namespace rq::ctl {
 
 class Poster final : public Handler {
  public:
-  Poster(io::Host& host, Terminal& terminal, const Command& command);
+  Poster(io::Host& host, Terminal& terminal, const Command& command, RateLimit& rate);
 
   static constexpr bool is_refusal(int status) { return status == 429 || status == 502 || status == 503; }
 
@@ -33,7 +36,8 @@ class Poster final : public Handler {
   void settle(Now now) override;
   Instant next_deadline() const override;
   void give_up(std::uint64_t number) override { retries_.give_up(number); }
-  void hold_at_most(std::uint64_t messages) override { retries_.hold_at_most(messages); }
+  void hold_at_most(std::uint64_t messages, std::int64_t ns) override { retries_.hold_at_most(messages, ns); }
+  bool wants_retry(Now now) const override { return retries_.post_at(now.mono) <= now.mono; }
   std::uint64_t waiting() const override { return retries_.size() - retries_.open(); }
   std::uint64_t intake(Now now) const override { return retries_.intake(now.mono); }
   void check_invariants() const override;
@@ -61,6 +65,7 @@ class Poster final : public Handler {
   void take_response(std::uint64_t number, Now now);
   void take_failure(std::uint64_t number, const http::CallFailure& failure, Now now);
   void take_refusal(std::uint64_t number, Retries::Refusal kind, std::string why, Now now);
+  void log_refusal(const Post& post, bool reached, const std::string& why, Now now);
   void take_answer(std::uint64_t number, std::string failure, Now now);
   void hand_back(const Retries::HandedBack& message, Now now);
   void conclude(std::uint64_t number, std::string failure, Now now);
@@ -68,6 +73,8 @@ class Poster final : public Handler {
   Terminal& terminal_;
   const Command& command_;
   const Endpoint& endpoint_;
+  const std::int64_t hold_ns_;
+  RateLimit& rate_;
   HeaderFile header_file_;
   http::Client http_;
   http::Call model_;  // what all requests have in common

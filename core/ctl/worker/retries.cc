@@ -16,13 +16,13 @@ void Retries::post_new(Number number, std::uint64_t bytes, bool singled_out_befo
 }
 
 std::optional<Retries::Number> Retries::post_again(Instant now) {
-  if (refused_ == 0 || open_ >= places_ || clears_the_way(now)) return std::nullopt;
+  if (now < post_at(now)) return std::nullopt;
   const auto first = std::ranges::min_element(entries_, {}, [&](const auto& each) {
     const Instant due = due_at(each.second);
-    return each.second.runs_alone() && due <= now ? Instant{} : due;
+    const bool urgent = due <= now && (each.second.runs_alone() || now >= each.second.hold_until);
+    return std::pair(!urgent, due);
   });
   Entry& entry = first->second;
-  if (now < due_at(entry) || (in_a_row_ == kInARowMax && now < rest_until_)) return std::nullopt;
   in_a_row_ = in_a_row_ % kInARowMax + 1;
   rest_until_ = now + kPauseNsFirst;
   if (entry.suspect && !std::exchange(entry.has_turn, true)) ++turns_taken_;
@@ -38,6 +38,7 @@ void Retries::post(Entry& entry, Instant now) {
   entry.open = true;
   entry.sent_at = now;
   entry.witness = Witness::wanted;
+  if (!entry.crashes() && now < others_turn_until_) others_turn_until_ = Instant::never();
 }
 
 // ---- their ends
@@ -54,7 +55,7 @@ void Retries::refused(Number number, Refusal kind, Instant not_before, Instant n
     entry.hold_until = now + hold_ns_;
   } else {
     ++futile_retries_;
-    rest_until_ = now + kPauseNsFirst;
+    rest_until_ = std::max(rest_until_, now + kPauseNsFirst);
   }
   if (first_time && !entry.singled_out_before) served_ = static_cast<std::uint16_t>(served_ << 1);
   intake_.refused(first_time && !entry.singled_out_before, reached, now);
@@ -76,11 +77,15 @@ void Retries::refused(Number number, Refusal kind, Instant not_before, Instant n
   entry.early_at = std::max(now + pause_ns / 2, not_before);
   entry.retry_at = now + pause_ns;
   entry.pause_ns = std::min(2 * entry.pause_ns, kPauseNsMax);
+  if (reached) others_turn_until_ = entry.crashes() ? now + kOthersTurnNs : Instant{};
+  if (!reached && !entry.crashes() && now < others_turn_until_) others_turn_until_ = entry.retry_at + kOthersTurnNs;
 }
 
 void Retries::answered(Number number, bool succeeded, Instant now) {
   const Entry entry = remove(number);
+  note_work(entry, now);
   answered_at_ = now;
+  others_turn_until_ = {};
   in_a_row_ = 0;
   if (entry.suspect) ++turns_;
   if (entry.refusals == 0) served_ = static_cast<std::uint16_t>(served_ << 1 | 1);
@@ -93,8 +98,9 @@ void Retries::answered(Number number, bool succeeded, Instant now) {
   hurries ? let_go_first(kInARowMax, Instant::never()) : let_go_first(1, now);
 }
 
-void Retries::timed_out(Number number) {
-  remove(number);
+void Retries::timed_out(Number number, Instant now) {
+  note_work(remove(number), now);
+  others_turn_until_ = {};
   hear_witness(number, false);
 }
 
@@ -121,12 +127,18 @@ void Retries::let_go_first(int count, Instant early_by) {
   }
 }
 
+void Retries::let_new_go_first(Instant possible_at) {
+  in_a_row_ = kInARowMax;
+  rest_until_ = possible_at + kPauseNsFirst;
+}
+
 // The end of the hold brings a last try, because the endpoint may be well again and only busy with the others.
 Instant Retries::due_at(const Entry& entry) const {
   if (entry.open) return Instant::never();
   const bool waits =
       awaits_verdict(entry) || (entry.suspect && !entry.has_turn && turns_taken_ >= (entry.needs_own_turn() ? 1 : turns_));
-  const Instant retry_at = entry.not_before > entry.retry_at && percent_full() < 50 ? entry.not_before : entry.retry_at;
+  Instant retry_at = entry.not_before > entry.retry_at && percent_full() < 50 ? entry.not_before : entry.retry_at;
+  if (entry.crashes() && !entry.has_turn) retry_at = std::max(retry_at, others_turn_until_);
   return std::min(waits ? Instant::never() : retry_at, std::max(entry.hold_until, entry.not_before));
 }
 
@@ -136,6 +148,11 @@ bool Retries::clears_the_way(Instant now) const {
     return each.second.runs_alone() && (each.second.open || now >= due_at(each.second));
   };
   return refused_ > 0 && open_ > 0 && std::ranges::any_of(entries_, needs_it);
+}
+
+bool Retries::rests(Instant now) const {
+  if (in_a_row_ == 0 || now >= rest_until_) return false;
+  return in_a_row_ == kInARowMax || (open_ + 1 == places_ && intake_.probe_is_due(held(), now));
 }
 
 Instant Retries::hand_back_at(const Entry& entry) const {
@@ -161,21 +178,36 @@ std::vector<Retries::HandedBack> Retries::take_handed_back(Instant now) {
   return out;
 }
 
+Instant Retries::post_at(Instant now) const {
+  Instant due = Instant::never();
+  if (refused_ == 0 || open_ >= places_ || clears_the_way(now)) return due;
+  for (const auto& [number, entry] : entries_) due = std::min(due, due_at(entry));
+  return due < rest_until_ && rests(now) ? rest_until_ : due;
+}
+
 Instant Retries::next_deadline(Instant now) const {
-  Instant next = intake_.probe_at() > now ? intake_.probe_at() : Instant::never(), due = Instant::never();
+  Instant next = intake_.probe_at() > now ? intake_.probe_at() : Instant::never();
   if (refused_ == 0) return next;
-  for (const auto& [number, entry] : entries_) {
-    next = std::min(next, hand_back_at(entry));
-    due = std::min(due, due_at(entry));
-  }
-  if (open_ >= places_ || clears_the_way(now)) return next;
-  return std::min(next, in_a_row_ == kInARowMax ? std::max(due, rest_until_) : due);
+  for (const auto& [number, entry] : entries_) next = std::min(next, hand_back_at(entry));
+  return next;
 }
 
 // ---- the bound
 
-void Retries::hold_at_most(std::uint64_t messages) {
+// An outage may use up the hold. Half of the Broker's remaining time is for the quick probes, and half for the later ones.
+void Retries::hold_at_most(std::uint64_t messages, std::int64_t ns) {
+  work_ns_max_ = (ns - std::min(hold_ns_, ns / 2)) / 2;
   room_ = std::clamp(messages - std::min(messages, places_), kRoomMin, kRoomMax);
+}
+
+// If a message has waited for all the time between two answers, the endpoint's own limit may have set that pace. Then a message
+// gets through only by chance, and needs many rounds within its hold.
+void Retries::note_work(const Entry& entry, Instant now) {
+  constexpr std::int64_t kRounds = 10;
+  const bool waited = entry.busy_refusals > 0 && entry.hold_until < answered_at_ + hold_ns_;
+  const std::int64_t ns =
+      std::max((now - entry.sent_at) / static_cast<std::int64_t>(places_), waited ? kRounds * (now - answered_at_) : 0);
+  work_ns_ = work_ns_ == 0 ? ns : work_ns_ + (ns - work_ns_) / 8;
 }
 
 std::uint64_t Retries::percent_full() const {
@@ -184,6 +216,7 @@ std::uint64_t Retries::percent_full() const {
 
 Intake::Held Retries::held() const {
   Intake::Held out{.refused = refused_, .nearly_full = percent_full() >= 75};
+  out.too_much_work = std::max(work_ns_, interval_ns_) > work_ns_max_ / static_cast<std::int64_t>(size() + 1);
   if (!entries_.empty()) out.newest_post = entries_.rbegin()->second.sent_at;
   if (refused_ == 0) return out;
   for (const auto& [number, entry] : entries_) {
@@ -214,6 +247,7 @@ void Retries::check_invariants() const {
     bytes += entry.refusals > 0 ? entry.bytes : 0;
   }
   RQ_CHECK(open == open_ && open_ <= places_ && refused == refused_ && bytes == refused_bytes_ && turns == turns_taken_);
+  RQ_CHECK(others_turn_until_ != Instant::never() || open_ > 0);
   RQ_CHECK(strikes_needed_ >= kStrikesMin && strikes_needed_ <= kStrikesMax);
 }
 
