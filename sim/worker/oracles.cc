@@ -86,16 +86,33 @@ std::int64_t working_ns(const Plan& plan, const Record& record) {
 
 }  // namespace
 
-void judge(const Plan& plan, Record& record) {
+void judge(const Plan& plan, Record& record, Figures& figures) {
   for (std::size_t job = 0; job < record.jobs.size(); ++job) judge_end(plan, record, job);
-  if (plan.undisturbed()) judge_progress(plan, record);
+  // With --hold 0, the jobs that break with the function have failed, and wait for their backoff.
+  const bool healthy_fail = plan.hold_s == 0 && plan.bad_kind() == Bad::dies;
+  if (plan.undisturbed() && plan.row == 0 && !healthy_fail) judge_progress(plan, record);
   for (std::size_t job = 0; job < record.jobs.size(); ++job) judge_attempts(plan, record, job);
+  if (plan.outage_s > 0) judge_outage(plan, record, figures);
+  if (plan.pace > 0) judge_pace(plan, record, figures);
 }
 
-std::int64_t compare_rates(const Plan& plan, Record& record, const Record& twin) {
-  const std::int64_t percent = 100 * working_ns(plan, twin) / working_ns(plan, record);
-  if (percent < 90) record.object(fmt::format("K2: healthy jobs have {} % of their rate in the twin", percent));
-  return percent;
+void compare_with_twin(const Plan& plan, Record& record, const Record& twin, Figures& figures) {
+  if (plan.row == 0 || plan.hold_s == 0) {
+    const std::int64_t percent = 100 * working_ns(plan, twin) / working_ns(plan, record);
+    figures.peaks["lag behind the twin (%)"] = 100 - percent;
+    if (percent < 90) record.object(fmt::format("K2: healthy jobs have {} % of their rate in the twin", percent));
+    return;
+  }
+  const std::vector<Instant> own = successes_of(record), theirs = successes_of(twin);
+  if (own.size() < theirs.size()) return record.object("K8: behind the row, some healthy jobs were never done");
+  std::int64_t delay_ns = 0;
+  for (std::size_t i = 0; i < theirs.size(); ++i)
+    delay_ns = std::max(delay_ns, (own[i] - record.began) - (theirs[i] - twin.began));
+  figures.peaks[plan.slow_refusals > 0 ? "delay behind a row of slow refusals (s)" : "delay behind a row (s)"] =
+      delay_ns / kSecond;
+  const std::int64_t refusing_ns = plan.slow_refusals > 0 ? 10 * plan.row * plan.job_ns() / plan.parallel : 0;
+  if (delay_ns > 120 * kSecond + refusing_ns)
+    record.object(fmt::format("K8: behind the row, healthy jobs are {} s later than in the twin", delay_ns / kSecond));
 }
 
 }  // namespace rq::sim::worker

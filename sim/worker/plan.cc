@@ -5,6 +5,62 @@
 #include "sim/kit/plan_draws.h"
 
 namespace rq::sim::worker {
+namespace {
+
+// The worker must be able to hold the whole row, so the Brokers keep their default limit on RDY.
+Plan with_row(Plan plan, const PlanDraws& draws) {
+  using enum Bad;
+  constexpr Bad kKinds[] = {status_503, status_429, status_502, drops};
+  plan.twin = 1;
+  plan.trouble_s = 600;
+  plan.rdy_max = 2'500;
+  plan.parallel = draws.one_of("row_places", {1, 1, 2, 4, 8, 16, 64});
+  plan.hold_s = draws.one_of("row_hold_s", {0, 300, 300, 300});
+  plan.bad = static_cast<std::int64_t>(kKinds[draws.one_of("row_kind", {0, 1, 2, 3})]);
+  plan.row = 100;
+  plan.row_at = draws.one_of("row_at", {0, 0, 20, 300});
+  plan.jobs = plan.row_at + plan.row + 200;
+  plan.job_ms = draws.one_of("row_job_ms", {5, 50, 200, 200 * plan.parallel});
+  if (plan.job_ms > 1'000) plan.job_ms = 1'000;
+  return plan;
+}
+
+// The worker has run some jobs before the outage, and many wait behind it.
+Plan with_long_outage(Plan plan, const PlanDraws& draws) {
+  plan.twin = plan.bad = 0;
+  plan.outage_s = draws.one_of("long_outage_s", {180, 180, 180, 180, 400, 400, 1'000, 10'800});
+  plan.job_ms = draws.one_of("outage_job_ms", {50, 700, 8'000, 8'000});
+  if (plan.outage_s == 10'800) {
+    plan.parallel = 8;
+  } else if (plan.outage_s > 180) {
+    plan.hold_s = draws.one_of("outage_hold_s", {0, 60, 60, 300});
+  }
+  plan.outage_at_s = 1 + 2 * plan.job_ms / 1'000;
+  plan.jobs = plan.parallel * plan.outage_at_s * 1'000 / plan.job_ms + 220;
+  plan.trouble_s = plan.outage_at_s + plan.outage_s + 900;
+  return plan;
+}
+
+// The places could do more than twice as much as --rate allows.
+Plan with_pace(Plan plan, const PlanDraws& draws) {
+  plan.twin = 0;
+  plan.command = draws.maybe("command", 2, 1, 1);
+  plan.pace = draws.one_of("pace", {30, 60, 500, 600, 3'000, 12'000});
+  plan.skewed = draws.maybe("skewed", 3, 1, 1);
+  plan.job_ms = draws.one_of("pace_job_ms", {5, 50, plan.pace > 600 ? 50 : 700});
+  plan.parallel = std::max(plan.parallel, 1 + plan.pace * (plan.job_ms + 20) / 30'000);
+  plan.jobs = std::min<std::int64_t>(plan.pace * 5 / 4, 700);
+  plan.bad *= draws.maybe("pace_bad", 4, 1, 1);
+  if (plan.bad_kind() == Bad::dies) plan.bad_every = plan.jobs, plan.burst = 1;
+  return plan;
+}
+
+}  // namespace
+
+ctl::Rate Plan::worker_rate() const {
+  const auto runs = static_cast<std::uint64_t>(pace);
+  return runs % 60 == 0 ? ctl::Rate{runs / 60, kSecond} : ctl::Rate{runs, 60 * kSecond};
+}
 
 std::span<const Plan::Key> Plan::keys() {
   static constexpr Key kKeys[] = {
@@ -15,6 +71,8 @@ std::span<const Plan::Key> Plan::keys() {
       {"parallel", &Plan::parallel},
       {"command", &Plan::command},
       {"hold_s", &Plan::hold_s},
+      {"pace", &Plan::pace},
+      {"skewed", &Plan::skewed},
       {"jobs", &Plan::jobs},
       {"job_ms", &Plan::job_ms},
       {"gap_ms", &Plan::gap_ms},
@@ -23,6 +81,8 @@ std::span<const Plan::Key> Plan::keys() {
       {"bad", &Plan::bad},
       {"bad_every", &Plan::bad_every},
       {"burst", &Plan::burst},
+      {"row", &Plan::row},
+      {"row_at", &Plan::row_at},
       {"slow_refusals", &Plan::slow_refusals},
       {"retry_after_s", &Plan::retry_after_s},
       {"flaky", &Plan::flaky},
@@ -30,10 +90,12 @@ std::span<const Plan::Key> Plan::keys() {
       {"bucket", &Plan::bucket},
       {"capacity", &Plan::capacity},
       {"outage_s", &Plan::outage_s},
+      {"outage_at_s", &Plan::outage_at_s},
       {"restart_ms", &Plan::restart_ms},
       {"fault_ms", &Plan::fault_ms},
       {"admin_ms", &Plan::admin_ms},
       {"stop_ms", &Plan::stop_ms},
+      {"trouble_s", &Plan::trouble_s},
       {"twin", &Plan::twin},
   };
   return kKeys;
@@ -53,14 +115,17 @@ Plan Plan::draw(const Random& random) {
   plan.burst = draws.one_of("burst", {1, 1, 2, 6});
   plan.slow_refusals = draws.maybe("slow_refusals", 3, 1, 1);
   plan.retry_after_s = draws.one_of("retry_after_s", {0, 0, 0, 2, 120});
+  const std::int64_t theme = draws.one_of("theme", {1, 2, 3, 0, 0, 0, 0, 0, 0, 0});
+  if (theme > 0) return (theme == 1 ? with_row : theme == 2 ? with_long_outage : with_pace)(plan, draws);
   if (plan.twin > 0) {
+    plan.hold_s = plan.bad_kind() == Bad::dies ? 300 : draws.one_of("twin_hold_s", {0, 300, 300, 300});
     plan.jobs = 800;
     plan.job_ms = plan.parallel * draws.one_of("job_ms", {10, 30, 100});
     if (plan.bad_kind() == Bad::dies) plan.bad_every = plan.jobs, plan.burst = 1;
     return plan;
   }
   plan.command = draws.maybe("command", 1, 1, 1);
-  plan.hold_s = draws.one_of("hold_s", {10, 300, 300, 300});
+  plan.hold_s = draws.one_of("hold_s", {0, 10, 10, 300, 300, 300, 300, 300});
   plan.job_ms = draws.one_of("job_ms", {5, 50, 700, 700, 8'000, 20'000, 70'000});
   plan.jobs = std::min<std::int64_t>(plan.parallel * (3 + 120'000 / plan.job_ms), 250);
   plan.gap_ms = draws.maybe("gap_ms", 3, 20, 390);
@@ -72,6 +137,7 @@ Plan Plan::draw(const Random& random) {
   plan.fault_ms = draws.maybe("fault_ms", 2, 3'000, 30'000);
   plan.admin_ms = draws.maybe("admin_ms", 2, 2'000, 20'000);
   plan.stop_ms = draws.maybe("stop_ms", 1, 5'000, 50'000);
+  plan.pace = draws.maybe("paced", 2, 1, 1) * draws.one_of("pace", {120, 500, 3'000});
   if (plan.command > 0) return plan;
   // A limit just below the worker's own pace is the hardest to tell from bad jobs.
   const std::int64_t close = 1 + plan.parallel * draws.maybe("share", 8, 250, 950) / plan.job_ms;

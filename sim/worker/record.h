@@ -18,6 +18,12 @@ struct Run {
   End end = End::open;
 };
 
+// A Broker has shown the job as in flight.
+struct Sighting {
+  Instant at;
+  std::int64_t attempts;
+};
+
 struct Job {
   bool bad = false;
   bool acknowledged = false;
@@ -25,6 +31,7 @@ struct Job {
   std::size_t broker = 0;
   std::string letter_cause{};  // if it is a dead letter at the end
   std::vector<Run> runs{};
+  std::vector<Sighting> sightings{};
 
   bool had(Run::End end) const { return std::ranges::count(runs, end, &Run::end) > 0; }
 };
@@ -37,6 +44,8 @@ struct Record {
   std::vector<Job> jobs;  // A job's body is its index.
   Instant began, healed = Instant::never();
   std::vector<Span> unreachable;             // The function did not listen.
+  Span outage{};                             // It served nothing.
+  bool outage_listens = true;                // ... but it accepted connections.
   std::vector<Span> stops;                   // of the worker
   std::vector<std::vector<Span>> disturbed;  // each Broker, by a fault or a command
   std::string failure;                       // the first objection

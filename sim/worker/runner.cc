@@ -15,15 +15,15 @@ RunResult run_seed(std::uint64_t seed, const RunOptions& options) {
   const Planted bugs(options.plants);
   Scene scene(seed, plan, options.trace);
   scene.play();
-  judge(plan, scene.record);
   RunResult result{"", plan.text(), scene.world.trace_hash(), scene.world.events(), scene.world.now().ns};
+  judge(plan, scene.record, result.figures);
   if (plan.twin > 0 && plan.undisturbed() && scene.record.failure.empty()) {
     if (plan.bad_kind() >= Bad::drops) plan.retry_after_s = 0;  // A crash has no such header, so its twin gets none.
     plan.bad = static_cast<std::int64_t>(Bad::status_500);
     Scene twin(seed, plan, false);
     twin.play();
     scene.record.object(twin.record.failure);
-    result.figures.peaks["lag behind the twin (%)"] = 100 - compare_rates(plan, scene.record, twin.record);
+    compare_with_twin(plan, scene.record, twin.record, result.figures);
   }
   for (const Job& job : scene.record.jobs) {
     result.sends += job.acknowledged ? 1 : 0;

@@ -6,6 +6,7 @@
 #include <optional>
 #include <utility>
 
+#include "core/base/base64.h"
 #include "core/console/clients.h"
 
 namespace rq::sim::worker {
@@ -61,13 +62,15 @@ void Scene::play() {
   world.run_for(20 * kMillisecond);
   schedule_troubles();
   const auto is_over = [](const Job& job) { return job.bad || job.had(Run::End::done); };
-  const Instant end = world.now() + (plan_.twin > 0 ? 2 : 1) * Plan::kTroubleNs;
-  Instant diagnosis_at = world.now() + up_to(std::min(Plan::kTroubleNs, plan_.jobs * plan_.job_ns() / plan_.parallel));
-  Instant command_at = plan_.admin_ms > 0 ? world.now() : Instant::never(), look_at = world.now();
+  const std::int64_t trouble_ns = plan_.trouble_s * kSecond;
+  const Instant end = world.now() + (plan_.twin > 0 ? 2 : 1) * trouble_ns;
+  Instant diagnosis_at = world.now() + up_to(std::min(trouble_ns, plan_.jobs * plan_.job_ns() / plan_.parallel));
+  Instant command_at = plan_.admin_ms > 0 ? world.now() : Instant::never(), look_at = world.now(), flight_at = look_at;
   while (world.now() < end && record.failure.empty() && !std::ranges::all_of(record.jobs, is_over)) {
     world.run_for((plan_.gap_ms > 0 ? plan_.gap_ms : 500) * kMillisecond);
     publish_due();
     if (world.now() >= look_at) look_at_ready(), look_at = world.now() + 15 * kSecond;
+    if (world.now() >= flight_at) look_at_flight(), flight_at = world.now() + 3 * kSecond + plan_.outage_s * kSecond / 200;
     if (world.now() >= diagnosis_at) diagnose(), diagnosis_at = world.now() + 40 * kSecond;
     if (world.now() >= command_at) administer(), command_at = world.now() + up_to(2 * plan_.admin_ms) * kMillisecond;
   }
@@ -113,8 +116,9 @@ void Scene::draw_jobs() {
   for (std::int64_t number = 0, first_bad = 0; number < plan_.jobs; ++number) {
     if (number % block == 0) first_bad = number + up_to(std::min(block, std::max(plan_.jobs, plan_.burst)) - plan_.burst);
     Job& job = record.jobs[static_cast<std::size_t>(number)];
-    job.broker = static_cast<std::size_t>(number % plan_.brokers);
-    job.bad = plan_.bad > 0 && number >= first_bad && number < first_bad + plan_.burst;
+    job.broker = static_cast<std::size_t>(plan_.skewed > 0 ? 0 : number % plan_.brokers);
+    const auto within = [&](std::int64_t first, std::int64_t count) { return number >= first && number < first + count; };
+    job.bad = plan_.bad > 0 && (plan_.row > 0 ? within(plan_.row_at, plan_.row) : within(first_bad, plan_.burst));
   }
 }
 
@@ -125,6 +129,7 @@ ctl::Command Scene::command_for(ctl::Action action) const {
   if (ctl::names_topic(action)) command.argument = "jobs", command.channel = "work";
   if (action != ctl::Action::consume) return command;
   command.parallel = static_cast<std::uint64_t>(plan_.parallel);
+  command.rate = plan_.worker_rate();
   command.timeout_ns = plan_.timeout_ns();
   command.reject = {plan_.command > 0 ? Plan::kRejectedExit : Plan::kRejected};
   if (plan_.command > 0) {
@@ -139,7 +144,7 @@ void Scene::serve_worker() {
   ctl_of(worker_).check_invariants();
   RQ_CHECK(worker_.idle_turns < 100);
   ctl::Terminal& terminal = ctl_of(worker_).terminal();
-  if (const std::string said = terminal.take_errors(); !said.empty()) world.note("worker: " + said);
+  for (const ctl::Terminal::Event& event : terminal.take_events()) world.note("worker: " + event.sentence);
   for (const ctl::Terminal::Run& run : terminal.take_runs()) function_.run_command(run);
   for (const std::uint64_t number : terminal.take_overdue()) function_.end_command(number);
 }
@@ -204,6 +209,18 @@ void Scene::look_at_ready() {
     for (const kube::Json& client : kube::list_at(channel, {"clients"}))
       if (kube::number_at(client, {"ready_count"}) > 0 && function_.all_places_busy_since(since))
         record.object("K5: a worker without a free place asks for a message");
+  }
+}
+
+void Scene::look_at_flight() {
+  const bool in_outage = world.now() >= record.outage.from && world.now() < record.outage.to;
+  if (plan_.fault_ms > 0 || !(in_outage || (plan_.pace > 0 && plan_.undisturbed()))) return;
+  for (std::size_t broker = 0; broker < brokers_.size(); ++broker) {
+    const Instant asked = world.now();
+    const kube::Json list = document_of(ask(broker, "GET", "/v1/peek?topic=jobs&channel=work&state=in_flight&limit=1000").body);
+    for (const kube::Json& message : kube::list_at(list, {"messages"}))
+      record.jobs.at(std::stoul(from_base64(kube::text_at(message, {"body_base64"})).value()))
+          .sightings.push_back({asked, kube::number_at(message, {"attempts"}).value()});
   }
 }
 

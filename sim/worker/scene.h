@@ -30,6 +30,7 @@ class Scene {
   void drain();
   void read_letters();
   void look_at_ready();
+  void look_at_flight();
   void diagnose();
   std::string run_ctl(ctl::Command command);
   HttpReply ask(std::size_t broker, std::string_view method, std::string_view target, std::string_view body = {});

@@ -10,9 +10,13 @@ void Scene::schedule_troubles() {
   now_and_then(plan_.fault_ms, &Scene::harm_broker);
   now_and_then(plan_.stop_ms, &Scene::stop_worker);
   if (plan_.outage_s == 0) return;
-  world.at(up_to(std::min(10 * kSecond, plan_.jobs * plan_.job_ns() / plan_.parallel)), [this] {
+  const std::int64_t early_ns = up_to(std::min(10 * kSecond, plan_.jobs * plan_.job_ns() / plan_.parallel));
+  world.at(plan_.outage_at_s > 0 ? plan_.outage_at_s * kSecond : early_ns, [this] {
     constexpr int kStatuses[] = {0, 429, 502, 503};
     const int status = kStatuses[up_to(3)];
+    if (status == 0 && !function_.process().running()) return;
+    record.outage = {world.now(), world.now() + plan_.outage_s * kSecond};
+    record.outage_listens = status != 0;
     status == 0 ? function_.go_down(plan_.outage_s * kSecond) : function_.refuse_all(status, plan_.outage_s * kSecond);
   });
 }
