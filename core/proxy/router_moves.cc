@@ -171,6 +171,7 @@ void Router::reconnect(Instant now) {
     return;
   }
   unreachable_.clear();
+  refusal_.clear();
   if (last_chance) find_no_broker_of_its_kind();
 }
 
