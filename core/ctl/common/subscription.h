@@ -7,8 +7,8 @@
 //  I2 Input is bounded by the size of one frame.
 //  I3 If TLS is wanted, nothing but IDENTIFY is sent without it.
 //  I4 Nothing but IDENTIFY is sent to a Broker that turns out not to be the one that advertised the port.
-//  I5 It reads the secret's file itself, so a rotation needs no restart. If the file is unusable, it sends the secret of the
-//  start.
+//  I5 It reads the secret's file itself, so a rotation needs no restart. If the file is unusable, it sends the secret that
+//     the program read at its start.
 #pragma once
 
 #include <string>

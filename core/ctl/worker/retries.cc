@@ -77,7 +77,7 @@ void Retries::refused(Number number, Refusal kind, Instant not_before, Instant n
   entry.early_at = std::max(now + pause_ns / 2, not_before);
   entry.retry_at = now + pause_ns;
   entry.pause_ns = std::min(2 * entry.pause_ns, kPauseNsMax);
-  if (reached) others_turn_until_ = entry.crashes() ? now + kOthersTurnNs : Instant{};
+  if (reached) others_turn_until_ = entry.crashes() && !is_full() ? now + kOthersTurnNs : Instant{};
   if (!reached && !entry.crashes() && now < others_turn_until_) others_turn_until_ = entry.retry_at + kOthersTurnNs;
 }
 
@@ -228,8 +228,10 @@ Intake::Held Retries::held() const {
   return out;
 }
 
+bool Retries::is_full() const { return percent_full() >= (believes_witnesses() ? 100 : 75) || size() >= places_ + room_; }
+
 std::uint64_t Retries::intake(Instant now) const {
-  if (percent_full() >= (believes_witnesses() ? 100 : 75) || size() >= places_ + room_ || clears_the_way(now)) return 0;
+  if (is_full() || clears_the_way(now)) return 0;
   return std::min(places_ + room_ - size(), intake_.allowance(held(), now));
 }
 

@@ -4,8 +4,8 @@
 // *witness*, was posted just after it and succeeded. Enough strikes *single it out*, and it is handed back.
 //
 //  I1 A message that waits for its retry has no place, and gets one before a new message does. After kInARowMax retries a new
-//     message has its chance, because retries alone prove nothing. A quick probe that is late has that chance for the last place after
-//     every retry.
+//     message has its chance, because retries alone prove nothing. A quick probe that is late has that chance for the last place
+//     after every retry.
 //  I2 A message is handed back only if it is refused after its hold, at a stop, or once it is singled out.
 //  I3 A rate limit causes strikes by chance. So a witness counts only while the endpoint serves most new messages, or no retries.
 //     A refused message that gets through takes a strike from all others, and raises the number that is needed.
@@ -16,7 +16,8 @@
 //  I5 The list is bounded. When it is half full, Retry-After holds back no post, and each success lets some messages go early, so
 //     that they are singled out as fast as others come. The last quarter is kept for probes that can be witnesses.
 //  I6 After a request has broken alone, all messages that did so wait until another one has had its turn, or for kOthersTurnNs if
-//     none comes. Otherwise they could keep the endpoint down between them, and no answer would ever single them out.
+//     none comes. Otherwise they could keep the endpoint down between them, and no answer would ever single them out. A full list
+//     admits no other message, so they do not wait then.
 #pragma once
 
 #include <cstdint>
@@ -106,6 +107,7 @@ class Retries {
   void note_work(const Entry& entry, Instant now);
   Intake::Held held() const;
   std::uint64_t percent_full() const;
+  bool is_full() const;
 
   // retries_strikes.cc
   void find_witnessed(std::optional<Number> witness, Instant now);
