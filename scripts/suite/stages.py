@@ -106,8 +106,6 @@ SUITE = (
            *pytest("tests/image", f"tests/package {RELEASE}")),
           prepare="build release", after=("release", "ui"), needs="images"),
     Stage("built", Load.COMPUTES, ("scripts/check --built",), needs="llvm go"),
-    Stage("openssl-4", Load.COMPUTES, ("JOBS=$JOBS python3 -m tests.lint.openssl_4 build/dev",), prepare="build dev rq_base",
-          needs="micromamba debian-12"),
     Stage("plants", Load.COMPUTES, ("JOBS=$JOBS python3 scripts/plants/prove.py",), prepare="build dev rustqueue-sim"),
     Stage("sim", Load.COMPUTES, ("scripts/sim",)),
     Stage("fresh", Load.COMPUTES, ("scripts/sim --fresh", "scripts/suite/unit $(commit_seed) properties"), prepare="build dev"),
@@ -170,6 +168,8 @@ GATE = (
     Stage("hashes", Load.COMPUTES, ("scripts/hashes",), needs="llvm"),
     # It needs only the headers that CMake generates.
     Stage("headers", Load.COMPUTES, ("python3 -m tests.lint.headers build/dev",), prepare="build dev build.ninja"),
+    Stage("openssl-4", Load.COMPUTES, ("JOBS=$JOBS python3 -m tests.lint.openssl_4 build/dev",), prepare="build dev rq_base",
+          needs="micromamba debian-12"),
     Stage("package", Load.COMPUTES, (f"python3 -m tests.lint.fault_injection build/package/bin --control {DEV}",
                                      "python3 -m tests.lint.hardening build/package"),
           prepare="build dev rustqueue-sim rustqueuectl rustqueued-crash && scripts/release/programs", needs="debian-12"),
