@@ -462,6 +462,14 @@ spec:
       annotations:
         summary: '{{ $labels.pod }} is down'
         description: Its messages are not delivered until it is back. The other Brokers continue. Check its Pod, its Node and its log.
+    - alert: RustQueueBrokerDeliversNothing
+      expr: rustqueue_consume_ready{namespace="prod",service="rustqueue-brokers"} == 0
+      for: 5m
+      labels:
+        severity: critical
+      annotations:
+        summary: '{{ $labels.pod }} runs, but delivers no messages'
+        description: It is frozen, or waits for the Console. rustqueuectl doctor gives the cause.
     - alert: RustQueueBrokerRestarted
       expr: changes(rustqueue_start_time_seconds{namespace="prod",service="rustqueue-brokers"}[15m]) > 0
       labels:
@@ -479,8 +487,8 @@ spec:
         description: Its messages wait, and the proxy uses the other Brokers. Check its volume and the kernel log of its Node. A restart does not help.
     - alert: RustQueueBrokerSlow
       expr: rustqueue_storage_recent_sync_seconds{namespace="prod",service="rustqueue-brokers"} > 0.02 and rustqueue_storage_recent_sync_seconds{namespace="prod",service="rustqueue-brokers"}
-        > 5 * scalar(min(rustqueue_storage_recent_sync_seconds{namespace="prod",service="rustqueue-brokers"} > 0 unless
-        rustqueue_storage_recent_sync_age_seconds{namespace="prod",service="rustqueue-brokers"} > 120))
+        > 5 * scalar(min(rustqueue_storage_recent_sync_seconds{namespace="prod",service="rustqueue-brokers"} > 0 unless rustqueue_storage_recent_sync_age_seconds{namespace="prod",service="rustqueue-brokers"}
+        > 120))
       for: 5m
       labels:
         severity: warning
@@ -591,6 +599,14 @@ spec:
       annotations:
         summary: '{{ $labels.pod }} ignores its topics file'
         description: The last valid file stays in force, but the Broker would not start again. The condition TopicsApplied gives the cause.
+    - alert: RustQueueTopicsNotCreated
+      expr: rustqueue_declared_topics_not_created{namespace="prod",service="rustqueue-brokers"} > 0
+      for: 1m
+      labels:
+        severity: critical
+      annotations:
+        summary: '{{ $labels.pod }} cannot create a declared Topic'
+        description: It refuses the clients of that Topic. Raise queue.maxTopics or delete Topics, unless rustqueuectl doctor names a lost manifest.
     - alert: RustQueueUsersFileInvalid
       expr: rustqueue_users_file_invalid{namespace="prod",service="rustqueue-brokers"} == 1
       for: 1m
@@ -605,16 +621,35 @@ spec:
       labels:
         severity: critical
       annotations:
-        summary: Every new client of {{ $labels.pod }} fails at TLS or AUTH
-        description: rustqueuectl doctor gives the cause. Check the certificates, and the users file or the auth servers.
+        summary: '{{ $labels.pod }} turns every new client away'
+        description: rustqueuectl doctor gives the cause, such as a certificate, the auth servers, or a client that leaks connections.
+    - alert: RustQueueProxyAdmitsNobody
+      expr: rustqueue_proxy_admits_nobody{namespace="prod",service=~"rustqueue-proxy|rustqueue-kodo-publish"} == 1
+      for: 2m
+      labels:
+        severity: critical
+      annotations:
+        summary: '{{ $labels.pod }} turns every new producer away'
+        description: rustqueuectl doctor gives the cause, such as a certificate, the Brokers' CA, or a client that leaks connections.
+    - alert: RustQueueClientsRefused
+      expr: (rustqueue_refuses_some_clients{namespace="prod",service="rustqueue-brokers"} or rustqueue_proxy_refuses_some_clients{namespace="prod",service="rustqueue-proxy"})
+        == 1
+      for: 6m
+      labels:
+        severity: warning
+      annotations:
+        summary: '{{ $labels.pod }} keeps turning some clients away'
+        description: A service may have a revoked secret or trust another CA. rustqueuectl doctor names the cause and the host.
     - alert: RustQueueCertificateExpiresSoon
       expr: (rustqueue_tls_certificate_expiry_timestamp_seconds{namespace="prod",service="rustqueue-brokers"} or rustqueue_proxy_tls_certificate_expiry_timestamp_seconds{namespace="prod",service="rustqueue-proxy"})
-        - time() > 0 < 14 * 86400
+        - time() > 0 < 14 * 86400 unless (rustqueue_tls_certificate_expiry_timestamp_seconds{namespace="prod",service="rustqueue-brokers"} or rustqueue_proxy_tls_certificate_expiry_timestamp_seconds{namespace="prod",service="rustqueue-proxy"})
+        - time() > (rustqueue_tls_certificate_lifetime_seconds{namespace="prod",service="rustqueue-brokers"} or rustqueue_proxy_tls_certificate_lifetime_seconds{namespace="prod",service="rustqueue-proxy"})
+        / 4
       for: 1m
       labels:
         severity: warning
       annotations:
-        summary: The certificate of {{ $labels.pod }} expires within 14 days
+        summary: The certificate of {{ $labels.pod }} expires soon
         description: Renew it in the Secret of queue.clientTlsSecretName or queue.proxyTlsSecretName.
     - alert: RustQueueCertificateExpired
       expr: (rustqueue_tls_certificate_expiry_timestamp_seconds{namespace="prod",service="rustqueue-brokers"} or rustqueue_proxy_tls_certificate_expiry_timestamp_seconds{namespace="prod",service="rustqueue-proxy"})
@@ -624,6 +659,15 @@ spec:
       annotations:
         summary: The certificate of {{ $labels.pod }} has expired
         description: Clients that verify it cannot connect. Renew it in the Secret of queue.clientTlsSecretName or queue.proxyTlsSecretName.
+    - alert: RustQueueCertificateLacksName
+      expr: rustqueue_tls_certificate_lacks_name{namespace="prod",service="rustqueue-brokers"} == 1 and on () count(rustqueue_proxy_tls_certificate_expiry_timestamp_seconds{namespace="prod",service="rustqueue-proxy"})
+        > 0
+      for: 1m
+      labels:
+        severity: warning
+      annotations:
+        summary: The certificate of {{ $labels.pod }} is not valid for its address
+        description: The proxy cannot send it the publishes of producers with TLS. It needs the name *.rustqueue-brokers.prod.svc.
     - alert: RustQueueHistoryShortened
       expr: rustqueue_history_shortened_topics{namespace="prod",service="rustqueue-brokers"} > 0
       for: 1m
@@ -751,6 +795,14 @@ spec:
       annotations:
         summary: A retained volume of rustqueue may hold messages that no Broker delivers
         description: The condition OrphanedPVCs names it. Raise maxBrokers, or mark the PVC if it is empty.
+    - alert: RustQueueProxyDown
+      expr: up{namespace="prod",service="rustqueue-proxy"} == 0
+      for: 2m
+      labels:
+        severity: critical
+      annotations:
+        summary: '{{ $labels.pod }} is down'
+        description: Producers on its Node may fail. Check its Pod, its Node and its log.
     - alert: RustQueueProxyHasNoPublishBackend
       expr: (min(rustqueue_proxy_publish_backends{namespace="prod",service="rustqueue-proxy"}) or vector(0)) < 1
       for: 1m
