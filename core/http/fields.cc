@@ -31,7 +31,7 @@ std::vector<std::string_view> date_parts(std::string_view text) {
 
 // A year of two digits is the latest one that is at most 50 years ahead.
 std::string full_year(std::string_view year, WallTime now) {
-  const auto digits = year.size() == 2 ? parse_decimal(year) : std::nullopt;
+  const auto digits = year.size() == 2 ? parse_decimal(year.substr(year[0] == '0' ? 1 : 0)) : std::nullopt;
   if (!digits) return std::string(year);
   const std::uint64_t latest = parse_decimal(rfc3339_seconds(now.ns / kSecond).substr(0, 4)).value_or(1970) + 50;
   return std::to_string(latest - (latest - *digits) % 100);
