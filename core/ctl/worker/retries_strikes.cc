@@ -28,12 +28,15 @@ void Retries::find_witnessed(std::optional<Number> witness, Instant now) {
 
 bool Retries::believes_witnesses() const { return std::popcount(served_) > 8 || futile_retries_ >= 128; }
 
+// A list that is nearly full has few probes left, so the next one replaces a witness that was refused. Otherwise no witness could
+// succeed where good and bad messages alternate, because the retries follow a success.
 void Retries::hear_witness(Number witness, bool succeeded) {
   const bool counts = succeeded && believes_witnesses();
+  const Witness otherwise = !succeeded && percent_full() >= 75 ? Witness::wanted : Witness::none;
   for (auto& [number, entry] : entries_) {
     if (number >= witness) break;
     if (entry.witness != Witness::open || entry.witness_number != witness) continue;
-    entry.witness = counts && entry.open ? Witness::succeeded : Witness::none;
+    entry.witness = counts && entry.open ? Witness::succeeded : otherwise;
     if (counts && !entry.open) ++entry.strikes;
   }
 }
