@@ -20,18 +20,20 @@ constexpr int kLookMs = 100;  // the longest time for which a signal goes unnoti
 
 volatile std::sig_atomic_t g_stop_signal = 0, g_signalled = 0;
 
+bool may_repeat(int number) { return number == SIGHUP || number == SIGPIPE; }
+
 void note_stop_signal(int number) {
-  if (number != SIGHUP || g_signalled == 0) g_stop_signal = number;
+  if (!may_repeat(number) || g_signalled == 0) g_stop_signal = number;
   g_signalled = 1;
 }
 
-// Except for SIGHUP, the handler serves once, so a second signal ends a process that is stuck. A signal that the parent ignores
-// stays ignored.
+// Unless the signal may repeat, the handler serves once, so a second signal ends a process that is stuck. A signal that the
+// parent ignores stays ignored.
 void catch_stop_signal(int number) {
   struct sigaction action {};
   if (::sigaction(number, nullptr, &action) != 0 || action.sa_handler == SIG_IGN) return;
   action.sa_handler = &note_stop_signal;
-  action.sa_flags = number == SIGHUP ? 0 : static_cast<int>(SA_RESETHAND);
+  action.sa_flags = may_repeat(number) ? 0 : static_cast<int>(SA_RESETHAND);
   ::sigfillset(&action.sa_mask);
   ::sigaction(number, &action, nullptr);
 }
@@ -80,6 +82,7 @@ int run_on_terminal(real::Runtime& ports, ctl::Ctl& program, Children& children,
   const WorkerLog log(ports.host().clock, json_log);
   if (is_worker) {
     catch_stop_signal(SIGHUP);
+    catch_stop_signal(SIGPIPE);
     write_all(STDERR_FILENO, log.start_line(program.command()));
   }
   io::ProgramShard shard(program);

@@ -1,5 +1,5 @@
 """What an operator meets of a real `consume`: its log, its signals, its secrets and a batch of bad messages."""
-import hashlib, json, re, signal, subprocess
+import contextlib, hashlib, json, re, signal, subprocess
 from pathlib import Path
 
 import pytest
@@ -71,6 +71,24 @@ def test_sighup_stops_a_worker_once_unless_it_was_ignored(cluster, workspace, at
     status, jobs = (-signal.SIGHUP, 1) if at_start == signal.SIG_DFL else (0, 2)
     assert (worker.wait(), steps.read_text().split()) == (status, ["start", "end"] * jobs)
     assert sum(cluster.depths(topic, "c")) == 2 - jobs
+
+
+def test_a_worker_finishes_its_job_when_Ctrl_C_also_ends_the_reader_of_its_log(cluster, workspace):
+    steps = Path(workspace.file("steps", ""))
+    cluster.create("piped", "c")
+    cluster.brokers[0].publish("piped", ["job"])
+    script = 'echo start >>"$0"; until [ -e "$0.go" ]; do sleep 0.05; done'
+    line = cluster.command_line("consume", "piped", "c", "--", "sh", "-c", script, str(steps))
+    with subprocess.Popen(line, env=cluster.environment | {"RUST_LOG": "info"}, stderr=subprocess.PIPE) as worker:
+        try:
+            until("the job runs", steps.read_text)
+            worker.stderr.close()
+        finally:
+            worker.terminate()
+            with contextlib.suppress(subprocess.TimeoutExpired):
+                worker.wait(1)  # It logs the stop meanwhile.
+            Path(f"{steps}.go").touch()
+    assert (worker.returncode, sum(cluster.depths("piped", "c"))) == (-signal.SIGTERM, 0)
 
 
 def test_a_rotated_secret_needs_no_restart(workspace):

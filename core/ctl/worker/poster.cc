@@ -185,7 +185,9 @@ void Poster::log_refusal(const Post& post, bool reached, const std::string& why,
 
 void Poster::take_answer(std::uint64_t number, std::string failure, Now now) {
   retries_.answered(number, failure.empty(), now.mono);
-  if (outage_told_ && !retries_.narrowed()) {
+  // The intake stays narrow until the refused messages are worked off, which takes long if jobs are slow.
+  const bool got_through = failure.empty() && !posts_.at(number).refusal.empty();
+  if (outage_told_ && (got_through || !retries_.narrowed())) {
     outage_told_ = false;
     terminal_.log(io::Level::info, "endpoint_answers", "the endpoint answers again");
   }
