@@ -134,12 +134,16 @@ void put_doubts(JsonWriter& json, const Config& config) {
 }
 
 // What feature level 3 would cure. A slow disk alone stays well below this mean, which takes a queue in front of the device.
+// One hang of the disk raises the mean too, so a tenth of the commits must be slow.
 void put_level_3_remedies(JsonWriter& json, const NodeView& node) {
   constexpr std::uint64_t kCommitsMin = 2'000, kSlowCommitUs = 15'000, kVolumeParts = 10, kFullVolumeParts = 100;
   if (node.engine.identity().journal) return;
   if (node.config.storage.feature_level == kWriterLevelMax) json.key("journal_without_room").value(true);
   const EngineMetrics& engine = node.engine.metrics();
-  if (engine.barrier_us.count >= kCommitsMin && engine.barrier_us.sum_us / engine.barrier_us.count >= kSlowCommitUs)
+  const Histogram& commits = engine.barrier_us;
+  std::uint64_t quick = 0;
+  for (std::size_t i = 0; Histogram::kBoundsUs[i] <= kSlowCommitUs; ++i) quick += commits.buckets[i];
+  if (commits.count >= kCommitsMin && commits.sum_us / commits.count >= kSlowCommitUs && quick <= commits.count / 10 * 9)
     json.key("needs_journal").value(true);
   if (engine.delayed_retained_bytes > node.disk.total / (node.gates.disk_pressure ? kFullVolumeParts : kVolumeParts))
     json.key("needs_compaction").value(true);
