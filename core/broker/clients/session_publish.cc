@@ -155,9 +155,13 @@ void Session::run_control_room(Now now) {
   if (charge_control(room, now)) parser_.more_room(room);
 }
 
+// A secret stays charged while its connection lives. So connections leave room for a small publish, or a leak of them could have
+// every publish refused on a Broker that still admits its clients.
 bool Session::charge_control(std::uint32_t room, Now now) {
   const std::uint64_t more = control_charge(room) - charge_;
-  if (!env_.node_budget.take_control(more)) {
+  const std::uint64_t held = env_.node_budget.used() - env_.node_budget.used_by_publishes();
+  const bool leaves_room = held + more + kAdmissionUnitBytes <= env_.config.limits.node_publish_inflight_bytes;
+  if ((held > 0 && !leaves_room) || !env_.node_budget.take_control(more)) {
     note_refusal(access::Blame::server, "limits.node_publish_inflight_bytes is used up");
     fail(fmt::format("E_THROTTLED {} publish budget", name_of(kind_)), now);
     return false;
