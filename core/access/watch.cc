@@ -37,6 +37,11 @@ void Watch::refused(const Refusal& refusal, Instant now) {
   if (refusal.tls) with_tls_.add(refusal, now);
 }
 
+void Watch::checked_http_publish(std::string_view peer, bool has_valid_token, Instant now) {
+  if (!has_valid_token) return over_http_.add({peer, "an HTTP publish had no valid token", Blame::client}, now);
+  if (over_http_.refusals > 0) over_http_ = {};
+}
+
 void Watch::note_holders(const Holders& holders, Instant now) {
   recount_at_ = now + kRecountNs;
   const auto most = std::ranges::max_element(holders, {}, &Holders::value_type::second);
@@ -55,11 +60,13 @@ void Watch::refuse_at_limit(io::StreamId stream, Instant now) {
   refused({.peer = {}, .cause = cause}, now);
 }
 
-void Watch::tick(const io::Listener& listener, Now now) {
+void Watch::tick(const io::Listener& listener, std::uint64_t open, Now now) {
   if (now.mono < tick_at_) return;
+  ticked_at_ = now.mono;
   tick_at_ = now.mono + kSecond;
+  if (open < settings_.connections_max - settings_.connections_max / 10 && std::exchange(at_limit_, false)) failures_ = {};
   if (listener.cannot_accept()) refused({.peer = {}, .cause = "accept fails, usually because `ulimit -n` is too low"}, now.mono);
-  for (Series* series : {&failures_, &denials_, &with_tls_})
+  for (Series* series : {&failures_, &denials_, &with_tls_, &over_http_})
     if (now.mono - series->latest >= kMemoryNs) *series = {};
   remind_of_certificate(now);
 }
@@ -75,11 +82,15 @@ wire::AccessState Watch::state(bool has_clients) const {
     out.refused_in_a_row = outage ? series.refusals : 0;
     out.partly_refused = outage ? 0 : series.refusals;
     out.refusal = fmt::format("{}{}", series.cause, remark);
+    // After a cure, no client may come for a while.
+    if (const std::int64_t age_ns = ticked_at_ - series.latest; age_ns >= kStaleNs)
+      out.refusal += fmt::format("; the last refusal was {} s ago", age_ns / kSecond);
   };
   report(failures_, !has_clients || failures_.blame == Blame::server || failures_.hosts.size() == kHostsMin);
   if (with_tls_.latest - with_tls_.began >= kTlsPatienceNs)
     report(with_tls_, with_tls_.blame == Blame::server, "; only clients without TLS are admitted");
   report(denials_, !has_clients && settings_.checks_credentials);
+  report(over_http_, false);
   return out;
 }
 
@@ -99,6 +110,7 @@ void Watch::remind_of_certificate(Now now) {
   const wire::AccessState state = certificate_state();
   const std::int64_t seconds = now.wall.ns / kSecond;
   const bool was_expired = std::exchange(expired_, state.certificate_expired(seconds));
+  if (was_expired && !expired_) failures_ = with_tls_ = {};
   if (!expired_ && !state.certificate_expires_soon(seconds)) return;
   if (expired_ == was_expired && now.mono < remind_at_) return;
   remind_at_ = now.mono + kReminderNs;

@@ -1,12 +1,14 @@
-// Records whom a Broker or a proxy turns away at its NSQ port, for any cause but a drain, and watches its certificate. Such a
+// Records the NSQ clients that a Broker or a proxy turns away, for any cause but a drain, and watches its certificate. Such a
 // program passes its health checks while no new client can use it, so `doctor` and the alerts judge this record instead.
 //
-//  I1 One admitted client ends a series of refusals, and so do kMemoryNs without a refusal.
+//  I1 One admitted client ends a series of refusals, and so do kMemoryNs without a refusal. A cure that the program can see
+//     ends it too: a tenth of its connections has become free, or its expired certificate is renewed.
 //  I2 A misconfigured client that keeps trying is no outage while others are connected. Then a series is an outage only if its
 //     cause is on the server's side, or if handshakes fail for kHostsMin hosts.
 //  I3 Refusals that are the client's own fault have a series of their own, so they neither hide an outage nor add to one.
 //  I4 A client without TLS proves nothing about TLS. Refusals of clients with TLS are reported once they have lasted for
 //     kTlsPatienceNs, whoever else is admitted.
+//  I5 HTTP publishes without a valid token have a series that only an HTTP publish with one ends. It is never an outage.
 #pragma once
 
 #include <cstdint>
@@ -51,13 +53,14 @@ class Watch {
 
   void admitted(bool tls);  // once for each connection
   void refused(const Refusal& refusal, Instant now);
-  void tick(const io::Listener& listener, Now now);  // in every turn; it works once a second
+  void checked_http_publish(std::string_view peer, bool has_valid_token, Instant now);
+  void tick(const io::Listener& listener, std::uint64_t open, Now now);  // in every turn; it works once a second
 
   bool refusing() const;  // Otherwise state() does not need `has_clients`.
   wire::AccessState state(bool has_clients) const;
 
  private:
-  static constexpr std::int64_t kRecountNs = 5 * kSecond;
+  static constexpr std::int64_t kRecountNs = 5 * kSecond, kStaleNs = 30 * kSecond;
 
   struct Series {
     std::uint64_t refusals = 0;
@@ -77,12 +80,12 @@ class Watch {
 
   io::Host& host_;
   const Settings settings_;
-  Series failures_, denials_, with_tls_;
+  Series failures_, denials_, with_tls_, over_http_;
   std::uint64_t refusals_total_ = 0;
   std::string holder_;  // of the most connections, at the latest count
   std::uint64_t held_ = 0;
   bool at_limit_ = false, expired_ = false;  // and that was logged
-  Instant recount_at_{}, tick_at_{}, remind_at_{};
+  Instant recount_at_{}, ticked_at_{}, tick_at_{}, remind_at_{};
 };
 
 template <class Count>

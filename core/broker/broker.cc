@@ -54,7 +54,7 @@ void Broker::Impl::accept_connections(Now at) {
       host.net.close(stream);
     }
   }
-  if (phase == Phase::serving) access.tick(listener, at);
+  if (phase == Phase::serving) access.tick(listener, sessions.size(), at);
 }
 
 void Broker::Impl::route(Now at) {

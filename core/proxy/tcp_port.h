@@ -39,7 +39,7 @@ class TcpPort {
   void settle(Now now) {
     if (context_.balancer.take_change()) tell_all([&](SessionType& session) { session.on_brokers_changed(now.mono); });
     for (const io::StreamId client : listener_.take_accepted()) accept(client, now.mono);
-    context_.access.tick(listener_, now);
+    context_.access.tick(listener_, entries_.size(), now);
     listener_.settle(now);
     for (std::size_t done = 0; done < due_.size();) run(due_[done++], now.mono);  // A session can wake others.
     due_.clear();

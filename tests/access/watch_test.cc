@@ -79,6 +79,23 @@ TEST_F(Refusals, AClientWithoutTlsEndsASeriesUntilThoseWithTlsHaveFailedForAMinu
   EXPECT_EQ(verdict(true), "");
 }
 
+TEST_F(Refusals, AnOldSeriesGivesItsAge) {
+  refuse(Blame::server, {"", "", ""});
+  watch->tick(io::Listener(host()), 0, {now + 45 * kSecond, {}});
+  EXPECT_EQ(watch->state(true).refusal, "cause; the last refusal was 45 s ago");
+}
+
+TEST_F(Refusals, HttpPublishesWithoutATokenAreAWarningUntilOneHasIt) {
+  for (int i = 0; i < 3; ++i) watch->checked_http_publish("a:1", false, now);
+  watch->admitted(true);
+  EXPECT_EQ(verdict(false), "warning");
+  refuse(Blame::server, {"", "", ""});
+  watch->checked_http_publish("", true, now);
+  EXPECT_EQ(verdict(false), "outage");
+  watch->admitted(true);
+  EXPECT_EQ(verdict(false), "");
+}
+
 TEST(Expiry, TheNoticeIsFourteenDaysOrAQuarterOfTheLifetime) {
   constexpr std::int64_t kDay = 86'400;
   const auto is_named = [](std::optional<std::int64_t> lifetime, std::int64_t left) {

@@ -101,8 +101,8 @@ def test_a_leak_of_connections_is_named_with_its_host(workspace, victim):
         assert finding["severity"] == "critical" and "127.0.0.77 holds 20 of them" in finding["detail"]
         assert server.metric("rustqueue_admits_nobody" if victim == "broker" else "rustqueue_proxy_admits_nobody") == 1
         server.wait_until("logs the holder", lambda: 'holder="127.0.0.77" holds=20' in server.output())
-    until("a client is served", lambda: is_served(server.tcp))
-    assert of_proxy(cluster)[0] == {}
+    until("the finding ends before another client comes", lambda: of_proxy(cluster)[0] == {})
+    assert is_served(server.tcp)
 
 
 @pytest.mark.parametrize("days_old, days_left, named", [(300, 5, True), (20, 10, False), (25, 5, True)])
@@ -156,3 +156,14 @@ def test_a_revoked_service_on_three_hosts_is_only_a_warning(workspace):
             (cluster.brokers[0].address, "clients_refused"): "warning", ("proxy", "clients_refused"): "warning"}
         assert "127.0.0.12" in findings["proxy", "clients_refused"]["detail"]
         assert cluster.brokers[0].metric("rustqueue_admits_nobody") == cluster.proxy.metric("rustqueue_proxy_admits_nobody") == 0
+
+
+def test_HTTP_publishes_with_a_revoked_token_are_a_warning(workspace):
+    users = f'[[users]]\nname = "shop"\ntokens = ["sha256:{hashlib.sha256(b"right").hexdigest()}"]\npublish = ["t*"]\n'
+    cluster = Cluster(workspace, {"security": {"users_file": workspace.file("users.toml", users)}}, brokers=1).complete()
+    for _ in range(3):
+        cluster.proxy.post("/pub?topic=t%23ephemeral", b"m", {"Authorization": "Bearer revoked"}, want=401)
+    finding = doctor(cluster)[0][cluster.brokers[0].address, "clients_refused"]
+    assert finding["severity"] == "warning" and "HTTP publish" in finding["detail"]
+    cluster.proxy.post("/pub?topic=t%23ephemeral", b"m", {"Authorization": "Bearer right"})
+    assert doctor(cluster)[0] == {}

@@ -37,7 +37,12 @@ std::optional<http::Response> HttpApi::check_credential(Exchange& exchange) {
   const http::Request& request = server_.request(exchange.id);
   const std::string_view token = presented_token(request.header("Authorization"), request.header("X-RustQueue-Token"));
   const TokenClasses::Verdict verdict = env_.tokens.check(wanted, token, now_.mono);
+  const auto note_publish = [&](bool has_valid_token) {
+    if (!is_publish(route)) return;
+    env_.access.checked_http_publish(has_valid_token ? "" : server_.peer(exchange.id), has_valid_token, now_.mono);
+  };
   if (verdict == TokenClasses::Verdict::ok) {
+    note_publish(true);
     if (exchange.audit && wanted == TokenClass::console) exchange.audit->caller = "token=console";
     if (exchange.audit && wanted == TokenClass::admin && env_.config.security.admin_token_file)
       exchange.audit->caller = "token=admin";
@@ -48,8 +53,10 @@ std::optional<http::Response> HttpApi::check_credential(Exchange& exchange) {
   if (env_.config.security.users_file && admits_users(wanted)) {
     UserDirectory& directory = env_.auth.users();
     const users::Digest digest = users::digest_of(token);
-    if (const AuthGrants::Ref grants = directory.use(UserDirectory::Kind::token, digest, now_.wall))
+    if (const AuthGrants::Ref grants = directory.use(UserDirectory::Kind::token, digest, now_.wall)) {
+      note_publish(true);
       return check_user(exchange, *grants);
+    }
     if (const AuthGrants::Ref owner = directory.find(UserDirectory::Kind::secret, digest))
       env_.auth.log_denial(server_.peer(exchange.id), owner->identity(), "HTTP needs the user's token, not the secret");
     else if (is_publish(route))
@@ -59,6 +66,7 @@ std::optional<http::Response> HttpApi::check_credential(Exchange& exchange) {
   }
   if (verdict == TokenClasses::Verdict::unavailable) return http::error_response(503, "E_AUTH_UNAVAILABLE");
   log_refusal(env_.host, keys);
+  note_publish(false);
   return http::error_response(401, "E_UNAUTHORIZED", is_publish(route) ? "publish authorization required" : "");
 }
 

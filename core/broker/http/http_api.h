@@ -53,7 +53,7 @@ struct HttpApiEnv {
   TokenClasses& tokens;
   const ReloadedFile& users_file;
   AuthService& auth;
-  const access::Watch& access;
+  access::Watch& access;
   AuditLog& audit;
   LookupRegistration& lookups;
   const OwnerFollower& owners;
