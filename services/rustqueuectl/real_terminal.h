@@ -5,8 +5,7 @@
 //  I3 After SIGINT or SIGTERM the command says what is left to do, and the process then dies of that signal, so that a shell loop
 //     around it stops too. `consume` first lets its children finish, unless a second signal comes.
 //  I4 SIGHUP and SIGPIPE stop `consume` in the same way, but are never the second signal. A closing terminal can send SIGHUP
-//  twice,
-//     and Ctrl-C also ends the reader of a piped log.
+//     twice, and Ctrl-C also ends the reader of a piped log.
 #pragma once
 
 #include "core/ctl/ctl.h"
