@@ -3,6 +3,7 @@ import json, ssl, subprocess
 
 import pytest
 
+from tests.oncall.authority import Authority
 from tests.support.cluster import Cluster
 from tests.support.waiting import until
 
@@ -54,9 +55,7 @@ def test_a_rotation_shows_which_secret_is_in_use(workspace):
 
 
 def test_doctor_names_a_certificate_that_nobody_trusts_and_that_expires_soon(workspace):
-    certificate, key = (str(workspace.folder / name) for name in ("tls.pem", "tls.key"))
-    subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes", "-days", "2",
-                    "-subj", "/CN=localhost", "-out", certificate, "-keyout", key], check=True, capture_output=True)
+    certificate, key = Authority(workspace).issue("localhost", days_left=2)
     cluster = Cluster(workspace, {"security.tls": {"certificate_file": certificate, "private_key_file": key}}, 1)
     [broker] = cluster.brokers
     done = cluster.ctl("doctor", "--interval", "1s")
