@@ -52,6 +52,34 @@ wire::BacklogTotals backlog_of(const Snapshot::Broker& broker) {
   return out;
 }
 
+// Only the catalog tells dead letters from other messages, so the head corrects its count as far as it can.
+Snapshot::Letters letters_of(const Snapshot::Broker& broker) {
+  Snapshot::Letters out;
+  if (!broker.head || !broker.catalog) return out;
+  std::string suffix = broker.head->health.dead_letter_suffix;
+  if (suffix.empty()) suffix = wire::Health{}.dead_letter_suffix;
+  bool has_channels = false;
+  for (const TopicCounts& topic : broker.catalog->topics) {
+    if (!topic.name.ends_with(suffix)) continue;
+    std::uint64_t deepest = 0;
+    for (const ChannelCounts& channel : topic.channels) {
+      has_channels = true;
+      out.waiting += channel.waiting();
+      if (!channel.ephemeral) deepest = std::max(deepest, channel.depth);
+    }
+    out.waiting += topic.unrouted();
+    out.kept += topic.unrouted() + deepest;
+  }
+  if (!broker.answers || !broker.head->backlog) return out;
+  // Without a Channel nobody consumes letters, so those that were made since the catalog are still there.
+  const std::uint64_t made = count_at(broker.head->members, {"runtime", "dead_letter_messages"});
+  const std::uint64_t newer = has_channels ? 0 : made - std::min(made, broker.dead_letters);
+  out.kept += newer;
+  out.waiting += newer;
+  const std::uint64_t gone = out.waiting - std::min(out.waiting, broker.head->backlog->waiting);
+  return {out.kept - std::min(out.kept, gone), out.waiting - gone};
+}
+
 manage::SeenBroker seen_broker(const std::string& name, const Snapshot::Broker& broker) {
   manage::SeenBroker out{.name = name, .address = broker.place.address};
   out.trouble = trouble_of(broker);
@@ -125,6 +153,7 @@ void Snapshot::take_broker(const Place& place, Heard heard, std::int64_t at_ms) 
                     heard.catalog->collected_at_ms - broker.catalog->collected_at_ms,
                     finished - std::min(finished, broker.finished));
   broker.finished = finished;
+  broker.dead_letters = count_at(broker.head->members, {"runtime", "dead_letter_messages"});
   broker.catalog = std::move(heard.catalog);
   broker.catalog_at_ms = at_ms;
   broker.catalog_round = round_;
@@ -138,6 +167,10 @@ void Snapshot::add_up() {
   std::set<std::pair<std::string_view, std::uint64_t>> volumes;  // A quota gives a part of a file system a size of its own.
   for (const auto& [name, broker] : brokers_) {
     parts.push_back({name, broker.catalog ? &broker.catalog->topics : nullptr, broker.seen_at_ms, broker.answers});
+    const Letters letters = letters_of(broker);
+    Letters& all_letters = broker.answers ? sums_.letters : sums_.missing_letters;
+    all_letters.kept += letters.kept;
+    all_letters.waiting += letters.waiting;
     if (!broker.answers) {
       errors_.push_back(fmt::format("{}: {}", name, broker.error));
       if (!broker.head) continue;
@@ -262,7 +295,8 @@ void Snapshot::add_sample() {
     counters.dead_letter_messages += count_at(head, {"runtime", "dead_letter_messages"});
   }
   trend_.add(at_ms_, members, counters,
-             {sums_.depth, sums_.waiting, sums_.in_flight, sums_.deferred, sums_.disk_used(), sums_.missing.waiting},
+             {sums_.depth, sums_.waiting, sums_.in_flight, sums_.deferred, sums_.disk_used(), sums_.missing.waiting,
+              sums_.letters.waiting + sums_.missing_letters.waiting},
              !errors_.empty());
 }
 

@@ -71,9 +71,14 @@ class Snapshot {
     std::optional<Catalog> catalog;
     std::int64_t seen_at_ms = 0, catalog_at_ms = 0;
     std::uint64_t catalog_round = 0;
-    std::uint64_t finished = 0;  // when the catalog was read
+    std::uint64_t finished = 0, dead_letters = 0;  // when the catalog was read
     bool answers = false, unmanaged = false;
     std::string error;
+  };
+
+  // What the dead-letter Topics hold. A letter is kept once, but waits in each Channel of its Topic.
+  struct Letters {
+    std::uint64_t kept = 0, waiting = 0;
   };
 
   // For who writes it.
@@ -83,6 +88,7 @@ class Snapshot {
     std::uint64_t disk_total = 0, disk_available = 0, segments = 0, segment_bytes = 0;
     wire::BacklogTotals missing;
     std::uint64_t missing_retries = 0, missing_dead_letters = 0;
+    Letters letters, missing_letters;
     std::uint64_t disk_used() const;  // thousandths of a percent
   };
   struct View {

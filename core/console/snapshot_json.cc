@@ -78,6 +78,10 @@ void put_cluster(JsonWriter& json, const View& view) {
   json.end_object();
 }
 
+void put_letters(JsonWriter& json, const Snapshot::Letters& letters) {
+  json.key("dead_letters").value(letters.kept).key("waiting_letters").value(letters.waiting);
+}
+
 void put_summary(JsonWriter& json, std::string& out, const View& view) {
   const Snapshot::Sums& sums = view.sums;
   const auto& samples = view.trend.samples();
@@ -99,8 +103,10 @@ void put_summary(JsonWriter& json, std::string& out, const View& view) {
   put_thousandths(json.key("publish_bytes_per_second"), out, latest.publish_bytes);
   json.key("retry_total").value(sums.retries).key("dead_letter_total").value(sums.dead_letters);
   json.key("throttled_total").value(sums.throttled).key("waiting").value(sums.waiting);
+  put_letters(json, sums.letters);
   json.key("missing").begin_object().key("stored_messages").value(sums.missing.stored).key("waiting").value(sums.missing.waiting);
   json.key("in_flight").value(sums.missing.in_flight).key("deferred").value(sums.missing.deferred);
+  put_letters(json, sums.missing_letters);
   json.key("retry_total").value(sums.missing_retries).key("dead_letter_total").value(sums.missing_dead_letters).end_object();
   put_time_or_null(json.key("counted_at_ms"), counted_at_ms);
   json.key("retries_in_window").value(retries).key("dead_letters_in_window").value(dead_letters).key("window_seconds");
@@ -186,6 +192,7 @@ void put_history(JsonWriter& json, std::string& out, const Trend& trend) {
     put_thousandths(json.key("disk_used_percent"), out, sample.levels.disk_used);
     json.key("waiting").value(sample.levels.waiting).key("deferred").value(sample.levels.deferred);
     if (sample.partial) json.key("missing_waiting").value(sample.levels.missing_waiting);
+    json.key("waiting_letters").value(sample.levels.waiting_letters);
     json.key("gap").value(sample.gap).key("partial").value(sample.partial).end_object();
   }
   json.end_array();

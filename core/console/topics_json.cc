@@ -116,6 +116,7 @@ void put_topic(JsonWriter& json, std::string& out, const Topic& topic, const man
   json.key("depth").value(topic.depth).key("waiting").value(topic.waiting).key("in_flight").value(topic.in_flight);
   json.key("deferred").value(topic.deferred).key("published_count").value(topic.published);
   json.key("unrouted").value(topic.unrouted).key("policies_differ").value(topic.policies_differ);
+  if (topic.name.ends_with(suffix)) json.key("holds_dead_letters").value(true);
   put_rate(json.key("published_per_second"), out, topic.publish_rate);
   json.key("oldest_unfinished_at_ms").or_null(topic.oldest_ms);
   if (topic.declared) {

@@ -20,6 +20,7 @@ struct Levels {
   std::uint64_t depth = 0, waiting = 0, in_flight = 0, deferred = 0;
   std::uint64_t disk_used = 0;        // thousandths of a percent
   std::uint64_t missing_waiting = 0;  // what silent Brokers reported last
+  std::uint64_t waiting_letters = 0;  // the dead letters in `waiting` and `missing_waiting`
 };
 
 struct Sample {

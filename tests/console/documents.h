@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -23,7 +24,8 @@ struct ToldTopic {
 struct Told {
   std::uint64_t node_id = 1, revision = 1, at_ms = 1'000'000;
   std::string version = "1.0.0";
-  std::uint64_t published = 0, finished = 0;
+  std::uint64_t published = 0, finished = 0, dead_letters = 0;
+  std::optional<std::uint64_t> waiting{};  // the head's own total
   bool pressure = false, healthy = true;
   std::vector<ToldTopic> topics{};
 };
@@ -40,26 +42,12 @@ inline std::string head_members(const Told& told) {
   std::string runtime = fmt::format(
       R"("publish_messages":{},"finished_messages":{},"publish_bytes":0,"delivered_messages":0,"requeued_messages":0)",
       told.published, told.finished);
-  for (const char* zero : {"tcp_connections",
-                           "publish_inflight_bytes",
-                           "disk_pressure",
-                           "publish_throttled_requests",
-                           "publish_throttled_bytes",
-                           "fetch_requests",
-                           "fetch_empty",
-                           "fetch_batches",
-                           "fetch_messages",
-                           "fetch_bytes",
-                           "dead_letter_messages",
-                           "retention_expired_messages",
-                           "protocol_errors",
-                           "auth_failures",
-                           "storage_errors",
-                           "disk_total_bytes",
-                           "disk_available_bytes",
-                           "disk_used_percent",
-                           "protective_evictions",
-                           "protective_evicted_messages"})
+  runtime += fmt::format(R"(,"dead_letter_messages":{})", told.dead_letters);
+  for (const char* zero :
+       {"tcp_connections", "publish_inflight_bytes", "disk_pressure", "publish_throttled_requests", "publish_throttled_bytes",
+        "fetch_requests", "fetch_empty", "fetch_batches", "fetch_messages", "fetch_bytes", "retention_expired_messages",
+        "protocol_errors", "auth_failures", "storage_errors", "disk_total_bytes", "disk_available_bytes", "disk_used_percent",
+        "protective_evictions", "protective_evicted_messages"})
     runtime += fmt::format(R"(,"{}":0)", zero);
   return fmt::format(
       R"("schema_version":1,"registry_revision":{},"collected_at_ms":{},"node":{{"id":{},"address":"b","version":"{}",)"
@@ -68,7 +56,10 @@ inline std::string head_members(const Told& told) {
       told.revision, told.at_ms, told.node_id, told.version, disk, readiness, runtime);
 }
 
-inline std::string head_json(const Told& told) { return "{" + head_members(told) + "}"; }
+inline std::string head_json(const Told& told) {
+  const std::string backlog = told.waiting ? fmt::format(R"(,"backlog":{{"waiting":{}}})", *told.waiting) : "";
+  return "{" + head_members(told) + backlog + "}";
+}
 
 inline std::string catalog_json(const Told& told) {
   std::string topics;

@@ -29,7 +29,7 @@ class Snapshots : public testing::Test {
       heard.error = "silent";
       if (brokers[i] != nullptr) {
         heard.head = read_head(bytes(head_json(*brokers[i]))).value();
-        heard.catalog = read_catalog(bytes(catalog_json(*brokers[i]))).value();
+        if (with_catalogs) heard.catalog = read_catalog(bytes(catalog_json(*brokers[i]))).value();
         heard.error.clear();
       }
       round.heard.push_back(std::move(heard));
@@ -43,9 +43,46 @@ class Snapshots : public testing::Test {
   }
   const kube::Json topic() const { return kube::list_at(seen(), {"topics"}).at(0); }
 
+  bool with_catalogs = true;
   std::int64_t at_ms = 1'000'000;
   Snapshot snapshot{3, "x"};
 };
+
+TEST_F(Snapshots, DeadLettersAreCountedBesideTheWaitingMessagesThatIncludeThem) {
+  const Told told{.topics = {{.name = "t", .stored = 161, .channels = {{.depth = 161}}},
+                             {.name = "t.c.DLQ", .stored = 37, .channels = {{"a", 37, 2}, {"b", 30}}}}};
+  take({&told});
+  EXPECT_EQ(kube::number_at(seen(), {"summary", "waiting"}), 161 + 65);
+  EXPECT_EQ(kube::number_at(seen(), {"summary", "waiting_letters"}), 65);
+  EXPECT_EQ(kube::number_at(seen(), {"summary", "dead_letters"}), 37);
+  EXPECT_EQ(last("waiting_letters"), 65);
+  EXPECT_FALSE(kube::flag_at(topic(), {"holds_dead_letters"}));
+  EXPECT_TRUE(kube::flag_at(kube::list_at(seen(), {"topics"}).at(1), {"holds_dead_letters"}));
+
+  take({nullptr});
+  EXPECT_EQ(kube::number_at(seen(), {"summary", "dead_letters"}), 0);
+  EXPECT_EQ(kube::number_at(seen(), {"summary", "missing", "dead_letters"}), 37);
+  EXPECT_EQ(kube::number_at(seen(), {"summary", "missing", "waiting_letters"}), 65);
+  EXPECT_EQ(last("waiting_letters"), 65);
+}
+
+TEST_F(Snapshots, TheCountOfDeadLettersFollowsTheHeadBetweenTwoCatalogs) {
+  Told told{.dead_letters = 100, .waiting = 6, .topics = {{.name = "t.c.DLQ", .stored = 1}}};
+  take({&told});
+  EXPECT_EQ(last("waiting_letters"), 1);
+
+  with_catalogs = false;
+  told.dead_letters += 36;
+  told.waiting = 42;
+  take({&told});
+  EXPECT_EQ(last("waiting_letters"), 37);
+  EXPECT_EQ(kube::number_at(seen(), {"summary", "dead_letters"}), 37);
+
+  told.waiting = 0;
+  take({&told});
+  EXPECT_EQ(last("waiting_letters"), 0);
+  EXPECT_EQ(kube::number_at(seen(), {"summary", "dead_letters"}), 0);
+}
 
 // CO-20
 TEST_F(Snapshots, RatesAreDifferencesASecond) {

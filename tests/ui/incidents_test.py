@@ -7,7 +7,7 @@ import pytest
 from tests.oncall import incidents as oncall
 from tests.support.waiting import until
 from tests.ui.diagnoses import World, anomaly
-from tests.ui.page import PATIENCE_MS, WIDE, english, findings, opened
+from tests.ui.page import PATIENCE_MS, WIDE, english, findings, opened, tile
 
 pytestmark = pytest.mark.steps
 
@@ -49,6 +49,40 @@ def read(browser, world, pictures, pages):
                 assert not re.search("[`\u202e]|lettersOldest|死信最早", text) and page.evaluate(WIDE) == 0, text
                 assert (english(page) if language == "zh" else re.findall("[\u4e00-\u9fff]+", text)) == [], name
                 assert page.evaluate(BROKEN_ADDRESSES) + page.evaluate(BROKEN_PORTS) + page.evaluate(CUT_TABLES) == [], name
+
+
+@pytest.fixture
+def still(workspace):
+    """A cluster of its own, with 30 dead letters and a backlog of 12 waiting and 5 deferred messages."""
+    world = World(workspace)
+    oncall.dead_letters(world.cluster)
+    world.cluster.create("orders", "billing")
+    world.cluster.brokers[0].publish("orders", ["now"] * 12)
+    with world.cluster.brokers[0].connect() as client:
+        for _ in range(5):
+            client.pub("orders", b"later", 3_500_000)
+    expected = {"orders": 17, "failing": 0, "failing.billing.DLQ": 30}
+    until("the Console has counted them", lambda: {topic["name"]: topic["depth"] for topic in world.snapshot().get("topics", [])} == expected)
+    return world
+
+
+def test_letters_are_not_waiting(browser, still):
+    """dead letters have a figure of their own on every page and their advice stands once; the API keeps its meaning"""
+    assert still.snapshot()["summary"]["waiting"] == 42
+    with opened(browser, still.url, "#overview") as page:
+        assert (tile(page, "Waiting"), tile(page, "Dead letters")) == ("12", "30")
+        assert page.locator(".deepest strong").all_text_contents() == ["17"]
+        assert anomaly(page, "dead_letters", "failing/billing").inner_text().count("redrive") == 1
+        chart = page.get_by_role("region", name="Waiting messages")
+        chart.get_by_role("button", name="Show as table").click()
+        assert chart.locator("tbody td").first.text_content() == "12"
+        page.goto(still.url + "#topics")
+        row = page.locator("tbody tr", has_text="30 dead letters")
+        assert row.locator("td").first.text_content() == "–"
+        assert page.locator("tbody th a").first.text_content() == "orders"
+        row.get_by_role("link").click()
+        page.get_by_text("Dead letters stay here").wait_for()
+        assert tile(page, "Dead letters") == "30"
 
 
 def test_healthy(browser, world):

@@ -50,6 +50,11 @@ def guard(route, url, wrong):
         route.continue_()
 
 
+def tile(page, label):
+    """The figure of the tile with this label."""
+    return page.locator(".tile", has=page.get_by_text(label, exact=True)).locator(".tile__value").text_content()
+
+
 def findings(page):
     """What axe finds on the page as it is."""
     page.evaluate(AXE.read_text() + ";0") if not page.evaluate("'axe' in window") else None

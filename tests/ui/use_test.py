@@ -1,7 +1,7 @@
 """What a person does with the page."""
 import json, re, signal
 
-from tests.ui.page import UI, opened
+from tests.ui.page import UI, opened, tile
 from tests.ui.world import Console
 
 NAMES = "[...document.querySelectorAll('tbody th a')].map(a => a.textContent)"
@@ -101,12 +101,13 @@ def test_paused(browser, world):
 
 def test_who_holds_it(browser, world):
     """a Channel says who holds its messages and why nothing flows"""
-    for address, why, clients in (("topic=orders&channel=billing", "Every client holds as many|Messages flow", 3), ("topic=orders&channel=audit", "no client is connected", 0),
+    for address, why, connections in (("topic=orders&channel=billing", "Every client holds as many|Messages flow", 3), ("topic=orders&channel=audit", "no client is connected", 0),
                                   ("topic=reports&channel=nightly", "the Channel is paused", 0), ("topic=mails&channel=sender", "RDY 0", 1)):
         with opened(browser, world.url, "#topics?" + address) as page:
             said = page.locator(".why").text_content()
             assert re.search(why, said), said
-            assert page.locator("section", has=page.get_by_role("heading", name=re.compile("^Clients"))).locator("tbody tr").count() == clients
+            assert page.locator("section", has=page.get_by_role("heading", name=re.compile("^Connections"))).locator("tbody tr").count() == connections
+            assert tile(page, "Connections") == str(connections)
 
 
 def test_a_channel_has_charts(browser, world):

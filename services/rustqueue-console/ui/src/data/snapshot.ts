@@ -79,6 +79,8 @@ export interface Topic extends Counts, Managed {
   policies_differ: boolean;
   /** The messages that wait for the first durable Channel. */
   unrouted: number;
+  /** It is a dead-letter Topic, so its `waiting` counts letters. */
+  holds_dead_letters?: boolean;
   ttl_discarded_messages: number;
   stored_messages: number;
   segment_count: number;
@@ -187,11 +189,17 @@ export interface Sample {
   partial: boolean;
   /** What they reported last. */
   missing_waiting?: number;
+  /** The dead letters in `waiting` and `missing_waiting`. */
+  waiting_letters: number;
 }
 
 export interface Summary {
   stored_messages: number;
   waiting: number;
+  /** The part of `waiting` that is in dead-letter Topics. */
+  waiting_letters: number;
+  /** The letters that are there now. */
+  dead_letters: number;
   depth: number;
   in_flight: number;
   deferred: number;
@@ -204,7 +212,7 @@ export interface Summary {
   dead_letter_total: number;
   throttled_total: number;
   /** What silent Brokers reported last. */
-  missing: Record<"stored_messages" | "waiting" | "in_flight" | "deferred" | "retry_total" | "dead_letter_total", number>;
+  missing: Record<"stored_messages" | "waiting" | "waiting_letters" | "dead_letters" | "in_flight" | "deferred" | "retry_total" | "dead_letter_total", number>;
   retries_in_window: number;
   dead_letters_in_window: number;
   window_seconds: number;

@@ -1,8 +1,9 @@
 // Figures as a spreadsheet reads them: exact integers, times in UTC, nothing where something is unknown.
 import type { Topic } from "../data/snapshot";
+import { holdsLetters } from "./backlogs";
 
 export type Cell = string | number | boolean | null;
-const HEAD = ["topic", "channel", "waiting", "in_flight", "deferred", "unfinished", "oldest_unfinished_at", "finished_per_second", "clients", "paused", "topic_stored_messages"];
+const HEAD = ["topic", "channel", "waiting", "in_flight", "deferred", "unfinished", "oldest_unfinished_at", "finished_per_second", "clients", "paused", "topic_stored_messages", "holds_dead_letters"];
 
 function cell(value: Cell): string {
   if (value === null) return "";
@@ -16,7 +17,7 @@ export const time = (ms: number | null) => (ms === null ? null : new Date(ms).to
 
 function lines(topic: Topic): Cell[][] {
   if (topic.channels.length === 0) {
-    return [[topic.name, null, topic.waiting, topic.in_flight, topic.deferred, topic.depth, time(topic.oldest_unfinished_at_ms), null, null, topic.paused, topic.stored_messages]];
+    return [[topic.name, null, topic.waiting, topic.in_flight, topic.deferred, topic.depth, time(topic.oldest_unfinished_at_ms), null, null, topic.paused, topic.stored_messages, holdsLetters(topic)]];
   }
   return topic.channels.map((c) => [
     topic.name,
@@ -30,6 +31,7 @@ function lines(topic: Topic): Cell[][] {
     c.client_count,
     c.paused || topic.paused,
     topic.stored_messages,
+    holdsLetters(topic),
   ]);
 }
 

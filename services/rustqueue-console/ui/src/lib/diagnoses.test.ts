@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { beside } from "./diagnoses";
+import { adviceOf, beside } from "./diagnoses";
 
 const [stopped, growing] = [{ code: "no_consumer" }, { code: "backlog_growing" }];
 
@@ -16,4 +16,11 @@ test("an owner that is left out is named once, and stays beside another reason",
   const unread = { code: "owner_unread" };
   expect(beside("owner_unread", [unread, stopped])).toEqual({ advised: [unread], others: [] });
   expect(beside("timing_out", [unread]).others).toEqual([unread]);
+});
+
+test("advice that the live reason or the detail has given is left out", () => {
+  expect([undefined, "flowing", "clients_busy"].map((why) => adviceOf({ ...growing, detail: "" }, why))).toEqual(["next_backlog_growing", "next_backlog_growing", "showsWaiting"]);
+  const details = ["it refuses publishes", "FINs and REQs wait until you free 2 MiB or enlarge the volume"];
+  expect(details.map((detail) => adviceOf({ code: "disk_pressure", detail }))).toEqual(["next_disk_pressure", "showsSpace"]);
+  expect(adviceOf({ code: "broker_fences_stale", detail: "" })).toBeNull();
 });

@@ -1,5 +1,6 @@
 // A Channel's page has two sources: what its Brokers say at this moment, and the anomalies of the last count. It says each thing once.
 import type { Anomaly } from "../data/snapshot";
+import { known, type Key } from "../text/text";
 
 /** For each anomaly that the live reason can stand for, the reasons that say the same. */
 const SAME: Record<string, readonly string[]> = {
@@ -16,4 +17,12 @@ export function beside<A extends Pick<Anomaly, "code">>(why: string | null, anom
   if (why === null || why === "unknown") return { advised: [], others: [...anomalies] };
   const same = ({ code }: A) => code === why || SAME[code]?.includes(why) === true || (code === "messages_time_out" && why === "timing_out");
   return { advised: anomalies.filter(same), others: anomalies.filter((anomaly) => !same(anomaly) && !(anomaly.code in SAME)) };
+}
+
+/** The text above an anomaly's command. It only says what the command shows if the detail or the live reason has given the advice. */
+export function adviceOf({ code, detail }: Pick<Anomaly, "code" | "detail">, why?: string): Key | null {
+  if (code === "backlog_growing" && why === "clients_busy") return "showsWaiting";
+  if (code.startsWith("disk_") && detail.includes("enlarge the volume")) return "showsSpace";
+  const next = `next_${code}`;
+  return known(next) ? next : null;
 }

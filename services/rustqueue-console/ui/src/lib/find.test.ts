@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { channel, topic } from "../data/samples";
 import { topicsCsv } from "./csv";
-import { chips, clients, matching, toggled, unread, worst } from "./find";
+import { chips, connections, matching, toggled, unread, worst } from "./find";
 
 const orders = topic("Orders", [channel("billing", { waiting: 2 }), channel("audit", { waiting: 9, client_count: 0 })], { waiting: 11 });
 
@@ -23,7 +23,7 @@ test("a Channel without a client has no consumer; where nobody counts clients, s
   expect([channel("c", { client_count: 0 }), channel("c", { client_count: 1, waiting: 9 })].map(unread)).toEqual([true, false]);
   const uncounted = { client_count: null, finished_per_second: 0 };
   expect([channel("c", { ...uncounted, waiting: 9 }), channel("c", uncounted), channel("c", { ...uncounted, waiting: 9, in_flight: 1 })].map(unread)).toEqual([true, false, false]);
-  expect([clients(orders), clients(topic("t", [])), clients(topic("t", [channel("c"), channel("d", { client_count: null })]))]).toEqual([1, 0, null]);
+  expect([connections(orders), connections(topic("t", [])), connections(topic("t", [channel("c"), channel("d", { client_count: null })]))]).toEqual([1, 0, null]);
 });
 
 test("chips come from the address and go back there", () => {
@@ -32,7 +32,7 @@ test("chips come from the address and go back there", () => {
   expect(toggled(["backlog"], "backlog")).toBe("");
 });
 
-test("the largest backlog is named, and none where nothing waits", () => {
+test("the largest backlog is named, and none where nothing is unfinished", () => {
   expect(worst(orders)?.name).toBe("audit");
   expect(worst(topic("quiet", [channel("c")]))).toBeNull();
 });
@@ -44,9 +44,9 @@ test("a backlog on a silent Broker is still found", () => {
 });
 
 test("a spreadsheet gets a line a Channel, the unknown empty, and names that are no formulas", () => {
-  const text = topicsCsv([topic("-cmd", [channel('a"b', { oldest_unfinished_at_ms: 0, client_count: null })]), topic("alone", [], { depth: 2 ** 40 })]);
+  const text = topicsCsv([topic("-cmd", [channel('a"b', { oldest_unfinished_at_ms: 0, client_count: null })]), topic("alone", [], { depth: 2 ** 40, holds_dead_letters: true })]);
   const [, first, second, end] = text.split("\r\n");
-  expect(first).toBe(`'-cmd,"a""b",0,0,0,0,1970-01-01T00:00:00.000Z,,,false,5`);
-  expect(second).toBe("alone,,0,0,0,1099511627776,,,,false,5");
+  expect(first).toBe(`'-cmd,"a""b",0,0,0,0,1970-01-01T00:00:00.000Z,,,false,5,false`);
+  expect(second).toBe("alone,,0,0,0,1099511627776,,,,false,5,true");
   expect(end).toBe("");
 });

@@ -1,6 +1,7 @@
 // Which Topics are shown: every word must stand in the name of the Topic or of one of its Channels, and each chip must hold.
 import type { Channel, Topic } from "../data/snapshot";
-import { total } from "./lastKnown";
+import { backlogs, holdsLetters } from "./backlogs";
+import { unfinished } from "./lastKnown";
 
 export const CHIPS = ["backlog", "paused", "unread", "failed", "starred"] as const;
 export type Chip = (typeof CHIPS)[number];
@@ -15,18 +16,18 @@ export function unread(channel: Channel): boolean {
   return channel.finished_per_second === 0 && channel.waiting > 0 && channel.in_flight === 0;
 }
 
-/** Clients of all its Channels; null where a Broker does not count them. */
-export function clients(topic: Topic): number | null {
+/** The connections of all its Channels; null where a Broker does not count them. */
+export function connections(topic: Topic): number | null {
   return topic.channels.reduce<number | null>((sum, c) => (sum === null || c.client_count === null ? null : sum + c.client_count), 0);
 }
 
-/** The Channel where most messages wait. */
+/** The Channel with the most unfinished messages. */
 export function worst(topic: Topic): Channel | null {
-  return topic.channels.reduce<Channel | null>((a, b) => (total(b, "waiting") > (a === null ? 0 : total(a, "waiting")) ? b : a), null);
+  return backlogs([topic])[0]?.channel ?? null;
 }
 
 const HOLDS: Record<Chip, (topic: Topic, starred: readonly string[]) => boolean> = {
-  backlog: (topic) => total(topic, "waiting") > 0,
+  backlog: (topic) => !holdsLetters(topic) && unfinished(topic) > 0,
   paused: (topic) => topic.paused || topic.channels.some((c) => c.paused),
   unread: (topic) => topic.channels.some(unread) || (topic.channels.length === 0 && topic.stored_messages > 0),
   failed: (topic) => [topic, ...topic.channels].some((one) => one.managed_phase === "FAILED"),

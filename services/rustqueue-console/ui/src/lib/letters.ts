@@ -1,5 +1,6 @@
 // The dead letters of a Channel: the Topic that holds them, and the commands that list and redrive them. The page itself reads no message.
 import type { Channel, Topic } from "../data/snapshot";
+import { total, unfinished, type Counted } from "./lastKnown";
 
 export const lettersOf = (channel: Channel, topics: readonly Topic[]) => topics.find((t) => t.name === channel.dead_letter_topic);
 
@@ -8,6 +9,12 @@ const holder = (letters: Topic) => letters.channels.filter((c) => !c.ephemeral).
 
 /** Stored messages do not count: they include letters that were already redriven. */
 export const lettersLeft = (letters: Topic) => letters.unrouted + (holder(letters)?.depth ?? 0);
+
+/** The same with what silent Brokers reported last. */
+export function lettersKnown(letters: Topic): Counted<"letters"> {
+  const unrouted = letters.channels.reduce((rest, c) => rest - total(c, "waiting"), total(letters, "waiting"));
+  return { letters: unrouted + Math.max(0, ...letters.channels.filter((c) => !c.ephemeral).map(unfinished)), missing: null };
+}
 
 export function lettersCommand(verb: "list" | "redrive", topic: string, channel: string, letters: Topic, flags: string): string {
   const via = holder(letters);

@@ -1,8 +1,7 @@
 import { useMemo } from "react";
 import { useSnapshot } from "../data/cluster";
-import type { Channel, Topic } from "../data/snapshot";
 import { format } from "../lib/address";
-import { total } from "../lib/lastKnown";
+import { backlogs, waitingInCluster, waitingInSample } from "../lib/backlogs";
 import { useFormat } from "../lib/useFormat";
 import { Anomalies } from "../parts/Anomalies";
 import { Count, useSum } from "../parts/Count";
@@ -22,7 +21,8 @@ export function Overview() {
   const { count, short, rate, bytes, percent, duration } = useFormat();
   const { summary, storage, cluster, history, anomalies, current_operation: current, complete } = useSnapshot();
   const sum = useSum(complete);
-  const backlog = useMemo(() => history.map((sample) => ({ ...sample, waiting: sample.waiting + (sample.missing_waiting ?? 0) })), [history]);
+  const backlog = useMemo(() => history.map((sample) => ({ ...sample, waiting: waitingInSample(sample) })), [history]);
+  const waiting = waitingInCluster(summary);
   const window = duration(summary.window_seconds);
   return (
     <>
@@ -30,12 +30,17 @@ export function Overview() {
         <State word={cluster.phase} />
       </Title>
       <Tiles>
-        <Tile label={say("waiting")} value={sum(summary, "waiting", short)} exact={sum(summary, "waiting", count)} sub={say("storedSub", { count: sum(summary, "stored_messages", count) })} />
+        <Tile label={say("waiting")} value={sum(waiting, "waiting", short)} exact={sum(waiting, "waiting", count)} sub={say("storedSub", { count: sum(summary, "stored_messages", count) })} />
         <Tile label={say("inFlight")} value={sum(summary, "in_flight", short)} exact={sum(summary, "in_flight", count)} sub={say("deferredSub", { count: sum(summary, "deferred", count) })} />
         <Tile label={say("published")} value={rate(summary.publish_per_second)} sub={`${bytes(summary.publish_bytes_per_second)}/s`} />
         <Tile label={say("finished")} value={rate(summary.finish_per_second)} sub={say("deliveredSub", { rate: rate(summary.deliver_per_second) })} />
         <Tile label={say("retries", { time: window })} value={short(summary.retries_in_window)} exact={count(summary.retries_in_window)} sub={say("sinceStartSub", { count: sum(summary, "retry_total", count) })} />
-        <Tile label={say("deadLetters", { time: window })} value={short(summary.dead_letters_in_window)} exact={count(summary.dead_letters_in_window)} sub={say("sinceStartSub", { count: sum(summary, "dead_letter_total", count) })} />
+        <Tile
+          label={say("letters")}
+          value={sum(summary, "dead_letters", short)}
+          exact={sum(summary, "dead_letters", count)}
+          sub={say("lettersSub", { recent: count(summary.dead_letters_in_window), time: window, count: sum(summary, "dead_letter_total", count) })}
+        />
         <Tile label={say("disk")} value={percent(storage.used_percent)} sub={say("diskFree", { value: bytes(storage.available_bytes) })} alarm={storage.pressure_brokers.length > 0} />
         <Tile label={say("brokersReady")} value={`${cluster.ready_brokers} / ${cluster.desired_brokers}`} sub={say("connections", { count: count(summary.connections) })} alarm={cluster.ready_brokers < cluster.desired_brokers} />
       </Tiles>
@@ -66,24 +71,10 @@ export function Overview() {
   );
 }
 
-interface Backlog {
-  topic: Topic;
-  channel: Channel | null;
-  of: Topic | Channel;
-}
-
 function Deepest() {
   const say = useSay();
   const { topics, missing_topics } = useSnapshot();
-  // The messages that wait for a Topic's first Channel are a backlog too.
-  const backlogs = [...topics, ...missing_topics].flatMap((topic): Backlog[] =>
-    topic.channels.length === 0 ? [{ topic, channel: null, of: topic }] : topic.channels.map((channel) => ({ topic, channel, of: channel })),
-  );
-  const waits = ({ of }: Backlog) => total(of, "waiting");
-  const five = backlogs
-    .filter((backlog) => waits(backlog) > 0)
-    .sort((a, b) => waits(b) - waits(a))
-    .slice(0, 5);
+  const five = backlogs([...topics, ...missing_topics]).slice(0, 5);
   if (five.length === 0) return <p className="empty">{say("noBacklog")}</p>;
   return (
     <ol className="deepest">
@@ -91,10 +82,12 @@ function Deepest() {
         <li key={`${topic.name} ${channel?.name ?? ""}`}>
           {channel === null ? <a href={format("topics", { topic: topic.name })}>{topic.name}</a> : <ChannelLink topic={topic.name} channel={channel.name} full />}
           <strong>
-            <Count value={of.waiting} missing={of.missing} of="waiting" />
+            <Count value={of.depth} missing={of.missing} of="unfinished" />
           </strong>
           <small>
             {(topic.paused || of.paused) && `${say("paused")} · `}
+            {say("waiting")} <Count value={of.waiting} missing={of.missing} of="waiting" />
+            {" · "}
             {channel === null ? say("noChannel") : <Outlook of={channel} />}
             {of.oldest_unfinished_at_ms !== null && (
               <>

@@ -1,5 +1,6 @@
 import type { Anomaly } from "../data/snapshot";
 import { format } from "../lib/address";
+import { adviceOf } from "../lib/diagnoses";
 import { usePreferences } from "../lib/preferences";
 import { useFormat } from "../lib/useFormat";
 import { known, useSay } from "../text/text";
@@ -11,18 +12,18 @@ import { Reported, Sentence, Verbatim } from "./Words";
 const OF_WAITING = ["no_consumer", "no_channel", "paused", "backlog_growing"];
 const OF_CLUSTER = ["cluster_not_ready", "publishes_refused", "discovery_unreachable"];
 
-/** `brief`: the page has the figures itself, and newer ones. */
-export function Anomalies({ of, brief = false }: { of: readonly Anomaly[]; brief?: boolean }) {
+/** `brief`: the page has the figures itself, and newer ones. `why` is the live reason that it shows above. */
+export function Anomalies({ of, brief = false, why }: { of: readonly Anomaly[]; brief?: boolean; why?: string | undefined }) {
   return (
     <ul className="anomalies">
       {of.map((anomaly) => (
-        <Found key={`${anomaly.code} ${anomaly.subject} ${anomaly.fix ?? ""}`} anomaly={anomaly} brief={brief} />
+        <Found key={`${anomaly.code} ${anomaly.subject} ${anomaly.fix ?? ""}`} anomaly={anomaly} brief={brief} why={why} />
       ))}
     </ul>
   );
 }
 
-function Found({ anomaly, brief }: { anomaly: Anomaly; brief: boolean }) {
+function Found({ anomaly, brief, why }: { anomaly: Anomaly; brief: boolean; why: string | undefined }) {
   const say = useSay();
   const { count, duration } = useFormat();
   const { topic, channel, code, subject } = anomaly;
@@ -34,7 +35,7 @@ function Found({ anomaly, brief }: { anomaly: Anomaly; brief: boolean }) {
       <strong>{known(key) ? say(key) : code}</strong> {about === null ? code === "cluster_not_ready" && subject : <a href={about}>{subject}</a>}
       {waits && !brief && <p>{say("waitFor", { count: count(anomaly.count), time: duration(anomaly.seconds) })}</p>}
       {!waits && <Detail anomaly={anomaly} />}
-      <Advice anomaly={anomaly} />
+      <Advice anomaly={anomaly} why={why} />
     </li>
   );
 }
@@ -62,12 +63,13 @@ function Detail({ anomaly: { code, detail, detail_zh, quote } }: { anomaly: Anom
 }
 
 /** What to do, the harmless step first. */
-export function Advice({ anomaly: { code, fix, last_resort } }: { anomaly: Anomaly }) {
+export function Advice({ anomaly, why }: { anomaly: Anomaly; why?: string | undefined }) {
   const say = useSay();
-  const next = `next_${code}`;
+  const { fix, last_resort } = anomaly;
+  const next = adviceOf(anomaly, why);
   return (
     <>
-      {fix != null ? <Command about={known(next) ? say(next) : ""} line={fix} /> : known(next) && <p>{say(next)}</p>}
+      {fix != null ? <Command about={next === null ? "" : say(next)} line={fix} /> : next !== null && <p>{say(next)}</p>}
       {last_resort != null && <Command about={say("lastResort")} line={last_resort} />}
     </>
   );

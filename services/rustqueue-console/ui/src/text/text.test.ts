@@ -24,3 +24,8 @@ test("one of something has its singular", () => {
 test("values stand where the text wants them", () => {
   expect(say("en", "matches", { count: "12", all: "4,031" })).toBe("12 of 4,031 Topics");
 });
+
+test("no label calls a number of connections clients", () => {
+  expect([say("en", "connected"), say("en", "connectionList"), say("zh", "connected")]).toEqual(["Connections", "Connections", "连接数"]);
+  expect(Object.values<string>(en).filter((text) => /^Clients$|\} clients/.test(text))).toEqual([]);
+});

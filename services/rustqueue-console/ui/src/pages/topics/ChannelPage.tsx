@@ -63,9 +63,9 @@ export function ChannelPage({ topic, channel, topics }: { topic: Topic; channel:
     { key: "waiting", title: "waiting", number: true, by: (o) => o.waiting, cell: (o) => ofOwner(o, o.waiting) },
     { key: "inFlight", title: "inFlight", number: true, from: "medium", by: (o) => o.in_flight, cell: (o) => ofOwner(o, o.in_flight) },
     { key: "deferred", title: "deferred", number: true, from: "medium", by: (o) => o.deferred, cell: (o) => ofOwner(o, o.deferred) },
-    { key: "clients", title: "clients", number: true, by: (o) => o.client_count, cell: (o) => ofOwner(o, o.client_count) },
+    { key: "clients", title: "connected", number: true, by: (o) => o.client_count, cell: (o) => ofOwner(o, o.client_count) },
   ];
-  const held = live === null || live.client_count === live.clients.length ? "" : ` ${say("ofClients", { count: count(live.client_count) })}`;
+  const held = live === null || live.client_count === live.clients.length ? "" : ` ${say("ofConnections", { count: count(live.client_count) })}`;
   return (
     <>
       <Title
@@ -94,16 +94,16 @@ export function ChannelPage({ topic, channel, topics }: { topic: Topic; channel:
           <Advice anomaly={anomaly} />
         </div>
       ))}
-      {others.length > 0 && (live !== null || error !== null) && <Anomalies of={others} brief />}
+      {others.length > 0 && (live !== null || error !== null) && <Anomalies of={others} why={live?.why} brief />}
       <Tiles>
         <Tile label={say("waiting")} value={sum(counts, "waiting", short)} exact={sum(counts, "waiting", count)} sub={<Outlook of={channel} />} />
         <Tile label={say("inFlight")} value={sum(counts, "in_flight", short)} exact={sum(counts, "in_flight", count)} sub={say("deferredSub", { count: sum(counts, "deferred", count) })} />
         <Tile label={say("oldest")} value={age(channel.oldest_unfinished_at_ms, live?.collected_at_ms, duration)} sub={say("redeliveredSub", { timeouts: count(channel.timeout_count), requeues: count(channel.requeue_count) })} />
-        <Tile label={say("clients")} value={live === null ? "–" : short(live.client_count)} sub={<LettersLink channel={channel} topics={topics} />} />
+        <Tile label={say("connected")} value={live === null ? "–" : short(live.client_count)} sub={<LettersLink channel={channel} topics={topics} />} />
       </Tiles>
       {live !== null && (
         <>
-          {live.clients.length > 0 && <Table title={say("clients") + held} columns={clients} rows={live.clients} id={(c) => `${c.broker} ${c.remote_address} ${c.client_id}`} sort="-inFlight" empty={say("none")} />}
+          {live.clients.length > 0 && <Table title={say("connectionList") + held} columns={clients} rows={live.clients} id={(c) => `${c.broker} ${c.remote_address} ${c.client_id}`} sort="-inFlight" empty={say("none")} />}
           <ChannelTrends of={live} />
           <Table title={say("brokers")} columns={owners} rows={live.owners} id={(o) => o.broker} sort="-waiting" empty={say("noBrokers")} />
         </>

@@ -2,17 +2,19 @@ import { Download, Star, StarFilled } from "@carbon/icons-react";
 import { Button, Tag } from "@carbon/react";
 import { useDeferredValue, useMemo } from "react";
 import type { Topic } from "../../data/snapshot";
+import { holdsLetters } from "../../lib/backlogs";
 import { save, topicsCsv } from "../../lib/csv";
-import { chips, clients, matching, worst } from "../../lib/find";
+import { chips, connections, matching, worst } from "../../lib/find";
 import { choose, usePreferences } from "../../lib/preferences";
 import { useAddress } from "../../lib/useAddress";
 import { total, unfinished } from "../../lib/lastKnown";
+import { lettersKnown } from "../../lib/letters";
 import { useFormat } from "../../lib/useFormat";
 import { Actions } from "../../manage/Actions";
 import { acts, useDesk } from "../../manage/desk";
 import { PhaseNote, PhaseTag } from "../../manage/Phase";
 import { Strip } from "../../manage/Strip";
-import { Count, Unseen } from "../../parts/Count";
+import { Count, Unseen, useSum } from "../../parts/Count";
 import { Table, type Column } from "../../parts/Table";
 import { Time } from "../../parts/Time";
 import { Title } from "../../parts/Title";
@@ -22,14 +24,14 @@ import { ChannelLink, useLinks } from "./links";
 
 const COLUMNS: Column<Topic>[] = [
   { key: "name", title: "topic", by: (t) => t.name, cell: (t) => <Name topic={t} /> },
-  { key: "waiting", title: "waiting", tip: "waitingTip", number: true, by: (t) => total(t, "waiting"), cell: (t) => <Count value={t.waiting} missing={t.missing} of="waiting" /> },
+  { key: "waiting", title: "waiting", tip: "waitingTip", number: true, by: (t) => (holdsLetters(t) ? null : total(t, "waiting")), cell: (t) => (holdsLetters(t) ? "–" : <Count value={t.waiting} missing={t.missing} of="waiting" />) },
   { key: "inFlight", title: "inFlight", tip: "inFlightTip", number: true, from: "medium", by: (t) => total(t, "in_flight"), cell: (t) => <Count value={t.in_flight} missing={t.missing} of="in_flight" /> },
   { key: "deferred", title: "deferred", tip: "deferredTip", number: true, from: "medium", by: (t) => total(t, "deferred"), cell: (t) => <Count value={t.deferred} missing={t.missing} of="deferred" /> },
-  { key: "total", title: "total", tip: "totalTip", number: true, from: "widest", by: (t) => unfinished(t), cell: (t) => <Count value={t.depth} missing={t.missing} of="unfinished" /> },
+  { key: "total", title: "total", tip: "totalTip", number: true, from: "widest", by: (t) => (holdsLetters(t) ? null : unfinished(t)), cell: (t) => (holdsLetters(t) ? "–" : <Count value={t.depth} missing={t.missing} of="unfinished" />) },
   { key: "worst", title: "worst", tip: "worstTip", from: "wide", by: (t) => worst(t)?.name ?? null, cell: (t) => <Worst topic={t} /> },
   { key: "oldest", title: "oldest", tip: "oldestTip", number: true, from: "medium", by: (t) => t.oldest_unfinished_at_ms, cell: (t) => <Time at={t.oldest_unfinished_at_ms} /> },
   { key: "published", title: "published", tip: "publishedTip", number: true, from: "medium", by: (t) => t.published_per_second, cell: (t) => <Figure value={t.published_per_second} as="rate" /> },
-  { key: "clients", title: "clients", tip: "topicClientsTip", number: true, from: "wide", by: clients, cell: (t) => <Figure value={clients(t)} as="count" /> },
+  { key: "clients", title: "connected", tip: "topicConnectionsTip", number: true, from: "wide", by: connections, cell: (t) => <Figure value={connections(t)} as="count" /> },
   { key: "stored", title: "stored", tip: "storedTip", number: true, from: "wide", by: (t) => total(t, "stored_messages"), cell: (t) => <Count value={t.stored_messages} missing={t.missing} of="stored_messages" /> },
 ];
 const WITH_ACTIONS: Column<Topic>[] = [...COLUMNS, { key: "actions", title: "actions", number: true, cell: (t) => <Actions topic={t} /> }];
@@ -95,6 +97,7 @@ function Name({ topic }: { topic: Topic }) {
       <div>
         <a href={links.topic(topic.name)}>{topic.name}</a> {topic.paused && <Tag size="sm">{say("paused")}</Tag>} <PhaseTag of={topic} />
         {paused.length > 0 && <small className="unseen">{say("channelsPaused", { names: paused.join(", ") })}</small>}
+        {holdsLetters(topic) && <LetterCount topic={topic} />}
         <PhaseNote of={topic} />
         <Unseen missing={topic.missing} />
       </div>
@@ -102,13 +105,22 @@ function Name({ topic }: { topic: Topic }) {
   );
 }
 
-function Worst({ topic }: { topic: Topic }) {
+function LetterCount({ topic }: { topic: Topic }) {
+  const say = useSay();
   const { count } = useFormat();
+  const sum = useSum(topic.missing === null);
+  return <small className="unseen">{say("deadLettersOf", { count: sum(lettersKnown(topic), "letters", count) })}</small>;
+}
+
+function Worst({ topic }: { topic: Topic }) {
   const channel = worst(topic);
   if (channel === null) return "–";
   return (
     <>
-      <ChannelLink topic={topic.name} channel={channel.name} /> <small>{count(channel.waiting)}</small>
+      <ChannelLink topic={topic.name} channel={channel.name} />{" "}
+      <small>
+        <Count value={channel.depth} missing={channel.missing} of="unfinished" />
+      </small>
     </>
   );
 }

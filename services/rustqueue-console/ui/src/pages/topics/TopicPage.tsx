@@ -1,7 +1,9 @@
 import { Tag } from "@carbon/react";
 import { useSnapshot } from "../../data/cluster";
 import type { Channel, Topic } from "../../data/snapshot";
+import { holdsLetters } from "../../lib/backlogs";
 import { total, unfinished } from "../../lib/lastKnown";
+import { lettersKnown } from "../../lib/letters";
 import { useFormat } from "../../lib/useFormat";
 import { Actions } from "../../manage/Actions";
 import { acts, useDesk } from "../../manage/desk";
@@ -41,7 +43,7 @@ export function TopicPage({ topic, topics }: { topic: Topic; topics: Topic[] }) 
     { key: "oldest", title: "oldest", tip: "oldestTip", number: true, from: "medium", by: (c) => c.oldest_unfinished_at_ms, cell: (c) => <Time at={c.oldest_unfinished_at_ms} /> },
     { key: "finished", title: "finished", tip: "finishedTip", number: true, from: "wide", by: (c) => c.finished_per_second, cell: (c) => (c.finished_per_second === null ? "–" : rate(c.finished_per_second)) },
     { key: "again", title: "again", tip: "againTip", number: true, from: "wide", by: again, cell: (c) => show(again(c), rate) },
-    { key: "clients", title: "clients", tip: "clientsTip", number: true, from: "medium", by: (c) => c.client_count, cell: (c) => show(c.client_count, count) },
+    { key: "clients", title: "connected", tip: "connectionsTip", number: true, from: "medium", by: (c) => c.client_count, cell: (c) => show(c.client_count, count) },
     ...(acts(desk) ? [actions] : []),
   ];
   return (
@@ -54,12 +56,16 @@ export function TopicPage({ topic, topics }: { topic: Topic; topics: Topic[] }) 
       <Unseen missing={topic.missing} />
       {anomalies.length > 0 && <Anomalies of={anomalies} />}
       <Tiles>
-        <Tile label={say("waiting")} value={sum(topic, "waiting", short)} exact={sum(topic, "waiting", count)} />
+        {holdsLetters(topic) ? (
+          <Tile label={say("letters")} value={sum(lettersKnown(topic), "letters", short)} exact={sum(lettersKnown(topic), "letters", count)} />
+        ) : (
+          <Tile label={say("waiting")} value={sum(topic, "waiting", short)} exact={sum(topic, "waiting", count)} />
+        )}
         <Tile label={say("inFlight")} value={sum(topic, "in_flight", short)} exact={sum(topic, "in_flight", count)} sub={say("deferredSub", { count: sum(topic, "deferred", count) })} />
         <Tile label={say("published")} value={show(topic.published_per_second, rate)} sub={say("publishedSub", { count: count(topic.published_count) })} />
         <Tile label={say("stored")} value={sum(topic, "stored_messages", short)} exact={sum(topic, "stored_messages", count)} sub={bytes(topic.segment_bytes)} />
       </Tiles>
-      <Table title={say("channels")} columns={columns} rows={topic.channels} id={(c) => c.name} sort="-waiting" question={topic.name} hold={desk.opened !== null} empty={say("noChannels")} />
+      <Table title={say("channels")} columns={columns} rows={topic.channels} id={(c) => c.name} sort="-waiting" question={topic.name} hold={desk.opened !== null} empty={say(holdsLetters(topic) ? "lettersStay" : "noChannels")} />
       <MessageSearch key={topic.name} topic={topic.name} />
       {topic.declared !== undefined && <Declaration topic={topic} declared={topic.declared} />}
       <Panel title={say("about", { name: topic.name })}>

@@ -1,0 +1,24 @@
+import { expect, test } from "vitest";
+import { channel, topic } from "../data/samples";
+import { backlogs, waitingInCluster, waitingInSample } from "./backlogs";
+import { matching, worst } from "./find";
+
+const letters = topic("orders.billing.DLQ", [], { holds_dead_letters: true, waiting: 37, unrouted: 37 });
+const orders = topic("orders", [channel("audit", { waiting: 170 }), channel("billing", { waiting: 162, in_flight: 7, deferred: 30 }), channel("idle")], { waiting: 332 });
+
+test("dead letters are not waiting, also on a silent Broker", () => {
+  expect(waitingInCluster({ waiting: 198, waiting_letters: 37, missing: { waiting: 10, waiting_letters: 4 } }).waiting).toBe(167);
+  expect(waitingInSample({ waiting: 198, waiting_letters: 37 })).toBe(161);
+  expect(waitingInSample({ waiting: 198, missing_waiting: 10, waiting_letters: 41 })).toBe(167);
+});
+
+test("backlogs are ordered by their unfinished messages, and dead letters are none", () => {
+  const unread = topic("unread", [], { waiting: 1 });
+  expect(backlogs([letters, unread, orders]).map(({ of }) => of.name)).toEqual(["billing", "audit", "unread"]);
+  expect(worst(orders)?.name).toBe("billing");
+});
+
+test("the filter finds a backlog of deferred messages, and no dead letters", () => {
+  const reminders = topic("reminders", [channel("send", { deferred: 3 })], { deferred: 3 });
+  expect([reminders, letters].map(matching("", ["backlog"], []))).toEqual([true, false]);
+});
