@@ -3,6 +3,8 @@
 #   4150 NSQ, 4151 HTTP   on every interface of the host, without authentication; RUSTQUEUE_BIND=127.0.0.1 keeps them on loopback
 #   4180 the Console      on loopback only
 #
+# With RUSTQUEUE_SECURITY_OPEN_BODIES=true, `peek` and the list of dead letters show bodies to everybody who reaches a Broker.
+#
 # `docker compose up -d proxy` starts a cluster instead: three Brokers, two discoveries on ports 4161 and 4163, and the producer proxy in front of the
 # Brokers on 4150 and 4151. Those two ports of discovery name the Brokers for consumers in containers of the same network. A consumer on
 # the host looks them up at 127.0.0.1:4162 and 127.0.0.1:4164 instead, which lead it to the Brokers' NSQ ports 4351 to 4353 on loopback.
@@ -45,6 +47,7 @@ x-broker: &broker
 x-cluster-environment: &cluster-environment
   <<: *development-disk-limits
   RUSTQUEUE_BROKER_DISCOVERY_URLS: http://discovery:4161,http://discovery-2:4161
+  RUSTQUEUE_SECURITY_OPEN_BODIES: ${RUSTQUEUE_SECURITY_OPEN_BODIES:-false}
 
 services:
   rustqueue:
@@ -56,6 +59,7 @@ services:
     environment:
       <<: *development-disk-limits
       RUST_LOG: ${RUST_LOG:-info}
+      RUSTQUEUE_SECURITY_OPEN_BODIES: ${RUSTQUEUE_SECURITY_OPEN_BODIES:-false}
     ports:
       - "${RUSTQUEUE_BIND:-}:4150:4150"
       - "${RUSTQUEUE_BIND:-}:4151:4151"

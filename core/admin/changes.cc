@@ -46,9 +46,19 @@ std::string redrive_target(const Letters& letters, std::uint64_t limit) {
                    {{"topic", topic}, {"channel", channel}, {"via", via}, {"tail", tail}, {"limit", std::to_string(limit)}});
 }
 
-std::string redrive_one_target(const Letters& letters, std::string_view id) {
-  return target_of("/v1/dead-letters/redrive-one",
-                   {{"topic", letters.topic}, {"channel", letters.channel}, {"via", letters.via}, {"id", id}});
+// Brokers before 0.14.0 have only the route for one letter.
+std::string redrive_ids_target(const Letters& letters, std::string_view ids) {
+  return target_of(ids.find(',') == ids.npos ? "/v1/dead-letters/redrive-one" : "/v1/dead-letters/redrive-ids",
+                   {{"topic", letters.topic}, {"channel", letters.channel}, {"via", letters.via}, {"id", ids}});
+}
+
+std::string purge_ids_target(const Letters& letters, std::string_view ids) {
+  return target_of("/v1/dead-letters/purge-ids",
+                   {{"topic", letters.topic}, {"channel", letters.channel}, {"via", letters.via}, {"id", ids}});
+}
+
+std::string cancel_target(std::string_view topic, std::string_view channel, std::string_view ids) {
+  return target_of("/topic/cancel", {{"topic", topic}, {"channel", channel}, {"id", ids}});
 }
 
 std::string purge_target(const Letters& letters) {

@@ -11,7 +11,7 @@
 
 namespace rq::admin {
 
-// A path with its query. Parameters without a value are left out. A value may contain only what a name or a number may.
+// A path with its query. Parameters without a value are left out. A value may contain only what a name or a list of numbers may.
 using Parameters = std::initializer_list<std::pair<std::string_view, std::string_view>>;
 std::string target_of(std::string_view path, Parameters parameters);
 
@@ -32,8 +32,11 @@ struct Letters {
   std::string_view topic, channel, via, tail;
 };
 std::string redrive_target(const Letters& letters, std::uint64_t limit);
-std::string redrive_one_target(const Letters& letters, std::string_view id);
 std::string purge_target(const Letters& letters);
+// `ids` is a list with commas.
+std::string redrive_ids_target(const Letters& letters, std::string_view ids);
+std::string purge_ids_target(const Letters& letters, std::string_view ids);
+std::string cancel_target(std::string_view topic, std::string_view channel, std::string_view ids);
 std::string move_target(std::string_view topic, std::string_view channel, std::string_view id);
 
 }  // namespace rq::admin

@@ -40,6 +40,7 @@ void Broker::Impl::count_storage_errors(const queue::Events& events) {
   for (const auto& done : events.peeked) count(done.outcome);
   for (const auto& done : events.found) count(done.outcome);
   for (const auto& done : events.transferred) count(done.outcome);
+  for (const auto& done : events.cancelled) count(done.outcome);
 }
 
 void Broker::Impl::accept_connections(Now at) {
@@ -93,6 +94,7 @@ void Broker::Impl::route(Now at) {
   answer(routing.peeked);
   answer(routing.found);
   answer(routing.transferred);
+  answer(routing.cancelled);
   routing.clear();
 }
 

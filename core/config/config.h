@@ -138,10 +138,17 @@ struct Config {
     std::optional<std::string> registry_token_file;
     std::optional<std::string> console_token_file;
     std::optional<std::string> kodo_cleanup_token_file;
+    bool open_bodies = false;
     bool console_management_enabled = false;
     bool kodo_cleanup_enabled = false;
     Tls tls;
     bool requires_auth() const { return users_file || !auth_http_addresses.empty(); }
+    // Whether the routes that peek show bodies. Without an admin token they are open to everybody who reaches the port, so
+    // `open_bodies` applies only if anybody could consume the messages anyway.
+    bool shows_bodies() const {
+      return admin_token_file || users_file ||
+             (open_bodies && !requires_auth() && tls.effective_client_auth() == ClientAuth::none);
+    }
   } security;
 
   struct Limits {

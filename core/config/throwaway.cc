@@ -26,6 +26,7 @@ std::optional<std::string> make_throwaway(Config& config) {
   preset("queue.unsynced_finishes", config.queue.unsynced_finishes, 64U);
   // With a window, the next test's new Channel would get the messages of the test before.
   preset("queue.bootstrap_retention_seconds", config.queue.bootstrap_retention_seconds, 0U);
+  preset("security.open_bodies", config.security.open_bodies, true);
   preset("shutdown.grace_seconds", config.shutdown.grace_seconds, 0U);
 
   // It fits the 64 MiB of a container's /dev/shm, and a laptop's disk that is nearly full.
@@ -39,13 +40,6 @@ std::optional<std::string> make_throwaway(Config& config) {
     preset("storage.disk_low_watermark_percent", disk.disk_low_watermark_percent, disk.disk_high_watermark_percent - 1);
   preset("storage.maintenance_startup_delay_seconds", disk.maintenance_startup_delay_seconds, 0U);
   return std::nullopt;
-}
-
-// A throwaway Broker shows what anybody could consume anyway.
-bool shows_bodies(const Config& config) {
-  const Config::Security& security = config.security;
-  const bool open = !security.requires_auth() && security.tls.effective_client_auth() == ClientAuth::none;
-  return security.admin_token_file || security.users_file || (config.throwaway && open);
 }
 
 }  // namespace rq::broker

@@ -1,6 +1,6 @@
 // The configuration of `rustqueued --dev`, a Broker for an application's tests whose messages end with its process.
 //
-//  I1 It differs from another Broker only in the defaults of throwaway.cc, and in showing bodies without an admin token.
+//  I1 It differs from another Broker only in the defaults of throwaway.cc.
 //  I2 It touches no other data, and no consumer finds it through a lookup service: a setting that asks for either is refused.
 #pragma once
 
@@ -13,8 +13,5 @@ namespace rq::broker {
 
 // Changes the keys that nobody has set, or says which setting is in the way. The caller provides storage.data_path.
 std::optional<std::string> make_throwaway(Config& config);
-
-// Whether the routes that peek show bodies. Without an admin token they are open to everybody who reaches the port.
-bool shows_bodies(const Config& config);
 
 }  // namespace rq::broker

@@ -21,6 +21,7 @@ Command split_line(std::string_view line) {
     line.remove_prefix(space + 1);
     space = line.find(' ');
     if (command.param_count < command.params.size()) command.params[command.param_count] = line.substr(0, space);
+    if (command.param_count == command.params.size()) command.rest = line;
     ++command.param_count;
   }
   return command;

@@ -34,7 +34,8 @@ inline constexpr std::uint32_t kLineBytesMax = 1'024;  // the line feed included
 // Views into the parser's line.
 struct Command {
   std::string_view name;
-  std::array<std::string_view, 2> params;  // the first ones; more are tolerated and ignored
+  std::array<std::string_view, 2> params;  // the first ones; more are tolerated
+  std::string_view rest;                   // what follows them
   std::uint32_t param_count = 0;
 };
 

@@ -24,6 +24,7 @@ void Events::clear() {
   peeked.clear();
   found.clear();
   transferred.clear();
+  cancelled.clear();
 }
 
 Engine::Engine(io::Host& host, EngineOptions options) : impl_(std::make_unique<Impl>(host, std::move(options))) {}
@@ -276,7 +277,7 @@ Engine::Finished Engine::finish(ConsumerId id, std::span<const MessageId> messag
   return {done, Code::ok};
 }
 
-Code Engine::requeue(ConsumerId id, MessageId message, std::int64_t delay_ms, Now now, bool rejects) {
+Code Engine::requeue(ConsumerId id, MessageId message, std::int64_t delay_ms, Now now, bool rejects, std::string_view error) {
   if (impl_->shared.fault) return Code::storage;
   Consumer* consumer = impl_->shared.consumers.find(id);
   if (consumer == nullptr || consumer->lane->removing) return Code::not_in_flight;
@@ -284,8 +285,10 @@ Code Engine::requeue(ConsumerId id, MessageId message, std::int64_t delay_ms, No
   if (impl_->held_too_long(*consumer, message, now)) return Code::not_in_flight;
   std::optional<storage::WalCommand> command;
   const std::int64_t delay = std::clamp<std::int64_t>(delay_ms, 0, impl_->options.max_defer_ms);
+  const std::uint64_t dead_before = consumer->lane->channel().dead_count();
   const Held held = consumer->lane->channel().requeue(id, message, delay, now, command, rejects);
   if (held != Held::ok) return code_of(held);
+  if (!error.empty() && consumer->lane->channel().dead_count() > dead_before) impl_->errors.keep(*consumer->lane, message, error);
   consumer->lane->commit(command, {.consumer = id, .id = message, .requeue = true}, now);
   consumer->lane->mark();
   return Code::ok;

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "core/queue/jobs/administration.h"
+#include "core/queue/jobs/cancels.h"
 #include "core/queue/jobs/collection_ticks.h"
 #include "core/queue/jobs/compaction.h"
 #include "core/queue/jobs/dead_letters.h"
@@ -40,19 +41,21 @@ struct Engine::Impl {
 
   DeclaredSweep sweep{shared, topics};
   LetterOrigins origins{shared};
+  LetterErrors errors{shared};
   Finds finds{shared, topics, origins};
   DeadLetters dead_letters{shared, topics, origins};
   HistoryFile histories{shared, topics};
-  Peeks peeks{shared, topics, origins};
+  Peeks peeks{shared, topics, origins, errors};
   Transfers transfers{shared, topics, origins};
+  Cancels cancels{shared, topics, origins, transfers};
   Compaction compaction{shared, topics};
   Scrub scrub{shared, topics, compaction};
   Snapshots summaries{shared, topics, other_owners, false}, statistics{shared, topics, other_owners, true};
   Management management{shared, topics, statistics};
   Administration administration{shared, topics};
   // Only Engine::advance names them again, since their order in a turn matters.
-  const std::array<Job*, 13> jobs{&origins,    &finds, &histories, &sweep,      &dead_letters, &peeks,         &transfers,
-                                  &compaction, &scrub, &summaries, &statistics, &management,   &administration};
+  const std::array<Job*, 15> jobs{&origins,   &errors,     &cancels, &finds,     &histories,  &sweep,      &dead_letters,  &peeks,
+                                  &transfers, &compaction, &scrub,   &summaries, &statistics, &management, &administration};
 
   // --- calls
   bool well_formed(std::string_view topic, const Operation& operation);  // Otherwise it has been refused.

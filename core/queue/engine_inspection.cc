@@ -1,4 +1,4 @@
-// The Engine's calls for peek, transfers and the answers of discovery.
+// The Engine's calls for peek, transfers, cancels and the answers of discovery.
 #include <utility>
 
 #include "core/base/hex.h"
@@ -17,8 +17,9 @@ Outcome Engine::Impl::check_call(std::string_view topic, std::optional<MessageId
   const MessageId newest = shared.meta->newest_id();
   if (tail && (*tail > newest || *tail / storage::kSequenceEnd != newest / storage::kSequenceEnd))
     return {Code::bad_tail, "the tail " + hex16(*tail) + " was not read from this Broker, whose tail is " + hex16(newest)};
-  // Every start goes on behind the ids of the earlier ones, unless it has lost their data.
-  if (tail && tail_start && *tail_start != shared.start_id && *tail > shared.meta->newest_id_at_start())
+  // Every start finds the ids of the earlier ones, unless it has lost their data. This start has shown no tail that it skipped.
+  if (tail && *tail > shared.meta->newest_id_found() &&
+      (tail_start.value_or(shared.start_id) != shared.start_id || *tail < shared.meta->newest_id_at_start()))
     return {Code::bad_tail, "the tail " + hex16(*tail) + " was read before this Broker's data was restored or replaced"};
   return {};
 }
@@ -51,6 +52,13 @@ void Engine::transfer(TransferRequest request, WaiterId waiter) {
   if (refused.ok() && !nsq::valid_name(request.channel)) refused = {Code::bad_channel_name, {}};
   if (!refused.ok()) return impl_->shared.events.transferred.push_back({.waiter = waiter, .outcome = std::move(refused)});
   impl_->transfers.request(std::move(request), waiter);
+}
+
+void Engine::cancel_messages(CancelRequest request, WaiterId waiter) {
+  Outcome refused = impl_->check_call(request.topic, std::nullopt);
+  if (refused.ok() && !request.channel.empty() && !nsq::valid_name(request.channel)) refused = {Code::bad_channel_name, {}};
+  if (!refused.ok()) return impl_->shared.events.cancelled.push_back({.waiter = waiter, .outcome = std::move(refused)});
+  impl_->cancels.request(std::move(request), waiter);
 }
 
 void Engine::follow_owners(const OwnersAnswer& answer, Now now) {

@@ -85,7 +85,9 @@ void Engine::advance(Now now) {
   impl.histories.advance(now);
   impl.peeks.advance(now);
   impl.transfers.advance(now);
+  impl.cancels.advance(now);
   impl.origins.advance(now);
+  impl.errors.advance(now);
   impl.finds.advance(now);
   impl.scrub.advance(now);
   impl.compaction.advance(now);
@@ -132,7 +134,7 @@ void Engine::set_frozen(bool frozen) {
 
 bool Engine::ready_for_a_copy() const {
   return impl_->shared.committer.journal_empty() && impl_->compaction.idle() && impl_->dead_letters.idle() &&
-         impl_->origins.idle();
+         impl_->origins.idle() && impl_->errors.idle();
 }
 
 void Engine::set_volume_room(VolumeRoom room) { impl_->shared.copies.on_reading(room); }
@@ -168,7 +170,7 @@ void Engine::Impl::discard(Now now) {
 
 // What expired while nobody looked goes before anybody can see it.
 void Engine::Impl::settle_opening(Now now) {
-  if (!dead_letters.replayed() || !histories.loaded() || !origins.loaded() || shared.fault) return;
+  if (!dead_letters.replayed() || !histories.loaded() || !origins.loaded() || !errors.loaded() || shared.fault) return;
   std::erase_if(unsettled, [&](TopicId id) {
     Topic* topic = topics.find(id);
     if (topic == nullptr) return true;
@@ -202,11 +204,13 @@ void Engine::Impl::recovered() {
   if (image.journal) shared.committer.use_journal(shared.retries, shared.paths, *image.journal);
   const storage::BrokerMeta meta{image.node_id, image.next_sequence, image.registry_revision,
                                  image.journal ? image.journal->epoch : 0};
-  shared.meta = std::make_unique<storage::MetaStore>(host, shared.retries, shared.paths.broker_meta(), meta);
+  shared.meta =
+      std::make_unique<storage::MetaStore>(host, shared.retries, shared.paths.broker_meta(), meta, image.found_sequence);
   for (storage::TopicImage& topic : image.topics) unsettled.push_back(topics.add_recovered(std::move(topic)).id());
   image.topics.clear();
   histories.load();
   origins.load();
+  errors.load();
   shared.metadata.shrink();  // seals tails until the rest fits
   shared.access.set_ready(!options.console_management);
   management.open(std::move(image.fences), std::move(image.operations));

@@ -26,7 +26,7 @@ struct OpenOptions {
   bool locked = false;              // the caller holds the lock
   SpaceReserve* reserve = nullptr;  // for a volume without a free byte
   std::uint64_t journal_bytes = 64ull << 20;
-  std::uint64_t first_sequence = 1;  // of the ids, in a directory that has neither broker.meta nor a Topic
+  std::uint64_t first_sequence = 1;  // The next id is raised to at least this one.
   std::uint64_t handles_max = 0;     // With more file descriptors, more repairs share their fsyncs.
 };
 

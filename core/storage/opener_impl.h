@@ -202,6 +202,7 @@ class Opener::Impl {
   UncleanStop unclean_{runs_};
   io::DiskUsage usage_;
   bool meta_missing_ = false;
+  std::uint64_t found_sequence_ = 1;
   BrokerMeta meta_;
   ManagementFences fences_;
   ManagementOperations operations_;

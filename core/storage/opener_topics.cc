@@ -319,7 +319,9 @@ void Opener::Impl::finish_directory() {
     reserve(plan.image.active.info);
   }
   RQ_SOMETIMES(meta_missing_ && meta_.next_sequence > 1, "opener: broker.meta was lost beside messages");
-  if (meta_missing_ && plans_.empty()) meta_.next_sequence = options_.first_sequence;
+  // A restored directory has lost the ids that were given out after its backup, and callers may still hold them.
+  found_sequence_ = meta_missing_ && plans_.empty() ? options_.first_sequence : meta_.next_sequence;
+  meta_.next_sequence = std::max(found_sequence_, options_.first_sequence);
   if (meta_.registry_revision != UINT64_MAX) ++meta_.registry_revision;
   meta_.journal_epoch = journal_header_ ? journal_header_->epoch : 0;
   script_->replace_file(paths_.broker_meta(), encode_broker_meta(meta_));
@@ -329,6 +331,7 @@ void Opener::Impl::finish_directory() {
 void Opener::Impl::make_image(BrokerImage& image) {
   image.node_id = meta_.node_id;
   image.next_sequence = meta_.next_sequence;
+  image.found_sequence = found_sequence_;
   image.registry_revision = meta_.registry_revision;
   image.outbox = std::move(outbox_);
   image.active_writer_level = compatibility_.active_writer_level;

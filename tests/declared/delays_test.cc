@@ -86,6 +86,26 @@ TEST(Delays, ADrainLeavesOutACountThatItDoesNotHave) {
 // The two Channels would stop at about 91 gaps each.
 void few_gaps(broker::Config& config) { config.limits.node_gap_bytes = 7'700; }
 
+// Every second reminder is cancelled, so each cancel opens a gap.
+TEST(Delays, CancelsAreRefusedLaterThanDelayedPublishesAndNeverStopAChannel) {
+  DeclaredBroker b(kReminders, 3, few_gaps);
+  const auto remind = [&] { return b.h.http("POST", "/pub?topic=t&defer=86400000", "0"); };
+  Bodies ids;
+  for (int i = 0; i < 400; ++i) ids.emplace_back(remind().header("x-rustqueue-message-id"));
+  const auto cancel = [&](std::size_t number) { return b.post("/topic/cancel?topic=t&id=" + ids.at(number)); };
+  std::size_t next = 1;
+  while (cancel(next) == "200") next += 2;
+  EXPECT_EQ(cancel(next), "429 E_THROTTLED");
+  EXPECT_GT(next, 100u);
+  EXPECT_EQ(remind().status, 429);
+  EXPECT_NE(b.h.http("GET", "/metrics").body.find("rustqueue_cancels_refused_total 2\n"), std::string::npos);
+  b.publish("t", 1, 1);
+  EXPECT_EQ(b.consume("t", "c"), "1");
+  for (std::size_t closes = 2; closes < 40; closes += 2) EXPECT_EQ(cancel(closes), "200");
+  b.h.run_for(1'100);
+  EXPECT_EQ(cancel(next), "200");
+}
+
 TEST(Delays, NearTheLimitOnGapsOnlyDelayedPublishesAreRefusedAlsoWhileTheConsumersAreAway) {
   for (const int batch : {10, 120}) {
     DeclaredBroker b(kReminders, 3, few_gaps);

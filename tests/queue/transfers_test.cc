@@ -133,7 +133,7 @@ std::string redrive_singly_under_crashes(std::uint64_t seed, const std::set<std:
     const std::string body(text_of(letter.body.bytes()));
     asked.insert(body);
     w.shard().transferred.clear();
-    w.engine().transfer({.topic = "t", .channel = "c", .via = via, .id = letter.id}, kOnCall);
+    w.engine().transfer({.topic = "t", .channel = "c", .via = via, .ids = {letter.id}}, kOnCall);
     std::uint64_t events_left = random.below(4) == 0 ? random.below(20) : UINT64_MAX;
     w.wait([&] { return !w.shard().transferred.empty() || events_left-- == 0; });
     const bool crashed = w.shard().transferred.empty();
@@ -191,7 +191,7 @@ TEST(Peek, ReadsOnlyThePagesThatItNeeds) {
   EXPECT_EQ(pages_for({.topic = "t", .channel = "c", .state = MessageState::in_flight}, 0), 0u);
   EXPECT_EQ(pages_for({.topic = "t", .channel = "c", .state = MessageState::deferred}, 0), 0u);
   EXPECT_EQ(pages_for({.topic = "t", .channel = "c", .from = 50'000}, 20), 1u);
-  EXPECT_LE(pages_for({.topic = "t", .channel = "c", .id = wanted}, 1), 8u);
+  EXPECT_LE(pages_for({.topic = "t", .channel = "c", .ids = {wanted}}, 1), 8u);
 }
 
 TEST(Peek, ATopicThatIsDeletedMeanwhileWaitsForTheRead) {

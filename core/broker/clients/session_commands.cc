@@ -6,6 +6,7 @@
 
 #include "core/base/check.h"
 #include "core/base/hex.h"
+#include "core/base/text.h"
 #include "core/broker/clients/session.h"
 #include "core/nsq/names.h"
 #include "core/nsq/numbers.h"
@@ -221,8 +222,9 @@ void Session::run_requeue(Now now) {
   if (!delay) return fail(fmt::format("E_INVALID {} could not parse timeout {}", command.name, command.params[1]), now);
   const auto delay_ms = static_cast<std::int64_t>(std::min(*delay, env_.config.queue.max_defer_ms));
   const auto id = nsq::parse_message_id(command.params[0]);
+  const std::string_view error = settings_.reject ? trimmed(command.rest, " ") : std::string_view();
   const queue::Code code =
-      id ? env_.engine.requeue(consumer_, *id, delay_ms, now, command.name == "REJ") : queue::Code::not_in_flight;
+      id ? env_.engine.requeue(consumer_, *id, delay_ms, now, command.name == "REJ", error) : queue::Code::not_in_flight;
   if (code != queue::Code::ok) command_failed(command.params[0], code, now);
   complete(now);
 }

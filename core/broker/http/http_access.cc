@@ -26,6 +26,7 @@ std::string missing_grant(const AuthGrants& grants, const Routed& routed) {
   if (route == Route::topic_create && grants.allows(Permission::subscribe, topic, "")) return {};
   if (route == Route::topic_create || is_publish(route)) return lacking(Permission::publish, "");
   if (route == Route::channel_create && !name("channel").empty()) return lacking(Permission::subscribe, name("channel"));
+  if (route == Route::topic_cancel) return lacking(Permission::subscribe, name("channel").empty() ? "*" : name("channel"));
   return "admin";
 }
 

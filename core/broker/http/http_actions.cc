@@ -72,10 +72,13 @@ void HttpApi::act(Exchange& exchange) {
     case Route::dead_letters:
       return act_peek(exchange);
     case Route::letters_redrive:
-    case Route::letters_redrive_one:
+    case Route::letters_redrive_ids:
     case Route::letters_purge:
+    case Route::letters_purge_ids:
     case Route::letters_move:
       return act_transfer(exchange);
+    case Route::topic_cancel:
+      return act_cancel(exchange);
     case Route::channel_rewind:
       return act_rewind(exchange);
     case Route::topic_policy:

@@ -91,6 +91,7 @@ class HttpApi {
   void on_done(queue::PeekDone& done);
   void on_done(queue::FindDone& done);
   void on_done(const queue::TransferDone& done);
+  void on_done(queue::CancelDone& done);
 
  private:
   // One request, from its head to its answer; by slot of its connection.
@@ -161,10 +162,11 @@ class HttpApi {
   Waiter take_waiter(queue::WaiterId id, const queue::Outcome& outcome);
   void note_removal(const Waiter& waiter, const queue::Outcome& outcome);
 
-  // http_backlog.cc: peek, dead letters, rewinds and policies
+  // http_backlog.cc: peek, dead letters, cancels, rewinds and policies
   void act_find(Exchange& exchange);
   void act_peek(Exchange& exchange);
   void act_transfer(Exchange& exchange);
+  void act_cancel(Exchange& exchange);
   void act_rewind(Exchange& exchange);
   void act_policy(Exchange& exchange);
   void answer_policy(Exchange& exchange, const queue::AdminDone& done);

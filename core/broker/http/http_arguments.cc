@@ -9,6 +9,7 @@
 #include "core/base/hex.h"
 #include "core/base/text.h"
 #include "core/nsq/names.h"
+#include "core/wire/message_ids.h"
 #include "core/wire/narrowing.h"
 #include "core/wire/tail.h"
 
@@ -47,6 +48,14 @@ class Arguments {
     return value;
   }
 
+  std::vector<storage::MessageId> ids(std::string_view missing) {
+    lists_ids_ = true;
+    const std::string* text = query_.find("id");
+    auto list = text != nullptr && !text->empty() ? wire::parse_ids(*text) : tl::unexpected(std::string(missing));
+    if (!list) refuse("E_BAD_ARGUMENT", list.error());
+    return std::move(list).value_or(std::vector<storage::MessageId>());
+  }
+
   std::optional<wire::Tail> tail() {
     const std::string* text = query_.find("tail");
     if (text == nullptr) return std::nullopt;
@@ -77,7 +86,9 @@ class Arguments {
       if (query_.find(key) != nullptr) ++known;
       names.append(names.empty() ? "" : ", ").append(key);
     }
-    if (known < query_.size()) refuse("E_BAD_ARGUMENT", fmt::format("this route takes only {}, each at most once", names));
+    if (known < query_.size())
+      refuse("E_BAD_ARGUMENT", fmt::format("this route takes only {}, each at most once{}", names,
+                                           lists_ids_ ? "; separate several ids by commas" : ""));
   }
 
   void refuse(std::string_view code, std::string_view detail = {}) {
@@ -98,6 +109,7 @@ class Arguments {
   }
 
   http::Query query_;
+  bool lists_ids_ = false;
   std::optional<http::Response> refusal_;
 };
 
@@ -156,17 +168,16 @@ tl::expected<queue::TransferRequest, http::Response> parse_transfer(Route route,
   using Kind = queue::TransferRequest::Kind;
   Arguments arguments(query);
   queue::TransferRequest request;
-  request.kind = route == Route::letters_move ? Kind::move : route == Route::letters_purge ? Kind::purge : Kind::redrive;
+  request.kind = route == Route::letters_move ? Kind::move : is_purge(route) ? Kind::purge : Kind::redrive;
   request.topic = arguments.topic();
   request.channel = arguments.channel();
   if (request.kind == Kind::move) {
-    request.id = arguments.id("id").value_or(0);
-    if (request.id == 0) arguments.refuse("E_BAD_ARGUMENT", "id must name the message to move");
-  } else if (route == Route::letters_redrive_one) {
+    request.ids = {arguments.id("id").value_or(0)};
+    if (request.ids.front() == 0) arguments.refuse("E_BAD_ARGUMENT", "id must name the message to move");
+  } else if (route == Route::letters_redrive_ids || route == Route::letters_purge_ids) {
     request.via = arguments.optional_channel("via");
-    request.id = arguments.id("id").value_or(0);
-    if (request.id == 0) arguments.refuse("E_BAD_ARGUMENT", "id must name the dead letter to redrive");
-    arguments.take_only({"topic", "channel", "via", "id"});
+    request.ids =
+        arguments.ids(is_purge(route) ? "id must name the dead letter to purge" : "id must name the dead letter to redrive");
   } else {
     request.via = arguments.optional_channel("via");
     if (const std::optional<wire::Tail> tail = arguments.tail()) {
@@ -176,11 +187,22 @@ tl::expected<queue::TransferRequest, http::Response> parse_transfer(Route route,
   }
   if (route == Route::letters_redrive) request.limit = arguments.number("limit", 1, kRedriveMessagesMax, request.limit);
   if (route == Route::letters_redrive) arguments.take_only({"topic", "channel", "via", "tail", "limit"});
+  if (route == Route::letters_redrive_ids) arguments.take_only({"topic", "channel", "via", "id"});
   if (request.kind == Kind::purge) {
     request.with_refused = arguments.choice<bool>("with_refused", {{"true", true}, {"false", false}}).value_or(false);
-    arguments.take_only({"topic", "channel", "via", "tail", "with_refused"});
+    arguments.take_only({"topic", "channel", "via", route == Route::letters_purge ? "tail" : "id", "with_refused"});
   }
   if (request.kind == Kind::move) arguments.take_only({"topic", "channel", "id"});
+  return arguments.result(std::move(request));
+}
+
+tl::expected<queue::CancelRequest, http::Response> parse_cancel(std::string_view query) {
+  Arguments arguments(query);
+  queue::CancelRequest request;
+  request.topic = arguments.topic();
+  request.channel = arguments.optional_channel("channel");
+  request.ids = arguments.ids("id must name the message to cancel");
+  arguments.take_only({"topic", "channel", "id"});
   return arguments.result(std::move(request));
 }
 

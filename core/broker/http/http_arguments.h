@@ -1,4 +1,4 @@
-// The queries of the routes for peek, dead letters and a Topic's policy, checked before the engine is asked.
+// The queries of the routes for peek, dead letters, cancels and a Topic's policy, checked before the engine is asked.
 #pragma once
 
 #include <initializer_list>
@@ -32,13 +32,14 @@ struct RewindArguments {
 
 // The first argument that would narrow a destructive route and is not among those that it implements. An empty one names nothing.
 std::optional<std::string_view> narrowing_argument(const http::Query& query, std::initializer_list<std::string_view> implemented);
-// For a redrive and a purge, which would ignore what `curl -d id=ID` sends.
+// For a redrive, a purge and a cancel, which would ignore what `curl -d id=ID` sends.
 std::optional<http::Response> refuse_arguments_in_body(std::string_view body);
 
 // The error is the refusal.
 tl::expected<FindArguments, http::Response> parse_find(std::string_view query);
 tl::expected<queue::PeekRequest, http::Response> parse_peek(Route route, std::string_view query);
 tl::expected<queue::TransferRequest, http::Response> parse_transfer(Route route, std::string_view query);
+tl::expected<queue::CancelRequest, http::Response> parse_cancel(std::string_view query);
 tl::expected<RewindArguments, http::Response> parse_rewind(std::string_view query);
 tl::expected<PolicyRequest, http::Response> parse_policy(std::string_view query);
 

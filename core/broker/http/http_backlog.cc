@@ -1,4 +1,4 @@
-// The routes for the engineer on call: peek, dead letters, rewinds and a Topic's policy.
+// The routes for the engineer on call: peek, dead letters, cancels, rewinds and a Topic's policy.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -11,7 +11,6 @@
 #include "core/broker/http/http_publish.h"
 #include "core/broker/http/peek_json.h"
 #include "core/broker/node/refusals.h"
-#include "core/config/throwaway.h"
 
 namespace rq::broker {
 namespace {
@@ -46,7 +45,7 @@ void HttpApi::act_peek(Exchange& exchange) {
   auto request = parse_peek(exchange.routed->route, exchange.routed->target.query);
   if (!request) return respond(exchange, std::move(request.error()));
   if (server_.output_bytes() > kOutputBytesMax) return respond(exchange, peeks_unread());
-  if (!shows_bodies(env_.config)) request->body_bytes = 0;
+  if (!env_.config.security.shows_bodies()) request->body_bytes = 0;
   Waiter waiter;
   waiter.bodies = request->body_bytes > 0;
   if (!waiter.bodies) exchange.audit.reset();
@@ -97,15 +96,44 @@ void HttpApi::on_done(const queue::TransferDone& done) {
   std::string body;
   JsonWriter json(body);
   json.begin_object().key("dead_letter_topic").value(done.dead_letter_topic).key("tail").value(hex16(done.tail));
-  json.key(exchange->routed->route == Route::letters_purge ? "purged" : "moved").value(done.count);
-  if (done.refused > 0)
-    json.key(exchange->routed->route == Route::letters_purge ? "purged_refused" : "revived").value(done.refused);
+  json.key(is_purge(exchange->routed->route) ? "purged" : "moved").value(done.count);
+  if (done.refused > 0) json.key(is_purge(exchange->routed->route) ? "purged_refused" : "revived").value(done.refused);
   json.key("remaining").value(done.remaining);
   if (!done.stopped_by.ok())
     json.key("stopped").value(done.stopped_by.detail.empty() ? "the next batch was refused" : done.stopped_by.detail);
-  if (done.behind_others) json.key("behind_others").value(true);
+  if (!done.not_found.empty()) {
+    json.key("not_found").begin_array();
+    for (const storage::MessageId id : done.not_found) json.value(hex16(id));
+    json.end_array();
+  }
   json.end_object();
   respond(*exchange, http::json_response(std::move(body)));
+}
+
+void HttpApi::act_cancel(Exchange& exchange) {
+  const Slice body = server_.body(exchange.id);
+  if (auto refusal = refuse_arguments_in_body(text_of(body.bytes()))) return respond(exchange, std::move(*refusal));
+  auto request = parse_cancel(exchange.routed->target.query);
+  if (!request) return respond(exchange, std::move(request.error()));
+  if (server_.output_bytes() > kOutputBytesMax) return respond(exchange, peeks_unread());
+  env_.engine.cancel_messages(std::move(*request), wait(exchange));
+}
+
+void HttpApi::on_done(queue::CancelDone& done) {
+  wire::Cancellation answer{.node_id = env_.config.node.id, .results = std::move(done.results)};
+  const bool none_known = done.outcome.ok() && answer.all(wire::CancelResult::kUnknown);
+  const queue::Outcome outcome = none_known ? queue::Outcome{queue::Code::message_not_found, {}} : done.outcome;
+  if (const auto& audit = waiters_.at(waiter_number(done.waiter)).audit) audit->cancelled = done.cancelled;
+  Exchange* exchange = find_alive(take_waiter(done.waiter, outcome).exchange);
+  if (exchange == nullptr) return;
+  if (!done.outcome.ok()) return respond(*exchange, outcome_response(done.outcome));
+  if (none_known) {
+    answer.message = wire::kNoneKnown;
+    answer.detail = "the Topic has no message with such an id on this Broker, or no longer stores it";
+  }
+  http::Response response = http::json_response(wire::cancellation_json(answer));
+  if (none_known) response.status = 404;
+  respond(*exchange, std::move(response));
 }
 
 // A drain may already have found the Channel empty, and would then delete it with the messages that the rewind brought back.

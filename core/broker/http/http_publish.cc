@@ -193,6 +193,12 @@ http::Response outcome_response(const queue::Outcome& outcome) {
       return http::error_response(409, "E_NO_DEAD_LETTERS", outcome.detail);
     case Code::message_not_found:
       return http::error_response(404, "E_MESSAGE_NOT_FOUND", outcome.detail);
+    case Code::unrouted:
+      return http::error_response(409, "E_UNROUTED", outcome.detail);
+    case Code::too_many_gaps:
+      return http::error_response(409, "E_TOO_MANY_GAPS", outcome.detail);
+    case Code::frozen:
+      return http::error_response(503, "E_DRAINING", outcome.detail);
     case Code::storage:
       return http::error_response(503, "E_STORAGE", outcome.detail);
     case Code::ok:

@@ -30,6 +30,7 @@ constexpr Entry kRoutes[] = {
     {"/topic/empty", "POST", Route::topic_empty},
     {"/topic/pause", "POST", Route::topic_pause},
     {"/topic/unpause", "POST", Route::topic_unpause},
+    {"/topic/cancel", "POST", Route::topic_cancel},
     {"/channel/create", "POST", Route::channel_create},
     {"/channel/delete", "POST", Route::channel_delete},
     {"/channel/empty", "POST", Route::channel_empty},
@@ -51,9 +52,11 @@ constexpr Entry kRoutes[] = {
     {"/v1/peek", "GET", Route::peek},
     {"/v1/dead-letters", "GET", Route::dead_letters},
     {"/v1/dead-letters/redrive", "POST", Route::letters_redrive},
-    // A route of its own, because a released Broker would ignore an id and redrive everything.
-    {"/v1/dead-letters/redrive-one", "POST", Route::letters_redrive_one},
     {"/v1/dead-letters/purge", "POST", Route::letters_purge},
+    // Ids have routes of their own, because an older Broker would ignore them, and redrive or purge everything.
+    {"/v1/dead-letters/redrive-ids", "POST", Route::letters_redrive_ids},
+    {"/v1/dead-letters/redrive-one", "POST", Route::letters_redrive_ids},
+    {"/v1/dead-letters/purge-ids", "POST", Route::letters_purge_ids},
     {"/v1/dead-letters/move", "POST", Route::letters_move},
     {"/v1/topics/policy", "POST", Route::topic_policy},
     {"/v1/channels/rewind", "POST", Route::channel_rewind},
@@ -218,6 +221,7 @@ RouteResult find_route(const http::Request& request) {
 }
 
 bool is_publish(Route route) { return route == Route::pub || route == Route::mpub; }
+bool is_purge(Route route) { return route == Route::letters_purge || route == Route::letters_purge_ids; }
 bool is_management(Route route) {
   return route == Route::manage_topic || route == Route::manage_channel || route == Route::fences_sync;
 }
@@ -225,8 +229,8 @@ bool is_lookup(Route route) {
   return route == Route::lookup || route == Route::topics || route == Route::channels || route == Route::nodes;
 }
 bool is_json(Route route) {
-  return is_management(route) || route == Route::drain_post || route == Route::letters_redrive || route == Route::letters_purge ||
-         route == Route::channel_rewind;
+  return is_management(route) || route == Route::drain_post || route == Route::letters_redrive || is_purge(route) ||
+         route == Route::channel_rewind || route == Route::topic_cancel;
 }
 bool takes_body(Route route) { return is_publish(route) || is_json(route) || route == Route::config_put; }
 bool serves_while_opening(Route route) { return route == Route::ping || route == Route::health; }
@@ -256,8 +260,10 @@ TokenClass token_class(Route route) {
     case Route::peek:
     case Route::dead_letters:
     case Route::letters_redrive:
-    case Route::letters_redrive_one:
+    case Route::letters_redrive_ids:
     case Route::letters_purge:
+    case Route::letters_purge_ids:
+    case Route::topic_cancel:
     case Route::letters_move:
     case Route::topic_policy:
     case Route::channel_rewind:

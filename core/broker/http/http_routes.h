@@ -26,6 +26,7 @@ enum class Route : std::uint8_t {
   topic_empty,
   topic_pause,
   topic_unpause,
+  topic_cancel,
   channel_create,
   channel_delete,
   channel_empty,
@@ -56,8 +57,9 @@ enum class Route : std::uint8_t {
   peek,
   dead_letters,
   letters_redrive,
-  letters_redrive_one,
+  letters_redrive_ids,
   letters_purge,
+  letters_purge_ids,
   letters_move,
   topic_policy,
   channel_rewind,
@@ -84,6 +86,7 @@ bool serves_while_opening(Route route);
 // Asked by the kubelet, discovery, the operator or monitoring; answered on a reserved connection, too.
 bool is_probe(Route route);
 bool is_publish(Route route);
+bool is_purge(Route route);
 bool is_lookup(Route route);      // /lookup and its kin
 bool is_json(Route route);        // takes a JSON body, if only an empty one
 bool is_management(Route route);  // exists only with security.console_management_enabled

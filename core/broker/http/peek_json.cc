@@ -57,6 +57,7 @@ class PeekText final : public http::Rendering {
       json_.key("deliveries").value(std::uint32_t{message.letter->deliveries});
     }
     if (message.first_id != 0) json_.key("first_id").value(hex16(message.first_id));
+    if (!message.error.empty()) json_.key("error").value(message.error);
     if (message.due_at_ms) json_.key("due_at_ms").value(*message.due_at_ms);
     if (const ClientRow* holder = holders_.find(message.holder)) {
       json_.key("holder").begin_object().key("client_id").value(holder->client_id).key("hostname").value(holder->hostname);

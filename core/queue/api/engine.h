@@ -62,7 +62,9 @@ class Engine {
   };
   Finished finish(ConsumerId consumer, std::span<const MessageId> ids, Now now);
   // The delay is clamped here. If the consumer `rejects` the message, a Channel that has dead letters sets it aside instead.
-  Code requeue(ConsumerId consumer, MessageId id, std::int64_t delay_ms, Now now, bool rejects = false);
+  // The `error` is kept if this delivery makes a dead letter.
+  Code requeue(ConsumerId consumer, MessageId id, std::int64_t delay_ms, Now now, bool rejects = false,
+               std::string_view error = {});
   Code touch(ConsumerId consumer, MessageId id, Now now);
   // So many bytes of bodies delivered to this consumer left for its socket: their part of the byte budget is free again.
   void written(ConsumerId consumer, std::uint64_t body_bytes);
@@ -103,9 +105,10 @@ class Engine {
   // As Admin::empty_channel, or Admin::empty_topic without a Channel, but messages newer than `tail` stay.
   void empty(std::string_view topic, std::string_view channel, MessageId tail, WaiterId waiter, Now now,
              std::optional<std::uint64_t> tail_start = {});
-  void find(std::string topic, MessageId id, WaiterId waiter);  // FindDone follows always
-  void peek(PeekRequest request, WaiterId waiter);              // PeekDone follows always
-  void transfer(TransferRequest request, WaiterId waiter);      // TransferDone follows always
+  void find(std::string topic, MessageId id, WaiterId waiter);   // FindDone follows always
+  void peek(PeekRequest request, WaiterId waiter);               // PeekDone follows always
+  void transfer(TransferRequest request, WaiterId waiter);       // TransferDone follows always
+  void cancel_messages(CancelRequest request, WaiterId waiter);  // CancelDone follows always
 
   // Sets the Topic's policy; AdminDone follows always, when the policy is durable and what is due under it has been discarded.
   // With `create_missing` a missing Topic is created (managed create), otherwise it is topic_not_found.

@@ -11,7 +11,7 @@
 #include "core/queue/api/letter_causes.h"
 #include "core/queue/api/requests.h"
 #include "core/queue/api/stats.h"
-#include "core/wire/whereabouts.h"
+#include "core/wire/cancellation.h"
 
 namespace rq::queue {
 
@@ -50,6 +50,9 @@ enum class Code : std::uint8_t {
   ttl_topic,
   no_dead_letters,
   message_not_found,
+  unrouted,        // No Channel holds the message yet.
+  frozen,          // retryable
+  too_many_gaps,   // The messages lie between others that stay, and no further gap can be stored.
   topic_full,      // retryable
   would_overflow,  // A rewind does not fit the size limit.
   declared,        // The topics file says otherwise.
@@ -139,6 +142,7 @@ struct PeekedMessage {
   Slice body;
   std::optional<LetterCause> letter;  // of a dead letter, if it is known
   MessageId first_id = 0;             // likewise
+  std::string error;                  // likewise, and only with its body
 };
 struct PeekDone {
   WaiterId waiter = WaiterId::none;
@@ -165,11 +169,18 @@ struct TransferDone {
   Outcome outcome = {};
   std::string dead_letter_topic = {};
   MessageId tail = 0;
-  std::uint64_t count = 0;      // moved or purged
-  std::uint64_t refused = 0;    // refused messages that were revived or purged in their Channel
-  std::uint64_t remaining = 0;  // letters up to the tail, and refused messages that the limit has left
-  bool behind_others = false;   // The one letter stays on disk until the older ones are gone (transfers.h).
-  Outcome stopped_by = {};      // why it ended after `count` letters
+  std::uint64_t count = 0;                // moved or purged
+  std::uint64_t refused = 0;              // refused messages that were revived or purged in their Channel
+  std::uint64_t remaining = 0;            // letters up to the tail, and refused messages that the limit has left
+  Outcome stopped_by = {};                // why it ended after `count` letters
+  std::vector<MessageId> not_found = {};  // of the request's ids
+};
+
+struct CancelDone {
+  WaiterId waiter = WaiterId::none;
+  Outcome outcome = {};
+  std::vector<wire::CancelResult> results = {};  // one for each id, in their order
+  std::uint64_t cancelled = 0;                   // Each message counts once for each Channel.
 };
 
 struct StatsDone {
@@ -194,10 +205,11 @@ struct Events {
   std::vector<PeekDone> peeked;
   std::vector<FindDone> found;
   std::vector<TransferDone> transferred;
+  std::vector<CancelDone> cancelled;
   bool empty() const {
     return published.empty() && subscribed.empty() && deliveries.empty() && commands.empty() && timed_out.empty() &&
            closed.empty() && policy_changes.empty() && admin.empty() && stats.empty() && managed.empty() && scrubbed.empty() &&
-           found.empty() && peeked.empty() && transferred.empty();
+           found.empty() && peeked.empty() && transferred.empty() && cancelled.empty();
   }
   void clear();
 };

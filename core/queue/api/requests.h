@@ -96,10 +96,14 @@ struct TransferRequest {
   std::string via = {};                          // the Channel of the dead-letter Topic that holds the letters, if it has any
   std::optional<MessageId> tail = {};            // newer letters stay; the default is Engine::tail()
   std::uint64_t limit = 10'000;                  // letters that a redrive moves; at least 1
-  MessageId id = 0;                              // of the message to move, or of the only letter to redrive
+  std::vector<MessageId> ids = {};               // of the message to move, or of the only letters to redrive or purge
   std::optional<std::uint64_t> tail_start = {};  // as in ManagedRequest
   bool with_refused = false;                     // A purge also discards the messages whose move is refused.
   bool disk_pressure = false;                    // A move is then refused, unless it helps to free a log.
+};
+struct CancelRequest {
+  std::string topic = {}, channel = {};  // Without a Channel, it concerns all.
+  std::vector<MessageId> ids = {};       // none twice
 };
 // How many bytes of copies the latest reading of the volume allows until the next one.
 struct VolumeRoom {

@@ -160,6 +160,7 @@ class Channel {
   // Every message up to here is finished, or was overtaken by one that is. Caches need not keep what lies below.
   Position passed_through() const;
   Position furthest() const;  // the highest position that it has met, also before a restart if it has finished that
+  std::uint64_t unmet(const MessageView& view) const;  // the unfinished messages from the cursor up to furthest()
   std::optional<Position> lowest_in_flight() const;
   // The lowest position that waits for a consumer, found without a walk: of returned messages only the first in line counts, and
   // one at the cursor or in a ripe run counts even if it is delayed.

@@ -14,6 +14,11 @@ Position Channel::passed_through() const { return std::max(state_->floor, std::m
 
 Position Channel::furthest() const { return std::max(state_->cursor - 1, state_->acks.highest()); }
 
+std::uint64_t Channel::unmet(const MessageView& view) const {
+  const std::uint64_t all = depth_to(view, furthest());
+  return all - std::min(all, unfinished_through(view, state_->cursor - 1));
+}
+
 std::optional<Position> Channel::lowest_in_flight() const {
   const Outstanding::Entry* entry = state_->outstanding.lowest_in_flight();
   const std::optional<Position> in_batch = state_->batches.lowest();

@@ -102,4 +102,16 @@ DeferredTally::Count DeferredTally::count_after(Position after, Now now) const {
   return count;
 }
 
+// Only the first block can be cut. If it is in either tally, it counts in neither.
+DeferredTally::Count DeferredTally::count_after(Position after, const DeferredTally& finished, Now now) const {
+  Count all = count_after(after, now), gone = finished.count_after(after, now);
+  if (all.uncounted || gone.uncounted) {
+    const Position block_end = ((after + 1) / kBlockPositions + 1) * kBlockPositions - 1;
+    all = {count_after(block_end, now).messages, all.uncounted.value_or(storage::Range{after + 1, block_end})};
+    gone = finished.count_after(block_end, now);
+  }
+  all.messages -= std::min(all.messages, gone.messages);
+  return all;
+}
+
 }  // namespace rq::queue

@@ -34,9 +34,12 @@ class DeferredTally {
     std::optional<storage::Range> uncounted;
   };
   Count count_after(Position after, Now now) const;
+  // The same without the messages of `finished`, which are all among these.
+  Count count_after(Position after, const DeferredTally& finished, Now now) const;
 
   // Stored before this process started, and not added yet; empty when first > last.
   storage::Range unread{1, 0};
+  bool is_unread(Position position) const { return unread.first <= position && position <= unread.last; }
 
  private:
   struct Group {

@@ -6,7 +6,10 @@
 namespace rq::queue {
 
 bool DeferredCount::advance(Topic& topic, Now now, std::size_t& looks, std::size_t looks_max) {
-  if (!read_stored(topic, now, looks, looks_max)) return false;
+  if (topic.deferred.unread.first < read_to_) stored_.clear();
+  const bool read = read_stored(topic, now, looks, looks_max);
+  read_to_ = topic.deferred.unread.first;
+  if (!read) return false;
   if (!std::exchange(begun_, true)) begin(topic, now, looks);
   for (; next_sum_ < sums_.size(); ++next_sum_)
     if (!look_at_rest(sums_[next_sum_], topic, now, looks, looks_max)) return false;
@@ -43,6 +46,9 @@ bool DeferredCount::read_stored(Topic& topic, Now now, std::size_t& looks, std::
       if (!due.reached(now)) {
         topic.deferred.add({unread.first, unread.first}, due, now);
         topic.delays.on_read(unread.first, due.wall, now);
+        for (const auto& [name, lane] : topic.lanes())
+          if (!lane->in_memory() && unread.first > lane->channel().ack_floor() && lane->channel().is_finished(unread.first))
+            lane->finished_early.add({unread.first, unread.first}, due, now);
       }
     }
   }
@@ -51,14 +57,21 @@ bool DeferredCount::read_stored(Topic& topic, Now now, std::size_t& looks, std::
 }
 
 void DeferredCount::begin(Topic& topic, Now now, std::size_t& looks) {
-  DeferredTally& tally = topic.deferred;
-  tally.forget_due(now);
+  const DeferredTally& tally = topic.deferred;
+  topic.forget_due(now);
   if (tally.empty()) return;
   sums_.emplace_back();                    // 0, for what nobody holds back
   std::map<Position, std::size_t> shared;  // by the position after which they count
   const auto sum_after = [&](const ChannelLane* lane, Position after) {
     if (lane != nullptr && lane->in_memory()) {
       sums_.push_back({lane->channel().name(), 0, {after + 1, topic.log()->written()}});
+      return sums_.size() - 1;
+    }
+    if (lane != nullptr && !lane->finished_early.empty()) {
+      const DeferredTally::Count count = tally.count_after(after, lane->finished_early, now);
+      const storage::Range rest = count.uncounted.value_or(storage::Range{1, 0});
+      sums_.push_back({lane->channel().name(), count.messages, {rest.first, std::min(rest.last, topic.log()->written())}});
+      looks += tally.blocks();
       return sums_.size() - 1;
     }
     const auto [at, is_new] = shared.emplace(after, sums_.size());

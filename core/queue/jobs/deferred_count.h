@@ -1,8 +1,9 @@
 // Counts, for one statistics snapshot, the messages of each Channel of a Topic that were published with a delay and are not due.
-// No Channel hands such a message out, so a durable Channel has all of those above its floor, and the Topic's tally knows their
-// number. Messages are looked at one by one, over several turns, in three cases only:
+// No Channel hands such a message out, so a durable Channel has all of those above its floor, except for those that were
+// cancelled or moved. The Topic's tally and the Channel's own know their numbers. Messages are looked at one by one, over several
+// turns, in three cases only:
 //
-//  - once after a start, to put what was stored before into the tally;
+//  - once after a start, to put what was stored before into the tallies, and again if a rewind brings cancelled ones back;
 //  - for at most one block of the tally, when a floor or a pause lies among messages that are not due;
 //  - for a Channel in memory, which may have dropped some, and whose depth is bounded.
 #pragma once
@@ -30,7 +31,7 @@ class DeferredCount {
 
  private:
   struct Sum {
-    std::string channel;  // in memory; empty for the sums that durable Channels share
+    std::string channel;  // empty for the sums that Channels share
     std::uint64_t messages = 0;
     storage::Range rest{1, 0};  // to look at
   };
@@ -43,6 +44,7 @@ class DeferredCount {
 
   bool begun_ = false;
   std::vector<storage::Range> stored_;  // that may hold deferred messages, descending
+  Position read_to_ = 0;                // If the Topic's unread range begins below, it has started again.
   std::map<std::string, Row, std::less<>> rows_;
   std::vector<Sum> sums_;
   std::size_t next_sum_ = 0;

@@ -95,7 +95,7 @@ bool Finds::answer(const Request& request, FindDone& done, Now now) {
       return true;
     }
     wire::Fate fate{.channel = name, .state = out.status == "gone" ? "finished" : ""};
-    const ConsumerId holder = stored ? describe(*backlog, *message, fate, now) : ConsumerId::none;
+    const ConsumerId holder = stored ? describe_fate(*backlog, *message, fate, now) : ConsumerId::none;
     const std::string target = letters_of(*topic, name);
     Topic* letters = topics_.live(target);
     if (letters != nullptr) out.letter_topics.push_back(target);
@@ -108,7 +108,7 @@ bool Finds::answer(const Request& request, FindDone& done, Now now) {
   return true;
 }
 
-ConsumerId Finds::describe(const Backlog& backlog, const MessageMeta& message, wire::Fate& fate, Now now) const {
+ConsumerId describe_fate(const Backlog& backlog, const MessageMeta& message, wire::Fate& fate, Now now) {
   const Position position = message.position;
   const RedrivenCopies& redriven = backlog.topic().redriven;
   const bool of_another = redriven.positions().contains(position) && redriven.of_others(fate.channel).contains(position);

@@ -17,6 +17,9 @@
 
 namespace rq::queue {
 
+// Fills in the state of a stored message in the Channel that `fate` names, and returns the consumer that holds it.
+ConsumerId describe_fate(const Backlog& backlog, const MessageMeta& message, wire::Fate& fate, Now now);
+
 class Finds final : public Job {
  public:
   static constexpr std::size_t kQueuedMax = 64;
@@ -47,7 +50,6 @@ class Finds final : public Job {
 
   std::string letters_of(const Topic& topic, std::string_view channel) const;
   std::string_view status_without_message(MessageId id) const;
-  ConsumerId describe(const Backlog& backlog, const MessageMeta& message, wire::Fate& fate, Now now) const;
 
   Shared& shared_;
   const TopicTable& topics_;

@@ -4,13 +4,13 @@
 #include <utility>
 
 #include "core/base/crc32c.h"
-#include "core/base/json_writer.h"
 
 namespace rq::queue {
 
 static_assert(static_cast<std::uint16_t>(DeadLetterCause::rejected) == storage::kRejectedCause);
 
-LetterOrigins::LetterOrigins(Shared& shared) : shared_(shared) { io::bind<&LetterOrigins::on_read>(op_, this); }
+LetterOrigins::LetterOrigins(Shared& shared)
+    : RecordFile(shared, shared.paths.letter_origins(), kLettersMax * storage::kOriginBytes, 0) {}
 
 std::uint32_t LetterOrigins::key_of(std::string_view target) { return crc32c(bytes_of(target)); }
 
@@ -28,8 +28,9 @@ void LetterOrigins::redriven(MessageId letter_id, MessageId new_id) {
 
 void LetterOrigins::record(const Origin& origin) {
   keep(origin);
-  unsaved_ = true;
-  if (appends_left_ > 0 && --appends_left_ > 0) storage::put_origin(appendix_, origin);
+  std::string bytes;
+  storage::put_origin(bytes, origin);
+  append(bytes);
 }
 
 void LetterOrigins::keep(const Origin& origin) {
@@ -59,67 +60,26 @@ std::map<std::uint32_t, LetterOrigins::Trace> LetterOrigins::traces_of(MessageId
   return traces;
 }
 
+LetterOrigins::Newest LetterOrigins::newest_of(std::vector<MessageId> first_ids) const {
+  Newest letters;
+  if (first_ids.empty()) return letters;
+  std::ranges::sort(first_ids);
+  for (auto at = std::ranges::upper_bound(origins_, first_ids.front(), {}, &Origin::letter_id); at != origins_.end(); ++at)
+    if (std::ranges::binary_search(first_ids, at->first_id)) letters[{at->first_id, at->target}] = *at;
+  return letters;
+}
+
 // --- the file
 
-void LetterOrigins::load() {
-  file_.begin(shared_.paths.letter_origins(), 2 * kLettersMax * storage::kOriginBytes);
-  RQ_CHECK(!file_.poll({shared_.host.disk, op_}));
+bool LetterOrigins::take_stored(ConstBuf content) {
+  const std::vector<Origin> stored = storage::decode_origins(content);
+  for (const Origin& origin : stored)
+    if (check_stored(std::max(origin.letter_id, origin.redriven_id))) keep(origin);
+  return stored.size() == content.size() / storage::kOriginBytes;
 }
 
-// The first write of a process replaces the file, whose end may be torn.
-void LetterOrigins::on_read(io::Op&) {
-  using Result = io::FileRead::Result;
-  if (!file_.poll({shared_.host.disk, op_}) || file_.result() == Result::missing) return;
-  if (file_.result() != Result::ok)
-    return warn(file_.result() == Result::failed ? storage::describe(file_.error()) : "it is too large");
-  const std::string content = std::exchange(file_.content(), {});
-  const std::vector<Origin> stored = storage::decode_origins(bytes_of(content));
-  if (stored.size() < content.size() / storage::kOriginBytes) warn("it has damaged records");
-  for (const Origin& origin : stored) {
-    // A backup that was restored beside this file gives those ids out again.
-    const bool stale = std::max(origin.letter_id, origin.redriven_id) > shared_.meta->newest_id_at_start();
-    unsaved_ = unsaved_ || stale;
-    if (!stale) keep(origin);
-  }
-}
-
-Instant LetterOrigins::next_deadline(Now now) const {
-  if (!unsaved_ || busy() || (idle() && shared_.frozen)) return Instant::never();
-  return std::max(retry_at_.value_or(now.mono), now.mono);
-}
-
-void LetterOrigins::advance(Now now) {
-  if (shared_.fault || next_deadline(now) > now.mono) return;
-  if (lacks_space()) return fail("the volume is nearly full");
-  std::string content = std::exchange(appendix_, {});
-  unsaved_ = false;
-  script_ = std::make_unique<storage::Script>(shared_.host, this, &LetterOrigins::on_written);
-  if (appends_left_ > 0) {
-    script_->append_to(shared_.paths.letter_origins(), std::move(content));
-  } else {
-    content.clear();
-    for (const Origin& origin : origins_) storage::put_origin(content, origin);
-    appends_left_ = kLettersMax;
-    script_->replace_file(shared_.paths.letter_origins(), std::move(content));
-  }
-  script_->start();
-}
-
-void LetterOrigins::on_written(void* self, storage::Script& script) {
-  LetterOrigins& origins = *static_cast<LetterOrigins*>(self);
-  script.failed() ? origins.fail(storage::describe(script.error())) : origins.retry_at_.reset();
-}
-
-void LetterOrigins::fail(std::string_view reason) {
-  if (!retry_at_) warn(reason);
-  retry_at_ = shared_.host.clock.now() + kRetryNs;
-  appends_left_ = 0;
-  unsaved_ = true;
-}
-
-void LetterOrigins::warn(std::string_view reason) {
-  shared_.host.log.log(io::Level::warn, "retention_file_failed",
-                       "file=" + shared_.paths.relative(shared_.paths.letter_origins()) + " reason=" + json_quoted(reason));
+void LetterOrigins::put_kept(std::string& out) const {
+  for (const Origin& origin : origins_) storage::put_origin(out, origin);
 }
 
 }  // namespace rq::queue

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/queue/topic/id_lookup.h"
+
 namespace rq::queue {
 namespace {
 
@@ -127,7 +129,7 @@ bool Peeks::select(const Backlog& backlog, Now now) {
   storage::MessageLog& log = backlog.log();
   if (task.search) {
     const std::optional<Position> found = task.search->advance(log);
-    if (!found) return false;
+    if (!found || (request.id && *found > log.deliverable() && awaits_fsync(shared_, backlog.topic(), *found))) return false;
     task.position = request.id ? *found : std::max(task.position, *found + 1);
     if (request.id) task.last = *found;
     task.search.reset();
@@ -156,6 +158,7 @@ bool Peeks::select(const Backlog& backlog, Now now) {
     if (task.bytes > kPageBytesMax && !task.selected.empty()) break;
     if (const LetterOrigins::Origin* origin = origins_.of_letter(row.id)) {
       row.first_id = origin->first_id;
+      if (request.body_bytes > 0) row.error = errors_.of(*origin);
       if (origin->cause != 0) row.letter = {static_cast<DeadLetterCause>(origin->cause), origin->deliveries};
     }
     task.selected.push_back(message);

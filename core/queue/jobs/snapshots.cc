@@ -25,11 +25,23 @@ std::uint64_t measure_latency(Topic& topic, TopicStats& stats, std::span<const s
   return buckets / 8;
 }
 
-// A drain waits for no metadata page, so this is a bound: a segment's summary also covers messages that were emptied or moved.
+// The time from which on the tallies have no delay left for the Channel, or `bound_ms` if they cannot tell.
+std::int64_t last_unfinished_due_ms(const Topic& topic, const ChannelLane& lane, std::int64_t bound_ms, Now now) {
+  if (lane.finished_early.empty() || topic.deferred.unread.first <= topic.deferred.unread.last) return bound_ms;
+  for (std::int64_t low_ms = now.wall.ms(); low_ms < bound_ms;) {
+    const std::int64_t middle_ms = low_ms + (bound_ms - low_ms) / 2;
+    const DeferredTally::Count left =
+        topic.deferred.count_after(lane.channel().ack_floor(), lane.finished_early, {now.mono, {middle_ms * kMillisecond}});
+    left.messages > 0 || left.uncounted ? low_ms = middle_ms + 1 : bound_ms = middle_ms;
+  }
+  return bound_ms;
+}
+
+// A drain waits for no metadata page, so this is a bound: a segment's summary also covers messages that were emptied.
 void add_last_due(Topic& topic, ChannelStats& row, Now now) {
   if (row.depth == 0) return;
   const ChannelLane* lane = topic.lane(row.name);
-  std::int64_t last_ms = lane != nullptr ? lane->channel().last_requeue_due().ms() : 0;
+  std::int64_t last_ms = 0;
   const auto look_at = [&](const storage::SegmentInfo& segment) {
     if (segment.last_position > row.ack_cursor && segment.max_available_at_ms > segment.last_timestamp_ns / kMillisecond)
       last_ms = std::max(last_ms, segment.max_available_at_ms);
@@ -38,15 +50,19 @@ void add_last_due(Topic& topic, ChannelStats& row, Now now) {
     std::ranges::for_each(log->sealed(), look_at);
     look_at(log->active());
   }
+  if (lane != nullptr)
+    last_ms = std::max(last_unfinished_due_ms(topic, *lane, last_ms, now), lane->channel().last_requeue_due().ms());
   if (last_ms > now.wall.ms()) row.last_due_ms = last_ms;
 }
 
 // It reads nothing, so the delays that no full snapshot has counted since the start are left out.
 void add_known_deferred(Topic& topic, ChannelStats& row, Now now) {
-  const DeferredTally::Count known = topic.deferred.count_after(row.ack_cursor, now);
+  const ChannelLane* lane = topic.lane(row.name);
+  const DeferredTally::Count known = lane != nullptr ? topic.deferred.count_after(row.ack_cursor, lane->finished_early, now)
+                                                     : topic.deferred.count_after(row.ack_cursor, now);
   row.deferred_counted = !known.uncounted && (topic.deferred.unread.last <= row.ack_cursor || !row.last_due_ms);
   std::uint64_t deferred = known.messages;
-  if (const ChannelLane* lane = topic.lane(row.name)) deferred += lane->channel().requeued_future_count(now);
+  if (lane != nullptr) deferred += lane->channel().requeued_future_count(now);
   row.deferred_count = std::min(deferred, row.depth - std::min(row.depth, row.in_flight_count));
 }
 

@@ -32,12 +32,7 @@ bool Transfers::take_refused(Now now) {
     pass.over = true;
     return true;
   }
-  if (pass.search && pass.from == 0) {
-    const std::optional<Position> found = pass.search->advance(*lane->topic().log());
-    if (!found) return false;
-    pass.from = std::max<Position>(*found, 1);
-  }
-  if (!take_refused_slice(*lane, now)) return false;
+  if (!(by_id() ? take_chosen_refused(*lane, now) : take_refused_slice(*lane, now))) return false;
   if (std::exchange(pass.unsynced, 0) == 0) return true;
   ++task_->awaited;
   lane->commit(std::nullopt, {.reply = static_cast<Requester*>(this)}, now);
@@ -53,29 +48,46 @@ bool Transfers::take_refused_slice(ChannelLane& lane, Now now) {
     MessageMeta message;
     const Lookup lookup = lane.channel().next_dead(*lane.topic().log(), pass.from, message);
     if (lookup == Lookup::loading) return false;
-    const bool wanted = lookup == Lookup::found && message.position < pass.end &&
-                        (pass.search ? message.id == pass.search->id() : message.id <= task.done.tail);
+    const bool wanted = lookup == Lookup::found && message.position < pass.end && message.id <= task.done.tail;
     pass.over = !wanted || (revives && task.done.refused == task.request.limit);
     if (pass.over) {
       pass.left = wanted ? lane.channel().dead_count() : 0;
       break;
     }
     pass.from = message.position + 1;
-    if (revives) {
-      lane.commit(lane.channel().revive(message, now), {}, now);
-      lane.mark();
-      ++shared_.metrics.revived_messages;
-    } else {
-      lane.finish_messages(std::span(&message, 1), nullptr, now);
-    }
+    take_in_place(lane, message, now);
   }
   return true;
+}
+
+bool Transfers::take_chosen_refused(ChannelLane& lane, Now now) {
+  Task& task = *task_;
+  RefusedPass& pass = task.refused;
+  if (!pass.lookup) pass.lookup.emplace(task.request.ids);
+  if (!pass.lookup->advance(shared_, lane.topic())) return false;
+  for (const MessageMeta& message : pass.lookup->found()) {
+    if (message.position <= lane.letters.copying_through || lane.channel().is_finished(message.position) ||
+        lane.channel().standing(message.position).dead == DeadLetterCause::none)
+      continue;
+    take_in_place(lane, message, now);
+    std::erase(task.request.ids, message.id);
+    ++pass.unsynced;
+    ++task.done.refused;
+  }
+  return pass.over = true;
+}
+
+void Transfers::take_in_place(ChannelLane& lane, const MessageMeta& message, Now now) {
+  if (!is(TransferRequest::Kind::redrive)) return lane.finish_messages(std::span(&message, 1), nullptr, now);
+  lane.commit(lane.channel().revive(message, now), {}, now);
+  lane.mark();
+  ++shared_.metrics.revived_messages;
 }
 
 // Under disk pressure the next redrive has the same tail, so the place is forgotten when this one is complete or has failed.
 void Transfers::remember_revival() {
   const auto lane = shared_.lanes.find(task_->refused.lane);
-  if (lane == shared_.lanes.end() || !is(TransferRequest::Kind::redrive) || takes_one()) return;
+  if (lane == shared_.lanes.end() || !is(TransferRequest::Kind::redrive) || by_id()) return;
   const TransferDone& done = task_->done;
   lane->second->letters.revival_tail = done.tail;
   lane->second->letters.revived_below = done.outcome.ok() && done.remaining > 0 ? task_->refused.from : 0;

@@ -43,10 +43,9 @@ void Transfers::begin(Queued queued) {
   task.done.dead_letter_topic = dead_letter_target(task.request.topic, task.request.channel, shared_.options.dead_letters.suffix);
   task.done.tail = task.request.tail.value_or(shared_.meta->newest_id());
   task.refused.over = !is(TransferRequest::Kind::redrive) && !task.request.with_refused;
-  if (takes_one()) task.refused.search.emplace(task.request.id);
-  if (takes_one() && is(TransferRequest::Kind::redrive))
-    task.request.id = origins_.letter_id(task.done.dead_letter_topic, task.request.id);
-  task.search.emplace(takes_one() ? task.request.id : task.done.tail);
+  task.by_id = !task.request.ids.empty();
+  RQ_CHECK(!is(TransferRequest::Kind::move) || task.request.ids.size() == 1);
+  if (!by_id()) task.search.emplace(task.done.tail);
 }
 
 bool Transfers::step(Now now) {
@@ -57,7 +56,7 @@ bool Transfers::step(Now now) {
     case Step::selecting:
       if (shared_.state == EngineState::stopping) return end({Code::exiting, "exiting"});
       if (!task.refused.over) return take_refused(now);
-      return takes_one() && task.done.refused > 0 ? end({}) : select(now);
+      return by_id() && task.request.ids.empty() ? end({}) : select(now);
     case Step::reading:
       return reader_.advance() && copy(now);
     case Step::copying:
@@ -66,16 +65,7 @@ bool Transfers::step(Now now) {
     case Step::syncing:
       return sync(now);
     case Step::removing:
-      if (!origins_.idle()) return false;
-      if (const Topic* topic = topics_.live(task.request.topic); topic != nullptr && !topic->redriven.settled()) return false;
-      task.done.count += task.removing;
-      task.done.remaining -= std::min(task.done.remaining, task.removing);
-      if (is(TransferRequest::Kind::move)) ++shared_.metrics.dead_letter_messages;
-      if (!is(TransferRequest::Kind::redrive)) return end({});
-      shared_.metrics.redriven_messages += task.removing;
-      if (takes_one()) return end({});
-      task.step = Step::selecting;
-      return true;
+      return end_removal();
   }
   return false;
 }
@@ -104,33 +94,35 @@ bool Transfers::select(Now now) {
   Task& task = *task_;
   const bool move = is(TransferRequest::Kind::move);
   const tl::expected<Backlog, Outcome> from = source(now);
-  const auto nothing = [&] {
-    if (!takes_one()) return Outcome{};
-    return Outcome{Code::message_not_found, move ? "the Channel has no unfinished message with this id on this Broker"
-                                                 : "the Channel has no dead letter with this id on this Broker"};
-  };
-  if (!from) return end(!move && from.error().code == Code::topic_not_found ? nothing() : from.error());
+  if (!from) return !move && from.error().code == Code::topic_not_found ? end_without_any() : end(from.error());
   if (move && task.request.disk_pressure && !keeps_mostly_finished(*from)) return end({Code::busy, "disk pressure"});
   if (task.search) {
     const std::optional<Position> found = task.search->advance(from->log());
     if (!found) return false;
     task.last = *found;
-    if (takes_one()) task.position = *found;
     task.search.reset();
   }
-  if (is(TransferRequest::Kind::redrive) && !takes_one()) task.done.remaining = from->count_through(task.last);
-  if (!move && from->next(1) > std::min(task.last, from->log().deliverable())) return end(nothing());
+  if (by_id() && !task.chosen) {
+    if (!choose(*from, now)) return false;
+    if (!task_) return true;
+  }
+  if (is(TransferRequest::Kind::redrive) && !by_id()) task.done.remaining = from->count_through(task.last);
+  if (next_in(*from, 1) > std::min(task.last, from->log().deliverable())) return end_without_any();
   if (from->provisional()) return make_ordinary(from->topic(), move ? task.request.channel : task.request.via);
   if (Topic* target = topics_.live(task.request.topic);
       is(TransferRequest::Kind::redrive) && target != nullptr && target->provisional.contains(task.request.channel))
     return make_ordinary(*target, task.request.channel);
   if (Outcome refused = refusal(now); !refused.ok()) return end(std::move(refused));
-  if (is(TransferRequest::Kind::purge)) return purge(*from);
+  if (is(TransferRequest::Kind::purge) && !by_id()) return purge(*from);
+  if (is(TransferRequest::Kind::purge)) {
+    std::erase_if(*task.chosen, [&](const MessageMeta& letter) { return !from->contains(letter.position); });
+    remove_from(*from, *task.chosen, now);
+    return true;
+  }
   const std::optional<std::uint64_t> bytes = room();
   if (!bytes || !fill_batch(*from, *bytes)) return false;
-  if (takes_one() && (task.batch.empty() || task.batch.front().id != task.request.id)) return end(nothing());
+  if (task.batch.empty()) return end_without_any();
   if (move) task.deliveries = from->lane()->channel().standing(task.batch.front().position).attempts;
-  if (task.batch.empty()) return end({});
   if (task.batch_bytes > dead_letter_body_max(shared_.options.feature_level)) return end({Code::message_too_large, {}});
   reader_.start(from->topic(), std::exchange(task.batch, {}), UINT32_MAX);
   task.batch_bytes = 0;
@@ -150,8 +142,8 @@ bool Transfers::fill_batch(const Backlog& from, std::uint64_t room) {
   Task& task = *task_;
   const std::uint64_t most = std::min<std::uint64_t>(kBatchMessagesMax, task.request.limit - task.done.count - task.done.refused);
   const Position last = std::min(task.last, from.log().deliverable());
-  for (task.position = from.next(task.position); task.position <= last && task.batch.size() < most;
-       task.position = from.next(task.position + 1)) {
+  for (task.position = next_in(from, task.position); task.position <= last && task.batch.size() < most;
+       task.position = next_in(from, task.position + 1)) {
     MessageMeta message;
     const Lookup lookup = from.log().find(task.position, message);
     if (lookup == Lookup::loading) return !task.batch.empty();
@@ -247,36 +239,56 @@ bool Transfers::sync(Now now) {
   if (Outcome refused = refusal(now); !refused.ok()) return end(std::move(refused));
   const tl::expected<Backlog, Outcome> from = source(now);
   if (!from) return end(from.error());
-  task.removing = reader_.messages().size();
-  task.step = Step::removing;
   if (is(TransferRequest::Kind::move) && from->lane() != nullptr) ++from->lane()->outcomes.dead_letters;
-  remove_from(*from, now);
+  remove_from(*from, reader_.messages(), now);
   return true;
 }
 
 void Transfers::record_origins(MessageId first_copy) {
   if (is(TransferRequest::Kind::move))
-    return origins_.moved(task_->request.id, task_->done.dead_letter_topic, first_copy,
+    return origins_.moved(task_->request.ids.front(), task_->done.dead_letter_topic, first_copy,
                           {DeadLetterCause::administrator, task_->deliveries});
   for (const MessageMeta& letter : reader_.messages()) origins_.redriven(letter.id, first_copy++);
 }
 
 // --- removing
 
-void Transfers::remove_from(const Backlog& from, Now now) {
-  if (from.lane() != nullptr) return finish_in(*from.lane(), reader_.messages(), now);
+void Transfers::remove_from(const Backlog& from, std::span<const MessageMeta> messages, Now now) {
+  Task& task = *task_;
+  task.removing = messages.size();
+  task.step = Step::removing;
+  if (from.lane() != nullptr) return finish_in(*from.lane(), messages, now);
+  std::size_t oldest = by_id() ? 0 : messages.size();
+  while (oldest < messages.size() && messages[oldest].position <= from.next(oldest == 0 ? 1 : messages[oldest - 1].position + 1))
+    ++oldest;
+  task.saves_chosen = oldest < messages.size();
+  from.topic().redriven.save_chosen(messages.subspan(oldest));  // I5
+  if (oldest == 0) return;
+  // The letters right behind them that were chosen earlier go too.
   Operation operation{.action = Admin::empty_topic, .reply = this, .takes_letters = true};
-  const MessageMeta& last = reader_.messages().back();
-  if (takes_one() && from.next(1) < last.position) {  // I5
-    from.topic().redriven.add({last.position, last.position});
-    task_->done.behind_others = true;
-    return;
-  }
-  // The letters right behind them that were redriven alone go too.
+  const MessageMeta& last = messages[oldest - 1];
   const Position through = from.topic().redriven.positions().next_clear(last.position + 1) - 1;
   operation.tail = through == last.position ? IdSearch(last.id, through) : IdSearch(UINT64_MAX, storage::Range{through, through});
-  ++task_->awaited;
+  ++task.awaited;
   from.topic().operations.add(std::move(operation));
+}
+
+bool Transfers::end_removal() {
+  Task& task = *task_;
+  const auto saves = [](const Topic* topic) { return topic != nullptr && topic->live() && !topic->redriven.settled(); };
+  const Topic* source = task.saves_chosen ? topics_.find(task.source) : nullptr;
+  if (!origins_.idle() || saves(topics_.find(task.request.topic)) || saves(source)) return false;
+  const bool unsaved = source != nullptr && source->redriven.failed();
+  if (unsaved && is(TransferRequest::Kind::purge)) return end({Code::busy, kChoiceUnsaved});
+  task.done.count += task.removing;
+  task.done.remaining -= std::min(task.done.remaining, task.removing);
+  if (is(TransferRequest::Kind::move)) ++shared_.metrics.dead_letter_messages;
+  if (!is(TransferRequest::Kind::redrive)) return end({});
+  shared_.metrics.redriven_messages += task.removing;
+  if (unsaved) return end({Code::busy, kChoiceUnsaved});
+  if (by_id() && task.done.remaining == 0) return end({});
+  task.step = Step::selecting;
+  return true;
 }
 
 void Transfers::finish_in(ChannelLane& lane, std::span<const MessageMeta> messages, Now now) {

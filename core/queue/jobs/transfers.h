@@ -1,7 +1,8 @@
 // Transfers that an administrator asks for: dead letters back into their Channel (redrive), one message of a Channel to its dead
 // letters (move), and the removal of dead letters (purge). Requests are served one at a time, in batches:
 //
-//   [the refused messages] -> searching (the tail) -> selecting -> reading -> copying -> syncing -> removing -> selecting ...
+//   [the refused messages] -> searching (the tail or the ids) -> selecting -> reading -> copying -> syncing -> removing ->
+//   selecting ...
 //
 //  I1 A message leaves its source only after its copy is durable, in every ack mode. A crash duplicates at most one batch and
 //     loses nothing, so a transfer needs no file of its own.
@@ -10,8 +11,8 @@
 //     delivery. No WAL therefore names a position earlier than a consumer's FIN could. Provisional and later Channels
 //     learn of them through redriven_copies.h.
 //  I4 Memory holds one batch: kBatchMessagesMax messages and kBatchBytesMax of bodies, or one message.
-//  I5 Without a Channel, a dead-letter Topic can only lose its oldest letters. A letter that is redriven from behind others is
-//     skipped in memory until they are gone. A restart before that lists it again, which costs a duplicate at most.
+//  I5 Without a Channel, a dead-letter Topic can only lose its oldest letters. Those that are chosen by id from behind others are
+//     saved as runs (redriven_copies.h) before the answer, and stay on disk until the older ones are gone.
 //  I6 A redrive that has moved or revived anything succeeds, and says why it stopped early.
 //  I7 The requests of one redrive revive a message at most once, so a consumer that still fails cannot make it loop.
 #pragma once
@@ -26,7 +27,7 @@
 #include "core/queue/jobs/job.h"
 #include "core/queue/jobs/letter_origins.h"
 #include "core/queue/topic/backlog.h"
-#include "core/queue/topic/id_search.h"
+#include "core/queue/topic/id_lookup.h"
 
 namespace rq::queue {
 
@@ -45,8 +46,12 @@ class Transfers final : public Job, private Requester {
   void advance(Now now) override;  // During a stop, no further batch begins.
   bool idle() const override { return !task_ && queue_.empty(); }
   void fail_all(const Outcome& outcome) override;
+  bool moves(MessageId id) const { return task_ && is(TransferRequest::Kind::move) && task_->request.ids.front() == id; }
 
  private:
+  static constexpr const char* kChoiceUnsaved =
+      "the volume has failed to store which letters are gone; a restart may list them again";
+
   enum class Step : std::uint8_t { selecting, reading, copying, syncing, removing };
   struct Copies {
     TopicId topic = TopicId::none;
@@ -57,7 +62,7 @@ class Transfers final : public Job, private Requester {
   struct RefusedPass {
     std::uint64_t lane = 0;  // its serial, once the pass has begun
     Position from = 0, end = 0;
-    std::optional<IdSearch> search;  // for the only message
+    std::optional<IdLookup> lookup;  // of the request's ids
     std::uint64_t unsynced = 0;
     std::uint64_t left = 0;  // at most, when the limit has ended it
     bool over = false;
@@ -66,9 +71,14 @@ class Transfers final : public Job, private Requester {
     TransferRequest request;
     TransferDone done;
     Step step = Step::selecting;
+    bool by_id = false;              // The pass over the refused messages takes their ids out of the request.
     TopicId source = TopicId::none;  // once it was found
     std::optional<IdSearch> search;
-    Position position = 1, last = 0;  // what is left to select
+    Position position = 1, last = 0;                 // what is left to select
+    std::vector<MessageId> source_ids;               // what the request's ids are called in the source
+    std::optional<IdLookup> lookup;                  // of those
+    std::optional<std::vector<MessageMeta>> chosen;  // the messages that it has found in the backlog
+    bool saves_chosen = false;                       // The running removal is durable with the source's runs.
     std::vector<MessageMeta> batch;
     std::uint64_t batch_bytes = 0;
     std::uint64_t removing = 0;    // messages that the running removal takes
@@ -83,7 +93,7 @@ class Transfers final : public Job, private Requester {
     WaiterId waiter;
   };
   bool is(TransferRequest::Kind kind) const { return task_->request.kind == kind; }
-  bool takes_one() const { return is(TransferRequest::Kind::move) || task_->request.id != 0; }
+  bool by_id() const { return task_->by_id; }
 
   void on_answer(const Outcome& outcome, bool changed) override;
   void on_appended(Topic& topic, storage::Range positions, MessageId first_id) override;
@@ -94,17 +104,25 @@ class Transfers final : public Job, private Requester {
   bool make_ordinary(Topic& topic, const std::string& channel);
   bool fill_batch(const Backlog& from, std::uint64_t room);
   bool purge(const Backlog& from);
+  bool end_removal();
   bool copy(Now now);
   void record_origins(MessageId first_copy);
   bool sync(Now now);
   bool end(Outcome outcome);
-  void remove_from(const Backlog& from, Now now);
+  void remove_from(const Backlog& from, std::span<const MessageMeta> messages, Now now);
   void finish_in(ChannelLane& lane, std::span<const MessageMeta> messages, Now now);
+
+  // transfer_chosen.cc
+  bool choose(const Backlog& from, Now now);
+  Position next_in(const Backlog& from, Position position) const;
+  bool end_without_any();
 
   // transfer_refused.cc
   ChannelLane* refusing_lane(Now now);
   bool take_refused(Now now);
   bool take_refused_slice(ChannelLane& lane, Now now);
+  bool take_chosen_refused(ChannelLane& lane, Now now);
+  void take_in_place(ChannelLane& lane, const MessageMeta& message, Now now);
   void remember_revival();
 
   // transfer_rules.cc

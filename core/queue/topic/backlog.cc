@@ -15,7 +15,7 @@ tl::expected<Backlog, Outcome> Backlog::find(const Shared& shared, const TopicTa
   ChannelLane* lane = owner.lane(channel);
   if (lane != nullptr && lane->rewinding) return tl::unexpected(Outcome{Code::busy, "the Channel is being rewound"});
   if (lane == nullptr || lane->removing) return tl::unexpected(Outcome{Code::channel_not_found, {}});
-  return Backlog(owner, lane, lane->channel().ack_floor());
+  return of_lane(*lane);
 }
 
 tl::expected<Backlog, Outcome> Backlog::find_letters(const Shared& shared, const TopicTable& topics, std::string_view topic,

@@ -18,6 +18,7 @@ class Backlog {
   // The letters in a dead-letter Topic. As find(), but it refuses to ignore the durable Channels that hold them.
   static tl::expected<Backlog, Outcome> find_letters(const Shared& shared, const TopicTable& topics, std::string_view topic,
                                                      std::string_view via, Now now);
+  static Backlog of_lane(ChannelLane& lane) { return {lane.topic(), &lane, lane.channel().ack_floor()}; }
   static Backlog of_provisional(Topic& topic, Position start);
   // Every stored message, finished or not.
   static Backlog whole_log(Topic& topic) {
@@ -35,6 +36,7 @@ class Backlog {
 
   // The lowest position from `from` on that belongs to it; above log().deliverable() if there is none.
   Position next(Position from) const;
+  bool contains(Position position) const { return position <= log().deliverable() && next(position) == position; }
   std::uint64_t count_through(Position last) const;
 
  private:

@@ -91,6 +91,9 @@ void ChannelLane::finish_messages(std::span<const MessageMeta> messages, Request
       shared_.give_back_slot(*holder);
       shared_.events.timed_out.push_back({holder->id, message.id});
     }
+    if (!in_memory() && !topic_.deferred.is_unread(message.position))
+      if (const MessageView::Due due = topic_.log()->due(message); !due.reached(now))
+        finished_early.add({message.position, message.position}, due, now);
     std::optional<storage::WalCommand> command;
     channel_.finish_position(message.position, message.id, command);
     if (run) {
@@ -101,6 +104,20 @@ void ChannelLane::finish_messages(std::span<const MessageMeta> messages, Request
   }
   commit(run, {.count = count, .reply = requester}, now);
   mark();
+}
+
+// A message opens a gap unless a neighbour is finished. A Channel in memory is bounded by its depth instead.
+std::uint64_t ChannelLane::gaps_opened_by(std::span<const MessageMeta> messages) const {
+  std::uint64_t opened = 0, closed = 0;
+  Position previous = 0;
+  for (const MessageMeta& message : messages) {
+    const Position position = message.position;
+    if (in_memory() || channel_.is_finished(position)) continue;
+    const bool follows = std::exchange(previous, position) + 1 == position || channel_.is_finished(position - 1);
+    if (!follows) ++opened;
+    if (channel_.is_finished(position + 1)) ++closed;
+  }
+  return opened - std::min(opened, closed);
 }
 
 void ChannelLane::tell_limit(const storage::WalCommand& command, std::uint32_t count) {

@@ -26,6 +26,7 @@
 #include "core/queue/api/stats.h"
 #include "core/queue/channel/channel.h"
 #include "core/queue/channel/checkpoint_encoder.h"
+#include "core/queue/channel/deferred_tally.h"
 #include "core/queue/channel/latency_window.h"
 #include "core/queue/node/reply_to.h"
 #include "core/storage/write/script.h"
@@ -71,9 +72,10 @@ class ChannelLane {
   void commit(const std::optional<storage::WalCommand>& command, const Done& done, Now now);
   // Finishes them for the Broker. A consumer that holds one of them loses it, as when its Channel is emptied.
   void finish_messages(std::span<const MessageMeta> messages, Requester* requester, Now now);
-  void on_durable(Now now);                    // the WAL's durable offset moved
-  void on_delivery(const Consumer& consumer);  // Its held commands may stand in its way now.
-  void pump(Now now);                          // appends the commands that wait; starts a due checkpoint
+  std::uint64_t gaps_opened_by(std::span<const MessageMeta> messages) const;  // if those were finished; they ascend
+  void on_durable(Now now);                                                   // the WAL's durable offset moved
+  void on_delivery(const Consumer& consumer);                                 // Its held commands may stand in its way now.
+  void pump(Now now);  // appends the commands that wait; starts a due checkpoint
 
   // --- consumers, in order of their subscription; delivery takes turns
   std::vector<ConsumerId> consumers;
@@ -103,6 +105,8 @@ class ChannelLane {
   std::uint64_t letters_told = 0;          // those of `outcomes` that the log knows of
   std::int64_t fsync_wait_ns = 0;          // as in wire::ChannelCounts
   std::unique_ptr<LatencyWindow> latency;  // from the first FIN on, if latency is measured
+
+  DeferredTally finished_early;  // those of the Topic's tally that were cancelled or moved before their time
 
   std::optional<std::uint64_t> max_deliveries;  // as declared
   void declare(const declared::Channel* listed);

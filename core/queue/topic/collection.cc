@@ -16,7 +16,7 @@ bool sidecar_fits(const storage::TopicLog& log, const storage::SpaceReserve& res
 }  // namespace
 
 void Collection::start(Now now) {
-  topic_.deferred.forget_due(now);
+  topic_.forget_due(now);
   topic_.due_sample.forget_until([&](Position position) {
     const auto has_it = [&](const auto& each) { return each.second->channel().is_fresh(position); };
     return std::ranges::any_of(topic_.lanes(), has_it) ||

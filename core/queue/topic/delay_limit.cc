@@ -48,10 +48,24 @@ void DelayLimit::on_read(Position position, WallTime due, Now now) {
   if (applies()) order_.add(read_, {position, position}, due, now.wall);
 }
 
+void DelayLimit::forget_all() {
+  order_.forget(~Position{0}, {});
+  published_ = read_ = {};
+}
+
+bool DelayLimit::admit_gaps(std::uint64_t gaps, Now now) {
+  if (gaps == 0) return true;
+  const auto outgrows_volume = [](const auto& each) { return each.second->channel().gaps_outgrow_volume(); };
+  if (admissions_left_ < gaps || now.mono >= look_at_) look(now);
+  if (percent_ >= kCancelsRefusedFromPercent || std::ranges::any_of(topic_.lanes(), outgrows_volume)) return false;
+  admissions_left_ -= std::min(admissions_left_, gaps);
+  return true;
+}
+
 bool DelayLimit::admit(Now now) {
   if (!applies()) return true;
   if (admissions_left_ == 0 || now.mono >= look_at_) look(now);
-  if (!refusing_) {
+  if (percent_ < kRefusedFromPercent) {
     --admissions_left_;
     return true;
   }
@@ -74,12 +88,13 @@ void DelayLimit::look(Now now) {
     if (other != this && other->peak_at_ > now.wall && (largest == nullptr || other->peak_bytes_ > largest->peak_bytes_))
       largest = other;
   const std::set<WallTime> times{now.wall, peak_at_, largest != nullptr ? largest->peak_at_ : now.wall};
-  refusing_ = std::ranges::any_of(times, [&](WallTime at) { return near_limit_at(at, now); });
+  percent_ = 0;
+  for (const WallTime at : times) percent_ = std::max(percent_, percent_at(at, now));
   admissions_left_ = std::clamp<std::uint64_t>(node.bytes_max / 1'000 / kDelayBytes / (channels + 1), 1, 1'000);
   look_at_ = now.mono + kSecond;
 }
 
-bool DelayLimit::near_limit_at(WallTime at, Now now) const {
+std::uint64_t DelayLimit::percent_at(WallTime at, Now now) const {
   GapUse node = shared_.gap_budget.use();
   const Loads loads = forecast(at, node, now);
   const std::uint64_t allowance = node.bytes_max / kSmallTopicsParts;
@@ -92,7 +107,9 @@ bool DelayLimit::near_limit_at(WallTime at, Now now) const {
       of_small_topics += other->peak_bytes_;  // One that has used it up lies just above it.
   }
   if (of_small_topics >= allowance) node.largest_bytes = 0;  // It is judged like the largest holder.
-  return std::ranges::any_of(loads, [&](const auto& each) { return percent_used(each.second, node) >= kRefusedFromPercent; });
+  std::uint64_t highest = 0;
+  for (const auto& [name, load] : loads) highest = std::max(highest, percent_used(load, node));
+  return highest;
 }
 
 DelayLimit::Loads DelayLimit::forecast_peak(GapUse& node, Now now) {
@@ -119,15 +136,30 @@ DelayLimit::Loads DelayLimit::forecast(WallTime at, GapUse& node, Now now) const
   for (const auto& [name, lane] : topic_.lanes()) {
     if (lane->in_memory()) continue;
     const Channel& channel = lane->channel();
-    // After a start, a Channel knows its finished ranges before it has met the delayed messages between them again.
-    GapLoad known = channel.gap_load();
-    const std::uint64_t unmet = channel.furthest() + 1 - channel.cursor();
-    known.deferred_runs = std::clamp(ranges_behind_delays(known), known.deferred_runs, known.deferred_runs + blocks_of(unmet));
-    add(name, channel.ack_floor(), channel.furthest(), channel.gap_load(), known);
+    add(name, channel.ack_floor(), channel.furthest(), channel.gap_load(), with_unmet_delays(*lane, now));
   }
   for (const auto& [name, entry] : topic_.provisional.entries()) add_future(name, topic_.retention.view_floor(entry.start));
   if (loads.empty()) add_future({}, topic_.routed_through());
   return loads;
+}
+
+// After a start or a cancel, a Channel has finished ranges ahead of its cursor, and has yet to meet the messages between them.
+GapLoad DelayLimit::with_unmet_delays(const ChannelLane& lane, Now now) const {
+  const Channel& channel = lane.channel();
+  GapLoad load = channel.gap_load();
+  const Position met = channel.cursor() - 1, furthest = channel.furthest();
+  if (met == furthest) return load;
+  const auto delayed_after = [&](Position after) {
+    return topic_.deferred.count_after(after, lane.finished_early, now).messages;
+  };
+  const std::uint64_t unfinished = channel.unmet(*topic_.log());
+  const std::uint64_t from_cursor = delayed_after(met);
+  const std::uint64_t delayed = std::min(unfinished, from_cursor - std::min(from_cursor, delayed_after(furthest)));
+  load.ranges += std::min(delayed, unfinished - delayed);
+  const std::uint64_t unbroken = delayed / shared_.channel_settings.deferred_run;
+  load.deferred_runs = std::clamp(ranges_behind_delays(load), load.deferred_runs + unbroken,
+                                  load.deferred_runs + std::max(unbroken, blocks_of(furthest - met)));
+  return load;
 }
 
 GapLoad DelayLimit::with_delays_behind(Position reached, GapLoad load, Now now) const {

@@ -1,7 +1,7 @@
 // Keeps long delays from stopping a Topic's Channels. Each delayed message between finished ones is a gap until it is due, and a
 // Channel at its GapLimit delivers nothing new. Near that limit, a Topic that declares max_defer_seconds refuses further delays.
 //
-//  I1 Only delayed publishes are refused, and nothing is dropped.
+//  I1 Nothing is dropped. Delayed publishes are refused first. Cancels that open a gap are refused later, in every Topic.
 //  I2 The delayed messages that a Channel has yet to reach count too, or it would stop while it catches up.
 //  I3 So do the gaps that will open when delays come due out of order, also those of other Topics at that time. Delays from
 //     before the start are part of this once the statistics have read them, which the first delayed publish sets off.
@@ -18,16 +18,20 @@ namespace rq::queue {
 
 class DelayLimit {
  public:
-  static constexpr std::uint64_t kRefusedFromPercent = 90;  // The rest is left for requeues.
+  static constexpr std::uint64_t kRefusedFromPercent = 90, kCancelsRefusedFromPercent = 95;  // The rest is left for requeues.
+  static constexpr const char* kNoRoomForGaps =
+      "a Channel is near its limit on gaps between finished messages; try again when older messages are finished";
 
   DelayLimit(Shared& shared, const Topic& topic);
   ~DelayLimit();
   DelayLimit(const DelayLimit&) = delete;
   DelayLimit& operator=(const DelayLimit&) = delete;
 
-  bool admit(Now now);  // a delayed publish
+  bool admit(Now now);                           // a delayed publish
+  bool admit_gaps(std::uint64_t gaps, Now now);  // that a cancel would open in a Channel
   void on_published(storage::Range positions, WallTime due, Now now);
   void on_read(Position position, WallTime due, Now now);  // one from before the start
+  void forget_all();                                       // They will be read again.
   void add_stats(TopicStats& stats, Now now);
 
  private:
@@ -35,11 +39,12 @@ class DelayLimit {
   using Loads = std::map<std::string_view, GapLoad>;
   bool applies() const;
   Loads forecast(WallTime at, GapUse& node, Now now) const;  // It puts them into `node` in place of the present ones.
+  GapLoad with_unmet_delays(const ChannelLane& lane, Now now) const;
   GapLoad with_delays_behind(Position reached, GapLoad load, Now now) const;
   GapLoad at_time(WallTime at, Position floor, GapLoad load, Now now) const;
   Loads forecast_peak(GapUse& node, Now now);
   std::uint64_t percent_used(const GapLoad& load, const GapUse& node) const;
-  bool near_limit_at(WallTime at, Now now) const;
+  std::uint64_t percent_at(WallTime at, Now now) const;  // of the Channel that is nearest to its limit
   void look(Now now);
 
   Shared& shared_;
@@ -48,8 +53,8 @@ class DelayLimit {
   DueOrder::Series published_, read_;
   WallTime peak_at_{};
   std::uint64_t peak_bytes_ = 0;
-  bool listed_ = false;  // in Shared::large_forecasts
-  bool refusing_ = false;
+  bool listed_ = false;                // in Shared::large_forecasts
+  std::uint64_t percent_ = 0;          // the highest that the last look has found
   std::uint64_t admissions_left_ = 0;  // until the next look
   Instant look_at_{}, warn_at_{};
 };

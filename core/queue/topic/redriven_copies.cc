@@ -1,11 +1,15 @@
 #include "core/queue/topic/redriven_copies.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "core/base/json_writer.h"
 #include "core/queue/topic/topic.h"
 
 namespace rq::queue {
+namespace {
+bool is_chosen(const storage::RedrivenRun& run) { return run.channel == storage::kNoChannel; }
+}  // namespace
 
 void RedrivenCopies::load(const std::string& file) {
   const auto runs = storage::decode_redriven(bytes_of(file));
@@ -32,18 +36,58 @@ bool RedrivenCopies::check_loaded() {
 void RedrivenCopies::add(storage::Range positions) {
   positions_.insert(positions);
   topic_.limit.on_changed(positions);
-  if (positions_.range_count() > storage::kRedrivenRunsMax) forget_through(positions_.front().last);
+}
+
+void RedrivenCopies::insert(storage::RedrivenRun run) {
+  const auto joins = [](const storage::RedrivenRun& a, const storage::RedrivenRun& b) {
+    return a.channel == b.channel && a.positions.last + 1 == b.positions.first;
+  };
+  auto at = std::ranges::partition_point(runs_, [&](const auto& each) { return each.positions.last < run.positions.first; });
+  RQ_CHECK(at == runs_.end() || run.positions.last < at->positions.first);
+  if (at != runs_.begin() && joins(*std::prev(at), run)) {
+    run.positions.first = std::prev(at)->positions.first;
+    at = runs_.erase(std::prev(at));
+  }
+  if (at != runs_.end() && joins(run, *at)) {
+    at->positions.first = run.positions.first;
+  } else {
+    runs_.insert(at, std::move(run));
+  }
+  unsaved_ = true;
+  topic_.mark();
+}
+
+void RedrivenCopies::forget_runs(auto is_forgotten) {
+  if (std::erase_if(runs_, is_forgotten) == 0) return;
+  positions_ = {};
+  for (const storage::RedrivenRun& run : runs_) positions_.insert(run.positions);
 }
 
 void RedrivenCopies::save(storage::RedrivenRun run) {
-  if (!runs_.empty() && runs_.back().channel == run.channel && runs_.back().positions.last + 1 == run.positions.first) {
-    run.positions.first = runs_.back().positions.first;
-    runs_.pop_back();
+  insert(std::move(run));
+  if (runs_.size() - static_cast<std::size_t>(std::ranges::count_if(runs_, is_chosen)) <= storage::kRedrivenRunsMax) return;
+  const Position oldest = std::ranges::find_if_not(runs_, is_chosen)->positions.first;
+  forget_runs([oldest](const storage::RedrivenRun& each) { return each.positions.first == oldest; });
+}
+
+// The runs below the unrouted boundary are of no use any more, like all letters there.
+bool RedrivenCopies::has_room_for(std::span<const MessageMeta> chosen) {
+  const Position boundary = topic_.manifest->unrouted_from.value_or(0);
+  forget_runs([boundary](const storage::RedrivenRun& run) { return is_chosen(run) && run.positions.last < boundary; });
+  std::ptrdiff_t added = 0;
+  Position previous = boundary - 1;
+  for (const MessageMeta& letter : chosen) {
+    if (std::exchange(previous, letter.position) + 1 != letter.position && !positions_.contains(letter.position - 1)) ++added;
+    if (positions_.contains(letter.position + 1)) --added;
   }
-  runs_.push_back(std::move(run));
-  if (runs_.size() > storage::kRedrivenRunsMax) forget_through(runs_.front().positions.last);
-  unsaved_ = true;
-  topic_.mark();
+  return added <= 0 || std::cmp_less_equal(std::ranges::count_if(runs_, is_chosen) + added, storage::kChosenRunsMax);
+}
+
+void RedrivenCopies::save_chosen(std::span<const MessageMeta> chosen) {
+  for (const MessageMeta& letter : chosen) {
+    add({letter.position, letter.position});
+    insert({std::string(storage::kNoChannel), {letter.position, letter.position}, letter.id});
+  }
 }
 
 void RedrivenCopies::forget_through(Position through) {
@@ -105,7 +149,8 @@ std::uint64_t RedrivenCopies::tail_bytes() const {
   if (runs_.empty() || !topic_.live() || topic_.disk() == nullptr) return 0;
   storage::TopicLog& log = *topic_.disk();
   Position first = log.next_position();
-  for (auto run = runs_.rbegin(); run != runs_.rend() && run->positions.last + 1 == first; ++run) first = run->positions.first;
+  for (auto run = runs_.rbegin(); run != runs_.rend() && run->positions.last + 1 == first && !is_chosen(*run); ++run)
+    first = run->positions.first;
   if (first == log.next_position()) return 0;
   if (log.active_messages() > 0 && first >= log.active().first_position)
     return log.bytes_before(log.next_position()).value() - log.bytes_before(first).value();

@@ -1,12 +1,14 @@
 // The positions of a Topic's log that a redrive has written for one Channel. Every other Channel treats them as finished, also if
-// it is provisional, created later or rewound. In a dead-letter Topic they are the letters that were redriven ahead of older
-// ones, and those are kept in memory only.
+// it is provisional, created later or rewound. In a dead-letter Topic they are the *chosen* letters, which were redriven or
+// purged by their ids ahead of older ones, and belong to no Channel.
 //
 //  I1 A copy is saved once it is durable. A start trusts a saved run only if the log has the saved id at its position.
 //  I2 Forgetting a run, with a lost file or beyond storage::kRedrivenRunsMax, costs duplicates and loses nothing.
+//  I3 A chosen letter is not forgotten while it is in the backlog. Beyond storage::kChosenRunsMax, the choice is refused.
 #pragma once
 
 #include <cstdint>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -21,11 +23,14 @@ class RedrivenCopies {
 
   void load(const std::string& file);
   void add(storage::Range positions);
-  void save(storage::RedrivenRun run);  // Its positions were added before.
+  void save(storage::RedrivenRun run);                     // Its positions were added before.
+  bool has_room_for(std::span<const MessageMeta> chosen);  // They ascend.
+  void save_chosen(std::span<const MessageMeta> chosen);
   void forget_through(Position through);
   void pump();
   void on_written(const storage::Script& script);
-  void retry();  // Writes the file again if that has failed.
+  void retry();                            // Writes the file again if that has failed.
+  bool failed() const { return failed_; }  // The last write has.
   bool settled() const { return unchecked_.empty() && !unsaved_ && !writing_; }
 
   const storage::PositionSet& positions() const { return positions_; }
@@ -37,6 +42,8 @@ class RedrivenCopies {
 
  private:
   bool check_loaded();
+  void insert(storage::RedrivenRun run);
+  void forget_runs(auto is_forgotten);
   void warn(std::string_view reason);
 
   Shared& shared_;

@@ -139,6 +139,13 @@ ChannelLane& Topic::replace_lane(const storage::ChannelImage& image) {
   dispatcher.drop_fetches(old);
   dispatcher.unmark(old);
   const Outcomes outcomes = old.outcomes;
+  // Only the log says which of the delays that the Channel had finished early are back.
+  if (!old.finished_early.empty()) {
+    deferred = {};
+    deferred.unread = {1, log_->written()};
+    delays.forget_all();
+    for (const auto& [name, lane] : lanes_) lane->finished_early = {};
+  }
   lanes_.erase(image.name);
   ChannelLane& replacement = add_lane(image, false);
   replacement.outcomes = outcomes;
@@ -177,6 +184,11 @@ void Topic::note_deferred(storage::Range positions, Now now) {
   deferred.add(positions, due, now);
   due_sample.add(positions.last, due.wall);
   delays.on_published(positions, due.wall, now);
+}
+
+void Topic::forget_due(Now now) {
+  deferred.forget_due(now);
+  for (const auto& [name, lane] : lanes_) lane->finished_early.forget_due(now);
 }
 
 void Topic::begin_deletion() {

@@ -88,6 +88,7 @@ class Topic {
   std::uint64_t unrouted_depth() const;
   void note_pause() { paused_at_ = log_->written(); }
   void note_deferred(storage::Range positions, Now now);  // they have just been appended, and share their due time
+  void forget_due(Now now);                               // in its own tally of deferred messages, and in those of its Channels
 
   // --- the turn
   void mark() { shared_.dirty.add(dirty_); }  // has something to do

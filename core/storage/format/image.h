@@ -82,6 +82,7 @@ struct TopicImage : Manifest {
 struct BrokerImage {
   std::uint64_t node_id = 0;
   std::uint64_t next_sequence = 1;      // first sequence not covered by any durable reservation
+  std::uint64_t found_sequence = 1;     // the same, before this opening has raised it
   std::uint64_t registry_revision = 0;  // already raised and stored by this opening
   std::uint32_t active_writer_level = 1;
   std::uint32_t minimum_reader_level = 1;

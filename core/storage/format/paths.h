@@ -32,6 +32,7 @@ class DataPaths {
   std::string operations() const { return in_root("management-operations.json"); }
   std::string histories() const { return in_root("histories.json"); }
   std::string letter_origins() const { return in_root("dead-letters.origins"); }
+  std::string letter_errors() const { return in_root("dead-letters.errors"); }
   std::string topics() const { return in_root("topics"); }
   std::string outbox() const { return in_root("dlq-outbox"); }
   std::string audit() const { return in_root("audit"); }

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <map>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "core/storage/format/format_files.h"
@@ -28,8 +29,11 @@ struct RedrivenRun {
   MessageId last_id = 0;
   bool operator==(const RedrivenRun&) const = default;
 };
-inline constexpr std::size_t kRedrivenRunsMax = 4'096;
-inline constexpr std::uint64_t kRedrivenBytesMax = 256 * kRedrivenRunsMax;
+// No Channel has this name, so its runs belong to none. They are letters that were purged or redriven ahead of older ones.
+inline constexpr std::string_view kNoChannel = "#";
+// Versions before 0.14.0 ignore a file that is larger than 256 bytes for each of kRedrivenRunsMax, and list those letters again.
+inline constexpr std::size_t kRedrivenRunsMax = 4'096, kChosenRunsMax = 16'384;
+inline constexpr std::uint64_t kRedrivenBytesMax = 256 * (kRedrivenRunsMax + kChosenRunsMax);
 // The runs ascend. The file has a checksum, because a wrong position would hide a message from a new Channel.
 std::string encode_redriven(const std::vector<RedrivenRun>& runs);
 Decoded<std::vector<RedrivenRun>> decode_redriven(ConstBuf content);

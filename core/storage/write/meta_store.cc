@@ -4,12 +4,14 @@
 
 namespace rq::storage {
 
-MetaStore::MetaStore(io::Host& host, ScriptRetries& retries, std::string path, const BrokerMeta& stored)
+MetaStore::MetaStore(io::Host& host, ScriptRetries& retries, std::string path, const BrokerMeta& stored,
+                     std::uint64_t found_sequence)
     : host_(host),
       retries_(retries),
       path_(std::move(path)),
       node_id_(stored.node_id),
       journal_epoch_(stored.journal_epoch),
+      found_(found_sequence),
       first_(stored.next_sequence),
       next_(stored.next_sequence),
       reserved_(stored.next_sequence),

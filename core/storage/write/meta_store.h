@@ -15,13 +15,15 @@ namespace rq::storage {
 
 class MetaStore {
  public:
-  MetaStore(io::Host& host, ScriptRetries& retries, std::string path, const BrokerMeta& stored);
+  // `found_sequence` is the next one before the start has raised it to that of `stored`.
+  MetaStore(io::Host& host, ScriptRetries& retries, std::string path, const BrokerMeta& stored, std::uint64_t found_sequence);
 
   enum class Ids { ok, wait, exhausted };
   // Takes `count` consecutive ids; `first` is the first one. wait: a block is being reserved, try again when moved().
   Ids take(std::uint64_t count, MessageId& first);
   MessageId newest_id() const { return node_id_ << 48 | (next_ - 1); }  // every later id is higher
   MessageId newest_id_at_start() const { return node_id_ << 48 | (first_ - 1); }
+  MessageId newest_id_found() const { return node_id_ << 48 | (found_ - 1); }  // The start has skipped the ids behind it.
   void bump_revision() { ++revision_wanted_; }
   std::uint64_t revision() const { return revision_stored_; }
   std::uint64_t revision_wanted() const { return revision_wanted_; }  // above revision() while a change is not stored
@@ -38,7 +40,7 @@ class MetaStore {
   ScriptRetries& retries_;
   std::string path_;
   std::uint64_t node_id_, journal_epoch_;
-  std::uint64_t first_;           // as found at start
+  std::uint64_t found_, first_;   // before and after the start has raised the next sequence
   std::uint64_t next_;            // next sequence to give out
   std::uint64_t reserved_;        // durable exclusive end
   std::uint64_t reserve_wanted_;  // exclusive end to store

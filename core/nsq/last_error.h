@@ -1,0 +1,23 @@
+// The text that a consumer may add to a REQ or a REJ, if it has negotiated `reject`. It says why the delivery has failed.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "core/base/utf8.h"
+
+namespace rq::nsq {
+
+inline constexpr std::size_t kLastErrorBytesMax = 256;
+
+// One line of valid UTF-8 without control characters, cut between characters. A second call changes nothing.
+inline std::string last_error_text(std::string_view bytes) {
+  std::string text = escaped_controls(bytes.substr(0, 2 * kLastErrorBytesMax));
+  if (text.size() <= kLastErrorBytesMax) return text;
+  std::size_t end = kLastErrorBytesMax;
+  while ((static_cast<unsigned char>(text[end]) & 0xc0) == 0x80) --end;
+  text.resize(end);
+  return text;
+}
+
+}  // namespace rq::nsq
