@@ -174,6 +174,7 @@ void Forwarder::forward(Exchange& exchange, Now now) {
   if (exchange.route == HttpRoute::only_broker || (exchange.route != HttpRoute::publish && !exchange.safe))
     exchange.caller = server_.peer(exchange.id);
   if (server_.request(exchange.id).has_body()) exchange.body = server_.body(exchange.id);
+  if (exchange.route == HttpRoute::cancel) return forward_cancel(exchange, now);
   const Inventory::Brokers& all = inventory_.all();
   if (exchange.route == HttpRoute::publish && limits_.message_bytes_max > 0 &&
       has_long_message(exchange.target, exchange.body.bytes(), limits_.message_bytes_max))
@@ -193,6 +194,21 @@ void Forwarder::forward(Exchange& exchange, Now now) {
     exchange.results.push_back(
         {.broker = fmt::format("{} of {} brokers", inventory_.missing(), all.size() + inventory_.missing()),
          .failure = "not listed by discovery"});
+}
+
+void Forwarder::forward_cancel(Exchange& exchange, Now now) {
+  auto plan = plan_cancel(exchange.target, inventory_);
+  if (!plan) return respond(exchange, std::move(plan.error()));
+  const auto is_busy = [this](const CancelPlan::Part& part) {
+    return balancer_.leases(Port::http).of(part.broker) >= kAttemptsPerBrokerMax;
+  };
+  if (std::ranges::any_of(plan->parts, is_busy)) return refuse(exchange, 429, "E_THROTTLED all connections to a broker are busy");
+  exchange.cancel = std::make_unique<CancelPlan>(std::move(*plan));
+  for (const CancelPlan::Part& part : exchange.cancel->parts) {
+    exchange.results.push_back({join_host_port(part.broker.address, part.broker.http_port)});
+    start_attempt(exchange, part.broker, true, now);
+  }
+  conclude_fan_out(exchange);
 }
 
 // --- its response
@@ -232,7 +248,9 @@ void Forwarder::log_caller(const Exchange& exchange) const {
   for (const std::string_view key : {"topic", "channel", "id"})
     if (const std::string* value = query ? query->find(key) : nullptr)
       fields += fmt::format(" {}={}", key, json_quoted(value->substr(0, 64)));
-  const bool may_have_changed = !exchange.safe && (exchange.status < 400 || exchange.status == 502);
+  // An application may cancel as often as it publishes, so the log's limit applies to those lines.
+  const bool may_have_changed =
+      !exchange.safe && exchange.route != HttpRoute::cancel && (exchange.status < 400 || exchange.status == 502);
   fields += fmt::format(" status={} peer={}", exchange.status, exchange.caller);
   if (is_denied_publish(exchange)) return host_.log.log(io::Level::warn, "access_denied", fields);
   host_.log.log(io::Level::info, may_have_changed ? kChangeEvent : "admin_forwarded", fields);
@@ -248,6 +266,7 @@ void Forwarder::end(Exchange& exchange) {
   waiting_.erase({exchange.began, exchange.id});
   paused_.erase({exchange.paused_until, exchange.id});
   request_bytes_ -= exchange.charge;
+  gathered_bytes_ -= exchange.results_charge;
   exchange = {};
 }
 

@@ -14,6 +14,7 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -25,6 +26,7 @@
 #include "core/http/client.h"
 #include "core/http/server.h"
 #include "core/proxy/balancer.h"
+#include "core/proxy/cancel_rules.h"
 #include "core/proxy/http_rules.h"
 #include "core/proxy/inventory.h"
 
@@ -95,7 +97,9 @@ class Forwarder {
     std::vector<wire::Producer> tried;
     std::uint32_t unanswered = 0;             // Brokers that received a safe request and did not respond
     std::optional<http::Response> last_word;  // the response if no further Broker can be tried
-    std::vector<BrokerResult> results;        // of HttpRoute::every_broker, in the order of `tried`
+    std::vector<BrokerResult> results;        // of HttpRoute::every_broker and cancel, in the order of `tried`
+    std::unique_ptr<CancelPlan> cancel;
+    std::uint64_t results_charge = 0;
   };
   struct Attempt {
     http::ExchangeId exchange = http::ExchangeId::none;
@@ -112,6 +116,7 @@ class Forwarder {
   std::uint64_t response_bytes() const { return gathered_bytes_ + server_.output_bytes(); }
   void on_bad_body(Exchange& exchange, int status);
   void forward(Exchange& exchange, Now now);
+  void forward_cancel(Exchange& exchange, Now now);
   void refuse(Exchange& exchange, int status, std::string_view text, bool close = false);
   void respond(Exchange& exchange, http::Response response);
   static bool is_denied_publish(const Exchange& exchange);

@@ -91,7 +91,7 @@ void Forwarder::start_attempt(Exchange& exchange, const wire::Producer& broker, 
   http::Call call;
   call.origin.address = join_host_port(broker.address, broker.http_port);
   call.method = request.method;
-  call.target = origin_form(request.target);
+  call.target = exchange.cancel ? exchange.cancel->parts[exchange.tried.size()].target : origin_form(request.target);
   call.headers = end_to_end(request.headers);
   call.headers.add("Via", via_);
   call.body = exchange.body;
@@ -185,8 +185,10 @@ http::Response Forwarder::response_of(const Exchange& exchange, http::CallId cal
 void Forwarder::on_response(Exchange& exchange, std::size_t number, http::Response response, Now now) {
   const wire::Producer& broker = exchange.tried[number];
   if (!exchange.results.empty()) {
-    response.body.resize(std::min<std::size_t>(response.body.size(), kSmallAnswerBytes));
+    if (!exchange.cancel) response.body.resize(std::min<std::size_t>(response.body.size(), kSmallAnswerBytes));
     response.body.shrink_to_fit();
+    exchange.results_charge += response.body.size();
+    gathered_bytes_ += response.body.size();
     exchange.results[number].response = std::move(response);
     return conclude_fan_out(exchange);
   }
@@ -242,7 +244,9 @@ void Forwarder::on_failure(Exchange& exchange, std::size_t number, const http::C
 }
 
 void Forwarder::conclude_fan_out(Exchange& exchange) {
-  if (exchange.calls.empty()) respond(exchange, merge_results(exchange.results));
+  if (!exchange.calls.empty()) return;
+  respond(exchange,
+          exchange.cancel ? merge_cancel(std::move(*exchange.cancel), exchange.results) : merge_results(exchange.results));
 }
 
 }  // namespace rq::proxy

@@ -9,6 +9,7 @@
 #include "core/base/check.h"
 #include "core/base/text.h"
 #include "core/nsq/rejections.h"
+#include "core/wire/cancellation.h"
 #include "core/wire/proxy_status.h"
 
 namespace rq::proxy {
@@ -62,6 +63,7 @@ HttpRoute route_of(std::string_view method, std::string_view path) {
     return HttpRoute::only_broker;
   if (method != "POST") return HttpRoute::any_broker;
   if (path == "/pub" || path == "/mpub") return HttpRoute::publish;
+  if (path == wire::kCancelPath) return HttpRoute::cancel;
   if (path.starts_with("/topic/") || path.starts_with("/channel/")) return HttpRoute::every_broker;
   if (path == "/v1/drain" || path.starts_with("/v1/manage/")) return HttpRoute::only_broker;
   return HttpRoute::any_broker;

@@ -20,6 +20,7 @@ enum class HttpRoute : std::uint8_t {
   publish,       // to one Broker, or to another after a rejection
   any_broker,    // to one Broker
   every_broker,  // Topic and Channel administration
+  cancel,        // to the Brokers that its ids name (cancel_rules.h)
   only_broker,   // concerns one particular Broker, so it is forwarded only if there is no other
 };
 

@@ -44,6 +44,11 @@ Instant Inventory::confirmed_at(const wire::Producer& broker) const {
   return lost == lost_.end() ? confirmed_at_ : lost->confirmed_at;
 }
 
+bool Inventory::rules_out(std::uint64_t node_id) const {
+  const auto has_it = [node_id](const Lost& lost) { return lost.broker.node_id == node_id; };
+  return !stale_ && expected_ > 0 && missing() == 0 && std::ranges::none_of(lost_, has_it);
+}
+
 Inventory::Brokers Inventory::recall_lost() {
   Brokers brokers;
   for (const Lost& lost : lost_) {
