@@ -2,6 +2,7 @@
 #include <cstdlib>
 #include <string>
 
+#include "core/storage/format/error_records.h"
 #include "core/storage/format/management_files.h"
 #include "core/storage/format/manifest.h"
 #include "core/storage/format/origin_records.h"
@@ -44,5 +45,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   std::string origins;
   for (const LetterOrigin& origin : decode_origins(input)) put_origin(origins, origin);
   if (decode_origins(bytes_of(origins)) != decode_origins(input)) std::abort();
+  std::string errors;
+  for (const LetterError& error : decode_errors(input).records) put_error(errors, error);
+  if (const StoredErrors again = decode_errors(bytes_of(errors)); again.damaged || again.records != decode_errors(input).records)
+    std::abort();
   return 0;
 }

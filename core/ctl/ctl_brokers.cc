@@ -8,6 +8,7 @@
 #include "core/base/base64.h"
 #include "core/base/host_port.h"
 #include "core/base/text.h"
+#include "core/ctl/change/cancel.h"
 #include "core/ctl/change/drain.h"
 #include "core/ctl/change/operation.h"
 #include "core/ctl/change/publish.h"
@@ -31,6 +32,7 @@ std::unique_ptr<Task> make_task(Session& session) {
   if (action == Action::users) return std::make_unique<CredentialUse>(session);
   if (action == Action::clients) return std::make_unique<Consumers>(session);
   if (is_survey(action) || action == Action::letters_overview) return std::make_unique<Survey>(session);
+  if (action == Action::cancel) return std::make_unique<Cancel>(session);
   if (is_operation(action)) return std::make_unique<Operation>(session);
   if (action == Action::peek || action == Action::letters_list) return std::make_unique<Peek>(session);
   if (action == Action::publish) return std::make_unique<Publish>(session);

@@ -20,7 +20,7 @@ packages_of() {
     run) packages_of build && unless_found curl curl && unless_found python3 python3 ;;
     python) echo ca-certificates && { python3 -c 'import ensurepip, venv' 2>/dev/null || echo python3 python3-venv; } ;;
     test)
-      packages_of run && packages_of python && echo libgtest-dev librapidcheck-dev openssl && unless_found git git
+      packages_of run && packages_of python && echo libgtest-dev librapidcheck-dev openssl && unless_found git git && unless_found jq jq
       has_pytest || echo python3-pytest
       ;;
     lint) unless_found shellcheck shellcheck && { ! is_debian_12 || echo clang-format-14; } ;;

@@ -5,13 +5,17 @@
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
+#include <array>
+#include <cstdlib>
 #include <iostream>
 #include <utility>
 
 #include "core/base/edit_distance.h"
+#include "core/base/hex.h"
 #include "core/base/quantities.h"
 #include "core/base/text.h"
 #include "core/base/time.h"
+#include "core/ctl/common/id_list.h"
 #include "core/ctl/common/table.h"
 #include "services/rustqueuectl/completion.h"
 #include "services/rustqueuectl/queue_options.h"
@@ -49,6 +53,23 @@ std::vector<std::string> as_meant(std::vector<std::string> arguments) {
   return out;
 }
 
+// The flag of the command, or the global one, that `given` may be a misspelling or the start of. Empty if there is none.
+std::string nearest_flag(const CLI::App* command, std::string_view given) {
+  given = given.substr(0, given.find('='));
+  const std::string wanted = "--" + std::string(given.substr(std::min(given.find_first_not_of('-'), given.size())));
+  std::string nearest;
+  std::size_t least = std::min<std::size_t>(3, wanted.size() / 2);
+  for (; command != nullptr; command = command->get_parent())
+    for (const CLI::Option* option : command->get_options())
+      for (const std::string& name : option->get_lnames()) {
+        const std::string flag = "--" + name;
+        const std::size_t distance =
+            wanted.size() > 4 && flag != wanted && flag.starts_with(wanted) ? 1 : edit_distance(wanted, flag);
+        if (distance < std::exchange(least, std::min(least, distance))) nearest = flag;
+      }
+  return nearest;
+}
+
 // What is wrong, in one line, and where there is help.
 std::string complaint(const CLI::App& app, const CLI::ParseError& error) {
   const CLI::App* command = &app;
@@ -61,7 +82,10 @@ std::string complaint(const CLI::App& app, const CLI::ParseError& error) {
   const auto commands = command->get_subcommands([](const CLI::App*) { return true; });
   const std::vector<std::string> rest = app.remaining(true);
   const auto word = std::ranges::find_if(rest, [](const std::string& each) { return !each.starts_with('-'); });
-  if (!commands.empty() && word == rest.end() && rest.empty()) {
+  const std::string flag = rest.empty() || !rest.front().starts_with('-') ? "" : nearest_flag(command, rest.front());
+  if (!flag.empty() && flag != rest.front()) {
+    out = fmt::format("unknown flag {}; did you mean {}?", ctl::printable(rest.front().substr(0, rest.front().find('='))), flag);
+  } else if (!commands.empty() && word == rest.end() && rest.empty()) {
     out = "a command is missing";
   } else if (!commands.empty() && word != rest.end()) {
     out = fmt::format("unknown command \"{}\"", ctl::printable(*word));
@@ -124,6 +148,7 @@ std::string take(const CtlWords& words, bool terminal, CtlLine& out) {
     command.screen = terminal && command.format == Format::table;
   }
   out.files = words.files;
+  out.ids_from_input = std::ranges::count(words.ids, "-") > 0;
   out.json_log = lower(words.log_format) == "json";
   const std::string wrong = take_cluster_options(words, command);
   return wrong.empty() ? take_queue_options(words, terminal, command) : wrong;
@@ -152,6 +177,34 @@ void warn_of_stray_variables(CtlWords& words) {
   }
 }
 
+std::string take_ids(const std::vector<std::string>& values, CtlLine& out) {
+  if (values.empty()) return {};
+  ctl::IdList list("--id");
+  for (const std::string& value : values)
+    if (value != "-") list.add(value + " ");
+  auto ids = std::move(list).finish();
+  if (!ids) return ids.error();
+  // One letter is asked for as Brokers of every release understand it.
+  if (ids->size() == 1 && !out.ids_from_input && out.command.action != ctl::Action::cancel)
+    out.command.id = hex16(ids->front());
+  else
+    out.command.ids = std::move(*ids);
+  return {};
+}
+
+bool has_command(const CLI::App& app, const std::string& name) {
+  return !app.get_subcommands([&](const CLI::App* each) { return each->get_name() == name; }).empty();
+}
+
+bool names_target(const CLI::App& app, const CtlWords& words) {
+  const auto given = [&](const char* flag) { return app.count(flag) > 0; };
+  const auto set = [](const char* variable) { return std::getenv(variable) != nullptr; };
+  return words.direct || words.proxied || !words.command.broker.empty() || !words.proxies.empty() ||
+         std::ranges::any_of(std::array{"--namespace", "--name", "--context", "--kubeconfig", "--server"}, given) ||
+         std::ranges::any_of(
+             std::array{"KUBECONFIG", "RUSTQUEUE_LOOKUP", "RUSTQUEUE_BROKERS", "RUSTQUEUE_NAMESPACE", "RUSTQUEUE_NAME"}, set);
+}
+
 int refuse(std::string_view why, int status) {
   std::cerr << "Error: " << why << "\n";
   return status;
@@ -170,6 +223,14 @@ std::variant<CtlLine, int> parse_ctl_line(std::string_view program, std::vector<
   app.name(called(program));
   CtlWords words;
   describe_usage(app, words);
+  const auto own_end = std::ranges::find(arguments, "--");
+  if (std::find(arguments.begin(), own_end, "--help-all") == own_end) hide_rare_flags(app);
+  std::replace(arguments.begin(), own_end, std::string("--help-all"), std::string("--help"));
+  if (!arguments.empty() && arguments.front() == "help") {  // It takes any words, which a subcommand of CLI11 does not.
+    arguments.erase(arguments.begin());
+    arguments.emplace_back("--help");
+    if (const std::string& name = arguments.front(); !name.starts_with('-') && !has_command(app, name)) arguments.pop_back();
+  }
   if (arguments.empty()) {
     std::cerr << app.help();
     return 2;
@@ -185,6 +246,11 @@ std::variant<CtlLine, int> parse_ctl_line(std::string_view program, std::vector<
   } catch (const CLI::ParseError& error) {
     return refuse(complaint(app, error), 2);
   }
+  if (app.got_subcommand("help")) {  // behind a global flag, as an alias puts it
+    words.help_for.insert(words.help_for.begin(), "help");
+    return parse_ctl_line(program, words.help_for, terminal);
+  }
+  if (app.got_subcommand("version")) return app.exit(CLI::CallForVersion(app.version(), 0));
   if (!words.shell.empty()) {
     std::cout << completion_script(words.shell);
     return 0;
@@ -201,8 +267,10 @@ std::variant<CtlLine, int> parse_ctl_line(std::string_view program, std::vector<
     command.assign(verbatim.begin() + 1, verbatim.end());
   }
   CtlLine line;
+  line.names_target = names_target(app, words);
   if (const std::string wrong = take_environment(words); !wrong.empty()) return refuse(wrong, 2);
   if (const std::string wrong = take(words, terminal, line); !wrong.empty()) return refuse(wrong, 2);
+  if (const std::string wrong = take_ids(words.ids, line); !wrong.empty()) return refuse(wrong, 1);
   if (const std::string wrong = ctl::check(line.command); !wrong.empty()) return refuse(wrong, 1);
   warn_of_doubtful_times(words);
   warn_of_stray_variables(words);

@@ -32,8 +32,10 @@ struct CtlLine {
   std::string kubeconfig{}, context{};
   std::optional<http::Url> server{};  // instead of these
   SecretFiles files{};
-  NewCredentials generate{};  // instead of the command
-  bool json_log = false;      // of a worker
+  NewCredentials generate{};    // instead of the command
+  bool ids_from_input = false;  // Standard input has further ids for `command.ids`.
+  bool names_target = false;    // A flag or a variable says something about the cluster, if only with an empty value.
+  bool json_log = false;        // of a worker
 };
 
 // What was asked for, or the exit status of a process that has said all it was to say: 0 after --help, 2 after wrong use.

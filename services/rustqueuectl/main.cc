@@ -15,6 +15,8 @@
 #include "services/rustqueuectl/command_line.h"
 #include "services/rustqueuectl/completion.h"
 #include "services/rustqueuectl/credentials.h"
+#include "services/rustqueuectl/input_ids.h"
+#include "services/rustqueuectl/local_cluster.h"
 #include "services/rustqueuectl/new_credentials.h"
 #include "services/rustqueuectl/real_terminal.h"
 
@@ -38,6 +40,32 @@ tl::expected<kube::Config, std::string> find_cluster(const service::CtlLine& lin
   return service::find_kube_config(sources);
 }
 
+bool lacks_kubeconfig(const tl::expected<kube::Config, std::string>& found) {
+  return !found && found.error().starts_with("no Kubernetes");
+}
+
+std::string advice_without_kubernetes(const ctl::Command& command) {
+  const std::vector<std::string> local =
+      ctl::asks_brokers(command.action) ? service::local_cluster_flags() : std::vector<std::string>();
+  std::string advice = "; without Kubernetes, use --brokers, --lookup or RUSTQUEUE_LOOKUP";
+  if (!command.broker.empty()) advice += " (--broker only chooses among the Brokers that those name)";
+  return local.empty() ? advice : advice + "; for the one on this machine, add " + local[0] + " " + local[1];
+}
+
+// A guess can only show the wrong cluster, so no command that changes anything makes one.
+std::variant<service::CtlLine, int> parse(std::string_view called, std::vector<std::string> arguments, bool terminal) {
+  auto parsed = service::parse_ctl_line(called, arguments, terminal);
+  const auto* line = std::get_if<service::CtlLine>(&parsed);
+  if (line == nullptr || line->names_target || !ctl::on_kubernetes(line->command) ||
+      !ctl::only_reads_brokers(line->command.action) || !lacks_kubeconfig(find_cluster(*line)))
+    return parsed;
+  const std::vector<std::string> local = service::local_cluster_flags();
+  if (local.empty()) return parsed;
+  print(stderr, "There is no kubeconfig, so this uses " + local[0] + " " + local[1] + ".\n");
+  arguments.insert(arguments.begin(), local.begin(), local.end());
+  return service::parse_ctl_line(called, std::move(arguments), terminal);
+}
+
 std::string host_name() {
   std::array<char, 256> name{};
   return ::gethostname(name.data(), name.size() - 1) == 0 ? name.data() : "";
@@ -52,15 +80,15 @@ tl::expected<ctl::Ctl*, std::string> make(const service::CtlLine& line) {
   kube::Config config;
   if (ctl::on_kubernetes(command)) {
     auto found = find_cluster(line);
-    if (!found)
-      return tl::unexpected(found.error() + (found.error().starts_with("no Kubernetes")
-                                                 ? "; without Kubernetes, use --brokers, --lookup or RUSTQUEUE_LOOKUP"
-                                                 : ""));
+    if (!found) return tl::unexpected(found.error() + (lacks_kubeconfig(found) ? advice_without_kubernetes(command) : ""));
     config = std::move(*found);
     if (!line.name_space_given) command.name_space = config.name_space;
     if (const std::string wrong = ctl::check(command); !wrong.empty()) return tl::unexpected("the kubeconfig's " + wrong);
     command.in_pod = config.token_file.starts_with(service::KubeSources{}.pod_account);
   }
+  if (line.ids_from_input)
+    if (std::string wrong = service::add_ids_of_standard_input(*command.ids); !wrong.empty())
+      return tl::unexpected(std::move(wrong));
   config.user_agent = "rustqueuectl/" RQ_VERSION;
   g_ports = &service::real_ports({.log = {.program = "rustqueuectl", .fd = STDERR_FILENO}});
   return new ctl::Ctl(g_ports->host(), std::move(config), std::move(command));
@@ -87,7 +115,7 @@ int run(const service::CtlLine& line) {
 // The first column of what a command prints, without its heading; nothing of one that takes too long for somebody who types.
 std::set<std::string> names_from(const std::vector<std::string>& arguments) {
   constexpr int kSecondsMax = 3;
-  const auto line = service::parse_ctl_line("rustqueuectl", arguments, false);
+  const auto line = parse("rustqueuectl", arguments, false);
   const auto program =
       std::holds_alternative<int>(line) ? tl::unexpected<std::string>("") : make(std::get<service::CtlLine>(line));
   if (!program) return {};
@@ -122,7 +150,7 @@ int run(int argc, char** argv) {
   // kubectl looks for a program of this name when it completes `kubectl rustqueue`.
   if (called.ends_with("kubectl_complete-rustqueue")) return complete(arguments);
   if (!arguments.empty() && arguments.front() == "__complete") return complete({arguments.begin() + 1, arguments.end()});
-  const auto line = service::parse_ctl_line(called, std::move(arguments), ::isatty(STDOUT_FILENO) == 1);
+  const auto line = parse(called, std::move(arguments), ::isatty(STDOUT_FILENO) == 1);
   if (const int* status = std::get_if<int>(&line)) return *status;
   return run(std::get<service::CtlLine>(line));
 }

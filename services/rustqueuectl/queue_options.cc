@@ -214,7 +214,7 @@ std::string take_queue_options(const CtlWords& words, bool terminal, ctl::Comman
       return "name a TOPIC and a CHANNEL to see their dead letters";
     command.action = Action::letters_overview;
   }
-  if (command.raw && terminal) return "--raw would write control characters to the terminal; redirect the output";
+  command.raw_to_terminal = command.raw && terminal;
   if (command.raw && command.format == ctl::Format::json) return "--raw cannot be combined with -o json";
   command.state = lower(command.state) == "in-flight" ? "in_flight" : lower(command.state);
   if (!words.message.empty()) command.message = words.message;
@@ -240,8 +240,9 @@ std::string take_queue_options(const CtlWords& words, bool terminal, ctl::Comman
   command.limit = values.number(tails ? "--count" : "--limit", words.limit, 1)
                       .value_or(tails || words.all || command.action == Action::letters_redrive ? UINT64_MAX : 20);
   const bool brief = command.format == ctl::Format::table && !command.raw && command.id.empty();
-  command.body_bytes =
-      std::min(values.number("--body-bytes", words.body_bytes, 0).value_or(brief ? 200 : UINT64_MAX), ctl::kMessageBytesMax);
+  const std::uint64_t brief_bytes = command.action == Action::letters_list ? 60 : 200;  // Further columns follow a letter's.
+  command.body_bytes = std::min(values.number("--body-bytes", words.body_bytes, 0).value_or(brief ? brief_bytes : UINT64_MAX),
+                                ctl::kMessageBytesMax);
   const bool one_as_json = command.format == ctl::Format::json && !command.id.empty();
   if (command.action == Action::find && !words.body && !command.raw && !one_as_json) command.body_bytes = 0;
 

@@ -66,6 +66,14 @@ class QueueUsage {
     add_raw(find);
   }
 
+  void add_cancel() {
+    CLI::App* cancel = on_topic(&app_, "cancel", Action::cancel, "Finish messages by their ids, so that they are not delivered",
+                                "cancel reminders --id 0001000000000038\ncancel reminders mail --id - < ids.txt");
+    value(cancel, "CHANNEL", command_.channel, "Name of the Channel (default: all)", "");
+    add_ids(cancel, "Id of a message, as pub -o json or peek shows it")->required();
+    add_wait(cancel);
+  }
+
   void add_consume() {
     CLI::App* consume = usage_.command(
         &app_, "consume", Action::consume, "Run a command for each message, or post it to a URL; a failure requeues it",
@@ -100,8 +108,9 @@ class QueueUsage {
   }
 
   void add_topic() {
-    CLI::App* topic = group("topic", "Create, configure, pause, empty or delete a Topic on all Brokers",
+    CLI::App* topic = group("topic", "List, create, configure, pause, empty or delete Topics on all Brokers",
                             "topic create prices --ttl 30s\ntopic pause orders\ntopic delete trial --yes");
+    add_topics(usage_, topic, "list", "topic list", words_);
     add_policy(change(topic, "create", Action::create, "Create a Topic on every Broker",
                       "topic create orders\ntopic create prices --ttl 30s"));
     add_policy(change(topic, "configure", Action::configure, "Set a Topic's delivery policy",
@@ -135,21 +144,24 @@ class QueueUsage {
   void add_dead_letters() {
     CLI::App* letters = group("dead-letters", "List, redrive or purge a Channel's dead letters",
                               "dead-letters list orders billing\ndead-letters redrive orders billing");
-    CLI::App* list = usage_.command(
-        letters, "list", Action::letters_list, "Show dead letters and their cause, oldest first, without consuming them",
-        "dead-letters list                  # the Channels that have dead letters\n"
-        "dead-letters list orders billing\ndead-letters list orders billing --all -o json > letters.json");
+    CLI::App* list =
+        usage_.command(letters, "list", Action::letters_list,
+                       "Show dead letters with their cause and last error, oldest first, without consuming them",
+                       "dead-letters list                  # the Channels that have dead letters\n"
+                       "dead-letters list orders billing\ndead-letters list orders billing --all -o json > letters.json");
     add_filter(list);
     CLI::App* redrive = with_channel(
         change(letters, "redrive", Action::letters_redrive, "Move the present dead letters back, to this Channel only",
                "dead-letters redrive orders billing\ndead-letters redrive orders billing --id 0001000000000038"));
-    CLI::App* purge = with_channel(
-        change(letters, "purge", Action::letters_purge, "Discard the present dead letters", "dead-letters purge orders billing"));
+    CLI::App* purge =
+        with_channel(change(letters, "purge", Action::letters_purge, "Discard the present dead letters",
+                            "dead-letters purge orders billing\ndead-letters purge orders billing --id - --yes < ids.txt"));
     add_listing(list);
     add_up_to(redrive);
-    value(redrive, "--id", command_.id, "Redrive only the letter with this id, as list shows it", "ID")->excludes("--up-to");
+    add_ids(redrive, "Redrive only the letter with this id or first id")->excludes("--up-to");
     value(redrive, "--limit", words_.limit, "Redrive at most this many letters", "N")->excludes("--id");
     add_up_to(purge);
+    add_ids(purge, "Discard only the letter with this id or first id")->excludes("--up-to");
     purge->add_flag("--with-refused", command_.with_refused, "Also discard the messages that could not be stored as letters");
     for (CLI::App* each : {list, redrive, purge})
       value(each, "--via", command_.via, "Channel of the dead-letter Topic that holds the letters, if it has Channels", "NAME");
@@ -205,8 +217,17 @@ class QueueUsage {
   CLI::App* change(CLI::App* parent, const char* name, Action action, const char* what, const std::string& examples) {
     CLI::App* out = on_topic(parent, name, action, what, examples);
     out->add_flag("-y,--yes", command_.yes, "Do not ask before messages are discarded or delivered again");
-    out->add_flag("--wait{10m}", words_.wait, "Wait for unreachable Brokers, up to 10m or --wait=TIME");
+    add_wait(out);
     return out;
+  }
+  void add_wait(CLI::App* to) {
+    to->add_flag("--wait{10m}", words_.wait, "Wait for unreachable Brokers, up to 10m or --wait=TIME");
+  }
+  CLI::Option* add_ids(CLI::App* to, const std::string& what) {
+    return to->add_option("--id", words_.ids, what + "; repeat it for several, or give - to read them from standard input")
+        ->type_name("ID")
+        ->allow_extra_args(false)
+        ->check(not_blank());
   }
   void add_policy(CLI::App* to) {
     CLI::Option* ttl = value(to, "--ttl", words_.ttl, "Discard messages at this age, such as 30s", "TIME");
@@ -217,14 +238,15 @@ class QueueUsage {
           "TAILS");
   }
   void add_raw(CLI::App* to) {
-    to->add_flag("--raw", command_.raw, "Print only the bodies, unescaped, each with a line end; not to a terminal");
+    to->add_flag("--raw", command_.raw,
+                 "Print only the bodies, each with a line end; a terminal gets control characters escaped");
   }
   void add_listing(CLI::App* to) {
     value(to, "--id", command_.id, "Show only the message with this id", "ID");
     CLI::Option* limit = value(to, "--limit", words_.limit, "Show at most this many messages (default: 20)", "N");
     to->add_flag("--all", words_.all, "Show all messages")->excludes(limit);
-    value(to, "--body-bytes", words_.body_bytes, "Show at most this much of each body (default: 200 in a table, otherwise all)",
-          "N");
+    value(to, "--body-bytes", words_.body_bytes,
+          "Show at most this much of each body (default: its start in a table, otherwise all)", "N");
     add_raw(to);
   }
 
@@ -242,6 +264,7 @@ void add_queue_commands(UsageBuilder& usage, CLI::App& app, CtlWords& words) {
   queue.add_doctor();
   queue.add_messages();
   queue.add_find();
+  queue.add_cancel();
   queue.add_consume();
   queue.add_topic();
   queue.add_channel();

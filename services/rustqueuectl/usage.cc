@@ -2,6 +2,9 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <utility>
+
 #include "services/rustqueuectl/help_format.h"
 #include "services/rustqueuectl/usage_builder.h"
 
@@ -55,7 +58,6 @@ void add_users(UsageBuilder& usage, CLI::App& app, NewCredentials& asked) {
     return CLI::Validator([defect_of](std::string& value) { return std::string(defect_of(value)); }, "");
   };
   CLI::App* user = app.add_subcommand("new-user", "Write NAME.secret and NAME.token, and print an entry for the users file");
-  user->group("Commands");
   user->add_option("NAME", asked.user.name, "Name of the user")->type_name("")->required()->check(by(&users::defect_of_name));
   const auto grants = [&](const char* flag, std::vector<std::string>& list, const char* what) {
     return user->add_option(flag, list, what)->type_name("LIST")->delimiter(',')->allow_extra_args(false);
@@ -72,7 +74,6 @@ void add_users(UsageBuilder& usage, CLI::App& app, NewCredentials& asked) {
                      "new-user billing --publish 'invoices,logs.*' --subscribe orders/billing >> users.toml\nnew-user alice "
                      "--admin >> users.toml");
   CLI::App* secret = app.add_subcommand("new-secret", "Write a further secret or token for a rotation, and print its hash");
-  secret->group("Commands");
   secret->add_option("FILE", asked.secret_file, "File to create")->type_name("")->required()->check(not_blank());
   usage.add_examples(secret, "new-secret billing-2.secret");
 }
@@ -104,7 +105,59 @@ void add_global(CLI::App& app, CtlWords& words) {
       ->check(CLI::IsMember({"table", "plain", "json"}, CLI::ignore_case));
 }
 
+// The help lists the groups in this order. A command's own subcommands stay in one group.
+void group_commands(CLI::App& app) {
+  const std::pair<const char*, std::vector<const char*>> groups[] = {
+      {"Look at the cluster", {"doctor", "topics", "brokers", "clients", "stats", "scrub"}},
+      {"Work with messages", {"pub", "consume", "tail", "peek", "find", "cancel", "dead-letters"}},
+      {"Change Topics, Channels and Brokers", {"topic", "channel", "drain"}},
+      {"Manage users", {"users", "new-user", "new-secret"}},
+      {"Operate on Kubernetes", {"status", "rollout", "maintenance", "storage"}},
+      {"Other commands", {"help", "version", "completion"}}};
+  std::vector<CLI::App_p> commands;
+  for (const auto& [group, names] : groups)
+    for (const char* name : names) {
+      commands.push_back(app.get_subcommand_ptr(name));
+      app.remove_subcommand(commands.back()->group(group));
+    }
+  for (CLI::App_p& command : commands) app.add_subcommand(std::move(command));
+}
+
 }  // namespace
+
+void hide_rare_flags(CLI::App& app) {
+  constexpr std::string_view kRare[] = {"--direct",       "--proxied", "--via",      "--up-to",
+                                        "--with-refused", "--server",  "--tls-cert", "--tls-key"};
+  constexpr std::string_view kRareIfGlobal[] = {"--publish-token-file", "--console-token-file"};  // Their commands show them.
+  bool any = false;
+  for (CLI::Option* option : app.get_options()) {
+    const std::string name = option->get_name();
+    if (std::ranges::count(kRare, name) == 0 && (app.get_parent() != nullptr || std::ranges::count(kRareIfGlobal, name) == 0))
+      continue;
+    option->group("");
+    any = true;
+  }
+  if (any) app.footer(app.get_footer() + (app.get_parent() == nullptr ? "\n" : "") + "\nRare flags: --help-all");
+  for (CLI::App* command : app.get_subcommands([](CLI::App*) { return true; })) hide_rare_flags(*command);
+}
+
+void add_topics(UsageBuilder& usage, CLI::App* parent, const char* name, std::string_view path, CtlWords& words) {
+  CLI::App* topics = usage.command(parent, name, Action::topics, "List Topics and their backlogs",
+                                   fmt::format("{0}                 # all Topics, largest backlog first\n"
+                                               "{0} --backlog -w    # watch the Topics that have a backlog\n"
+                                               "{0} --sort disk     # what takes the disk space\n"
+                                               "{0} orders          # one Topic, by Channel and Broker",
+                                               path));
+  topics->add_option("TOPIC", words.command.argument, "Show this Topic by Channel and Broker")->type_name("");
+  topics->add_option("--sort", words.sort, "Sort by waiting, in-flight, deferred, stored, disk, age or name")
+      ->type_name("COLUMN")
+      ->capture_default_str()
+      ->check(CLI::IsMember({"waiting", "in-flight", "deferred", "stored", "disk", "age", "name"}, CLI::ignore_case));
+  topics->add_flag("--backlog", words.command.backlog_only, "Show only Topics with waiting messages");
+  topics->add_flag("-w{2s},--watch{2s}", words.every, "Refresh every 2s, or every --watch=TIME");
+  topics->add_option("--broker", words.command.broker, "Use only this Broker")->type_name("NAME")->check(not_blank());
+  usage.add_route(topics);
+}
 
 std::vector<FileFlag> file_flags(CtlWords& words) {
   ctl::Credentials& own = words.command.credentials;
@@ -125,6 +178,7 @@ void describe_usage(CLI::App& app, CtlWords& words) {
   UsageBuilder usage(app, words);
   app.set_help_flag("-h,--help", "Print this help and exit");
   app.set_version_flag("-V,--version", "rustqueuectl " RQ_VERSION, "Print the version and exit");
+  app.add_flag("--help-all")->description("Print the help with its rare flags, and exit");
   app.fallthrough();
   app.require_subcommand(1);
   app.formatter(std::make_shared<HelpFormat>());
@@ -136,20 +190,7 @@ void describe_usage(CLI::App& app, CtlWords& words) {
   usage.command(&app, "status", Action::status, "Show the cluster's phase, current operation and conditions",
                 "status\nstatus -n prod --name orders\nstatus -o json   # the whole RustQueue object");
   usage.command(&app, "brokers", Action::brokers, "List the Brokers", "brokers");
-  CLI::App* topics = usage.command(&app, "topics", Action::topics, "List Topics and their backlogs",
-                                   "topics                 # all Topics, largest backlog first\n"
-                                   "topics --backlog -w    # watch the Topics that have a backlog\n"
-                                   "topics --sort disk     # what takes the disk space\n"
-                                   "topics orders          # one Topic, by Channel and Broker");
-  topics->add_option("TOPIC", words.command.argument, "Show this Topic by Channel and Broker")->type_name("");
-  topics->add_option("--sort", words.sort, "Sort by waiting, in-flight, deferred, stored, disk, age or name")
-      ->type_name("COLUMN")
-      ->capture_default_str()
-      ->check(CLI::IsMember({"waiting", "in-flight", "deferred", "stored", "disk", "age", "name"}, CLI::ignore_case));
-  topics->add_flag("--backlog", words.command.backlog_only, "Show only Topics with waiting messages");
-  topics->add_flag("-w{2s},--watch{2s}", words.every, "Refresh every 2s, or every --watch=TIME");
-  topics->add_option("--broker", words.command.broker, "Use only this Broker")->type_name("NAME")->check(not_blank());
-  usage.add_route(topics);
+  add_topics(usage, &app, "topics", "topics", words);
   usage.add_route(usage.command(&app, "stats", Action::stats, "Show each Broker's statistics",
                                 "stats\nstats -o json | jq '.[].stats.topics'"));
   usage.add_route(
@@ -173,7 +214,6 @@ void describe_usage(CLI::App& app, CtlWords& words) {
   usage.add_wait(storage);
 
   CLI::App* completion = app.add_subcommand("completion", "Print a shell completion script");
-  completion->group("Commands");
   completion->add_option("SHELL", words.shell, "Shell to print the script for: bash, zsh or fish")
       ->type_name("")
       ->required()
@@ -182,6 +222,12 @@ void describe_usage(CLI::App& app, CtlWords& words) {
                      "completion bash > /etc/bash_completion.d/rustqueuectl\n"
                      "completion zsh > \"${fpath[1]}/_rustqueuectl\"\n"
                      "completion fish > ~/.config/fish/completions/rustqueuectl.fish");
+
+  CLI::App* help = app.add_subcommand("help", "Print the help of a command");
+  help->add_option("COMMAND", words.help_for, "Name of the command, such as dead-letters redrive")->type_name("");
+  usage.add_examples(help, "help consume");
+  usage.add_examples(app.add_subcommand("version", "Print the version"), "version");
+  group_commands(app);
 }
 
 }  // namespace rq::service

@@ -31,7 +31,7 @@ struct CtlWords {
   std::string limit{}, body_bytes{}, up_to{}, message{};
   std::string parallel{}, backoff{}, timeout{}, hold{}, post{}, post_ca{}, content_type{};
   std::string rate{}, log_format{};
-  std::vector<std::string> reject{};
+  std::vector<std::string> reject{}, ids{}, help_for{};
   bool reliable = false, all = false, body = false;
 };
 
@@ -45,5 +45,7 @@ std::vector<FileFlag> file_flags(CtlWords& words);
 
 // `app` has the name that the program was called by. It writes into `words`, which outlives it.
 void describe_usage(CLI::App& app, CtlWords& words);
+// Takes the flags that few people need out of the help, which then names --help-all.
+void hide_rare_flags(CLI::App& app);
 
 }  // namespace rq::service

@@ -53,6 +53,8 @@ class UsageBuilder {
   CtlWords& words_;
 };
 
+// `topics`, which is also `topic list`. The examples call it `path`.
+void add_topics(UsageBuilder& usage, CLI::App* parent, const char* name, std::string_view path, CtlWords& words);
 // The commands for Topics, Channels and messages (queue_usage.cc).
 void add_queue_commands(UsageBuilder& usage, CLI::App& app, CtlWords& words);
 

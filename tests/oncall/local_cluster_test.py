@@ -68,6 +68,22 @@ def test_the_manual_works_on_the_local_cluster(tree):
         a_ttl_topic_holds_behind_the_proxy(tree)
 
 
+def test_without_a_kubeconfig_only_a_command_that_reads_uses_the_local_ports(tree):
+    def run(line):
+        return sandbox.paste(f"unset KUBECONFIG; HOME=$PWD; {line} 2>&1 || echo status $?", tree)
+    with sandbox.terminal("scripts/cluster", tree, "stops everything"):
+        until("discovery lists all Brokers", lambda: request("127.0.0.1:4151", "GET", "/v1/health")[1]["brokers"] == 3)
+        request("127.0.0.1:4151", "POST", "/pub?topic=guessed", b"hello")
+        shown = run("rustqueuectl peek guessed")
+        assert "uses --lookup 127.0.0.1:4161" in shown and "\thello\n" in shown
+        for line in ("topic delete guessed --yes", "pub guessed more", "cancel guessed --id 0001000000000001", "consume guessed c -- true"):
+            assert "add --lookup 127.0.0.1:4161\nstatus 1" in run("rustqueuectl " + line)
+        for line in ("RUSTQUEUE_LOOKUP= rustqueuectl", "KUBECONFIG= rustqueuectl", "rustqueuectl -n prod"):
+            assert "guessed" not in run(line + " topics")
+    with sandbox.terminal("scripts/run", tree, "serving"):
+        assert "uses --brokers 127.0.0.1:4151" in run("rustqueuectl topic list")
+
+
 def test_one_broker_shows_bodies_only_with_a_token(tree):
     for flag, shown in ((" --admin-token", True), ("", False)):
         with sandbox.terminal("scripts/run" + flag, tree, "serving"):

@@ -1,4 +1,5 @@
-"""A million messages that are delayed by up to 30 days, and `find` among ten million. Both print their figures.
+"""A million messages that are delayed by up to 30 days, a million that are mostly cancelled, and `find` among ten million.
+They print their figures.
 
     scripts/pytest tests/oncall/millions_test.py --programs build/release/bin [--messages N]
 """
@@ -6,7 +7,7 @@ import argparse, random, statistics, subprocess, time
 
 import pytest
 
-from tests.oncall.output import table
+from tests.oncall.output import rows, table
 from tests.support import clock
 from tests.support.client import Nsq, sized
 from tests.support.cluster import Cluster
@@ -71,6 +72,45 @@ def test_delays_of_thirty_days_through_restarts_and_compaction(workspace: Worksp
             broker.publish("t", ["prompt"])  # It comes once the Channel has looked at all others.
             assert finish(consumer, 1) == [b"prompt"]
             settle(f"day {day}, after SIGKILL", sum(delay // DAY >= day for delay in delays))
+
+
+def test_nine_in_ten_of_a_million_reminders_are_cancelled(workspace: Workspace, options: argparse.Namespace) -> None:
+    """The ids go in random order. The Broker is killed halfway through them, and for each move of its clock."""
+    count, draws = options.messages or 1_000_000, random.Random(2)
+    topics = workspace.file("topics.toml", '[[topics]]\nname = "t"\nmax_defer_seconds = "30d"\nchannels = ["c"]\n')
+    cluster = Cluster(workspace, {"queue": {"topics_file": topics}}, brokers=1, admin_token="token", level=3)
+    [broker] = cluster.brokers
+    delays = [draws.randrange(3) * DAY + draws.randrange(7_200, DAY - 7_200) for _ in range(count)]
+    with broker.connect() as producer:
+        for first in range(0, count, BATCH):
+            numbers = range(first, min(first + BATCH, count))
+            producer.send(b"".join(b"DPUB t %d\n" % (1000 * delays[number]) + sized(b"%100d" % number) for number in numbers))
+            for _ in numbers:
+                producer.expect_ok("DPUB")
+    first_id = int(rows(cluster, "peek", "t", "c", "--limit", "1")[0]["id"], 16)
+    cancelled = draws.sample(range(count), count * 9 // 10)
+    begun = time.monotonic()
+    for half in cancelled[:len(cancelled) // 2], cancelled[len(cancelled) // 2:]:
+        for first in range(0, len(half), 256):
+            ids = ",".join(f"{first_id + number:016x}" for number in half[first:first + 256])
+            assert broker.post("/topic/cancel?topic=t&id=" + ids)[1].count(b'"result":"cancelled"') == ids.count(",") + 1
+        peak = broker.peak_bytes()
+        broker.restart()
+    print(f"\n{len(cancelled)} cancels took {time.monotonic() - begun:.0f} s, with a peak RSS of {peak / MIB:.0f} MiB")
+    left = set(range(count)) - set(cancelled)
+    for day in range(3):
+        until("the rest is deferred", lambda: [broker.channel("t", "c")[key] for key in ("depth", "deferred_count")] == [len(left)] * 2)
+        for verb in "pause", "unpause":
+            broker.post(f"/channel/{verb}?topic=t&channel=c")
+        broker.env |= clock.ahead_by((day + 1) * DAY, workspace.folder)
+        broker.restart()
+        due = {number for number in left if delays[number] // DAY == day}
+        left -= due
+        with broker.connect() as consumer:
+            consumer.subscribe("t", "c", 2_500)
+            assert not len(set(map(int, finish(consumer, len(due)))) ^ due), f"day {day}"
+            broker.publish("t", ["prompt"])
+            assert finish(consumer, 1) == [b"prompt"]
 
 
 def test_find_among_ten_million(workspace: Workspace, options: argparse.Namespace) -> None:

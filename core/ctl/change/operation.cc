@@ -4,11 +4,14 @@
 
 #include <algorithm>
 
+#include "core/base/hex.h"
 #include "core/base/text.h"
 #include "core/ctl/change/rewind.h"
 #include "core/ctl/common/json_text.h"
 #include "core/ctl/common/table.h"
+#include "core/http/query.h"
 #include "core/nsq/rejections.h"
+#include "core/wire/message_ids.h"
 #include "core/wire/tables.h"
 
 namespace rq::ctl {
@@ -38,6 +41,7 @@ void Operation::start(Now now) {
   wait_until_ = now.mono + command_.wait_ns.value_or(0);
   if (command_.since) since_ms_ = resolve(*command_.since, now.wall);
   if (since_ms_ > now.wall.ms()) return session_.end(1, since_text(since_ms_) + " is in the future; nothing was changed");
+  if (command_.ids && command_.ids->empty()) return finish();
   if (command_.wait_ns) on_brokers(now);
   for (const Broker& broker : session_.brokers) {
     shares_.push_back({.holding = {.broker = broker.name}});
@@ -47,7 +51,8 @@ void Operation::start(Now now) {
 
 void Operation::send(const Share& share, Question request, Now now) {
   request.token = session_.tokens.admin;
-  request.retry_until = step_ == Step::changing ? std::max(wait_until_, now.mono + kRetryNs) : wait_until_;
+  if (step_ != Step::recounting)
+    request.retry_until = step_ == Step::changing ? std::max(wait_until_, now.mono + kRetryNs) : wait_until_;
   session_.calls.ask(share.holding.broker, std::move(request), now);
   ++busy_;
 }
@@ -59,6 +64,10 @@ void Operation::on_answer(Answer answer, Now now) {
   if (step_ == Step::reading) {
     take_holding(share, answer, now);
     if (busy_ == 0) make_plan(now);
+  } else if (step_ == Step::recounting) {
+    share.pending = count_at(answer.document, "pending");
+    if (answer.failure.empty()) share.letters_left = count_at(answer.document, "depth");
+    if (busy_ == 0) finish();
   } else {
     take_result(share, answer, now);
     if (busy_ == 0) end_changes(now);
@@ -93,8 +102,12 @@ void Operation::take_count(Share& share, const Answer& answer, Now now) {
   share.pending = count_at(answer.document, "pending");
   const bool nothing_here = answer.target_missing() && command_.action == Action::letters_move;
   if (!answer.failure.empty() && !nothing_here) return fail(share, answer.failure);
-  if (!kube::flag_at(answer.document, {"refused"}) || (command_.action == Action::letters_purge && !command_.with_refused))
-    return;
+  const bool takes_refused =
+      kube::flag_at(answer.document, {"refused"}) && (command_.action != Action::letters_purge || command_.with_refused);
+  if (command_.ids)
+    holding.messages =
+        std::min<std::uint64_t>(ids_of(command_, holding).size(), holding.messages + (takes_refused ? share.pending : 0));
+  if (!takes_refused || command_.ids) return;
   if (!takes_one_message(command_)) {
     holding.refused = std::exchange(share.pending, 0);
     holding.messages += holding.refused;
@@ -149,7 +162,10 @@ void Operation::begin_changes(Now now) {
   step_ = Step::changing;
   // A process that is killed cannot print this later.
   const bool changes_any = std::ranges::any_of(shares_, [](const Share& share) { return !share.requests.empty(); });
-  if (needs_tail(command_) && changes_any)
+  std::uint64_t messages = 0;
+  for (const Share& share : shares_) messages += share.holding.messages;
+  const bool is_small = command_.action == Action::letters_redrive && std::min(messages, command_.limit) <= kSmallRedrive;
+  if (needs_tail(command_) && changes_any && !is_small)
     session_.terminal.complain("If this is interrupted, resume it with: " + resume_command());
   for (const Share& share : shares_)
     if (!share.requests.empty()) send(share, share.requests.front(), now);
@@ -158,7 +174,9 @@ void Operation::begin_changes(Now now) {
 
 void Operation::take_result(Share& share, const Answer& answer, Now now) {
   const bool gone_anyway = answer.target_missing() && (command_.action == Action::remove || command_.action == Action::empty);
-  if (!answer.failure.empty() && !gone_anyway)
+  const bool none_of_batch = command_.ids && answer.code == "E_MESSAGE_NOT_FOUND";
+  if (command_.ids) note_missing(answer, share.requests[share.done]);
+  if (!answer.failure.empty() && !gone_anyway && !none_of_batch)
     return fail(share, answer.failure + (answer.may_have_happened ? "; the change may have been applied" : ""));
   if (share.holding.rewound) take_rewound(share, answer);
   const std::uint64_t in_place = count_at(answer.document, "revived") + count_at(answer.document, "purged_refused");
@@ -174,14 +192,37 @@ void Operation::take_result(Share& share, const Answer& answer, Now now) {
   if (remaining > 0 && moved == 0) return fail(share, count_of(remaining, "dead letter") + " could not be moved");
   // After a refusal, a repeated request would revive once more what has failed again meanwhile.
   if (const std::string_view why = kube::text_at(answer.document, {"stopped"});
-      (redrives_some(command_) || share.in_place > 0) && !why.empty())
+      (redrives_some(command_) || takes_by_id(command_) || share.in_place > 0) && !why.empty())
     return fail(share, printable(why));
   if (remaining == 0 || redrives_some(command_)) ++share.done;
   if (share.done < share.requests.size()) send(share, share.requests[share.done], now);
 }
 
+void Operation::note_missing(const Answer& answer, const Question& request) {
+  for (const kube::Json& id : kube::list_at(answer.document, {"not_found"}))
+    if (id.is_string()) not_found_.push_back(printable(std::string_view(id.get_string())));
+  if (answer.code != "E_MESSAGE_NOT_FOUND") return;
+  const auto query = http::Query::parse(request.target.substr(request.target.find('?') + 1));
+  const auto ids = wire::parse_ids(*query->find("id"));
+  for (const std::uint64_t id : *ids) not_found_.push_back(hex16(id));
+}
+
+// Consumers that still fail make new letters at once, so the counts from before the change would mislead.
+bool Operation::recount(Now now) {
+  if (command_.action != Action::letters_redrive && command_.action != Action::letters_purge) return false;
+  const Command all = {
+      .action = command_.action, .argument = command_.argument, .channel = command_.channel, .via = command_.via};
+  for (const Share& share : shares_) {
+    if (share.failed() || (share.pending == 0 && command_.format != Format::table)) continue;
+    step_ = Step::recounting;
+    send(share, *count_request(all, 0, share.holding), now);
+  }
+  return busy_ > 0;
+}
+
 // A new Channel and a TTL are sent to every Broker, so only a pause depends on discovery.
 void Operation::end_changes(Now now) {
+  if (recount(now)) return;
   if (command_.action != Action::pause || std::ranges::any_of(shares_, &Share::failed)) return finish();
   std::set<std::string> others;
   for (const Share& share : shares_)
@@ -203,7 +244,7 @@ std::string Operation::progress(Now) const {
 }
 
 void Operation::interrupt() {
-  session_.terminal.complain(step_ == Step::changing
+  session_.terminal.complain(step_ >= Step::changing
                                  ? "Interrupted. Some Brokers may have the change. Resume with: " + resume_command()
                                  : "Interrupted. Nothing was changed.");
 }

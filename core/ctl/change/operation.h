@@ -33,14 +33,17 @@ class Operation final : public Task {
  private:
   static constexpr std::int64_t kRetryNs = 5 * kSecond;  // for which a failing change is repeated, without --wait
 
-  enum class Step : std::uint8_t { reading, confirming, changing };
+  static constexpr std::uint64_t kSmallRedrive = 1'000;  // letters; it ends before anybody could want to interrupt it
+
+  enum class Step : std::uint8_t { reading, confirming, changing, recounting };
   struct Share {  // of one Broker
     Holding holding;
     bool counting = false;  // the count request is the one in flight
     std::vector<Question> requests{};
-    std::size_t done = 0;                   // of the requests
-    std::uint64_t moved = 0, in_place = 0;  // The second counts the refused messages among them.
-    std::uint64_t pending = 0;              // messages that were on their way to the dead letters at the start
+    std::size_t done = 0;                         // of the requests
+    std::uint64_t moved = 0, in_place = 0;        // The second counts the refused messages among them.
+    std::uint64_t pending = 0;                    // messages that are on their way to the dead letters
+    std::optional<std::uint64_t> letters_left{};  // after the change
     bool failed() const { return !holding.failure.empty(); }
   };
 
@@ -52,13 +55,16 @@ class Operation final : public Task {
   void begin_changes(Now now);
   void take_result(Share& share, const Answer& answer, Now now);
   void fail(Share& share, std::string why);
+  void note_missing(const Answer& answer, const Question& request);
   void end_changes(Now now);
+  bool recount(Now now);
   void finish();
   std::uint64_t messages_of(const Share& share) const;
   std::string replaced_policies() const;
   std::string creation_summary() const;
   std::string rewind_summary() const;
   std::string summary() const;
+  std::vector<std::string> ids_not_found() const;
   std::string json() const;
   std::string resume_command() const;
 
@@ -67,7 +73,8 @@ class Operation final : public Task {
   std::int64_t since_ms_ = 0;     // of a rewind
   std::optional<Spread> spread_;  // after a pause
   std::vector<Share> shares_;
-  std::size_t busy_ = 0;  // shares with a request in flight
+  std::vector<std::string> not_found_;  // the ids of which Brokers have said so
+  std::size_t busy_ = 0;                // shares with a request in flight
 };
 
 }  // namespace rq::ctl

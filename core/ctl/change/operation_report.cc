@@ -6,12 +6,15 @@
 #include <boost/json/value.hpp>
 #include <set>
 
+#include "core/base/hex.h"
 #include "core/base/utc.h"
 #include "core/ctl/change/operation.h"
 #include "core/ctl/change/rewind.h"
+#include "core/ctl/common/id_list.h"
 #include "core/ctl/common/json_text.h"
 #include "core/ctl/common/table.h"
 #include "core/ctl/inspect/backlog.h"
+#include "core/wire/message_ids.h"
 
 namespace rq::ctl {
 namespace {
@@ -109,7 +112,11 @@ std::string Operation::summary() const {
     where += fmt::format(" (the other{} had nothing to do)", shares_.size() - changed == 1 ? "" : "s");
   if (in_place > 0) where += fmt::format(", including {} in the Channel", count_of(in_place, "refused message"));
   const bool of_letters = command_.action == Action::letters_redrive || command_.action == Action::letters_purge;
-  if (of_letters && changed == 0 && std::ranges::none_of(shares_, &Share::failed)) return target + " has no dead letters";
+  if (of_letters && changed == 0 && !command_.ids && std::ranges::none_of(shares_, &Share::failed))
+    return target + " has no dead letters";
+  std::uint64_t left = 0;
+  for (const Share& share : shares_) left += share.letters_left.value_or(0);
+  if (left > 0 && command_.format == Format::table) where += fmt::format("; it has {} now", count_of(left, "dead letter"));
   switch (command_.action) {
     case Action::create:
       return creation_summary() + (command_.since ? rewind_summary() : "");
@@ -136,6 +143,19 @@ std::string Operation::summary() const {
   }
 }
 
+// An id that no request has carried is missing too, unless it may be on a Broker that has failed.
+std::vector<std::string> Operation::ids_not_found() const {
+  std::vector<std::string> ids = not_found_;
+  if (!command_.ids) return ids;
+  const bool all_known = std::ranges::none_of(shares_, [](const Share& share) { return share.holding.node_id == 0; });
+  for (const std::uint64_t id : *command_.ids) {
+    const auto owner = std::ranges::find(shares_, wire::node_of(id), [](const Share& share) { return share.holding.node_id; });
+    if (owner == shares_.end() ? all_known : !owner->failed() && owner->requests.empty()) ids.push_back(hex16(id));
+  }
+  std::ranges::sort(ids);
+  return ids;
+}
+
 std::string Operation::json() const {
   boost::json::array brokers;
   std::uint64_t messages = 0;
@@ -160,17 +180,22 @@ std::string Operation::json() const {
   out["complete"] = complete;
   out["messages"] = messages;
   out["brokers"] = std::move(brokers);
+  if (const std::vector<std::string> ids = ids_not_found(); command_.ids)
+    out["not_found"] = boost::json::array(ids.begin(), ids.end());
   if (!complete) out["resume"] = resume_command();
   return pretty(out);
 }
 
 void Operation::finish() {
   Terminal& terminal = session_.terminal;
-  terminal.print(command_.format == Format::json ? json() : summary() + "\n");
+  const bool no_ids = command_.ids && command_.ids->empty();
+  terminal.print(command_.format == Format::json ? json() : no_ids ? "" : summary() + "\n");
+  if (no_ids) terminal.complain(kNoIdsText);
   const bool deleted =
       command_.action == Action::remove && std::ranges::any_of(shares_, [](const Share& share) { return share.done > 0; });
   if (deleted) terminal.complain("A client that still uses this name creates it again. Stop such clients first.");
-  const bool discards = command_.action == Action::empty || command_.action == Action::letters_purge ||
+  const bool discards = command_.action == Action::empty ||
+                        (command_.action == Action::letters_purge && !takes_by_id(command_)) ||
                         (command_.action == Action::remove && !command_.channel.empty());
   if (discards && std::ranges::any_of(shares_, [this](const Share& share) { return messages_of(share) > 0; }))
     terminal.complain(
@@ -184,6 +209,14 @@ void Operation::finish() {
   for (const Share& share : shares_) {
     if (share.failed()) failed.push_back(share.holding.broker);
     if (share.failed() && share.holding.tail.empty()) without_tail.push_back(share.holding.broker);
+  }
+  if (const std::vector<std::string> missing = ids_not_found(); !missing.empty()) {
+    constexpr std::size_t kShownMax = 5;
+    const std::string why = fmt::format("no dead letter was found for {}: {}{}", count_of(missing.size(), "id"),
+                                        fmt::join(std::span(missing).first(std::min(missing.size(), kShownMax)), ", "),
+                                        missing.size() > kShownMax ? ", ...; -o json lists all" : "");
+    if (failed.empty()) return session_.end(1, why);
+    terminal.complain(why);
   }
   if (failed.empty()) return session_.end(0);
   if (needs_tail(command_) && !without_tail.empty())

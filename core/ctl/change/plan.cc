@@ -10,6 +10,7 @@
 #include "core/base/utc.h"
 #include "core/ctl/change/rewind.h"
 #include "core/ctl/common/table.h"
+#include "core/wire/message_ids.h"
 #include "core/wire/tail.h"
 
 namespace rq::ctl {
@@ -32,7 +33,7 @@ struct Owners {
   std::uint64_t messages = 0, consumers = 0;
   std::uint64_t expiring = 0;  // messages on Brokers whose TTL the command shortens
   std::uint64_t history = 0;   // that the command may destroy
-  bool has_limit = false;
+  bool has_limit = false, share_node_id = false;
   std::vector<DeliveryPolicy> policies;  // that are final on some owner, each once
   std::set<std::string> channels;
   bool declared = false, declared_otherwise = false;  // The topics file names the target, or sets another policy.
@@ -43,6 +44,7 @@ struct Owners {
       if (!each.failure.empty()) ++silent;
       if (each.messages > 0) ++with_messages;
       messages += each.messages;
+      share_node_id = share_node_id || (each.node_id != 0 && std::ranges::count(holdings, each.node_id, &Holding::node_id) > 1);
       if (!each.has_topic) continue;
       ++of_topic;
       if (each.has_target) ++of_target;
@@ -92,6 +94,21 @@ Question only_once(Question request) {
   return request;
 }
 
+std::vector<Question> by_ids(const Command& command, const Holding& holding) {
+  const admin::Letters letters{command.argument, command.channel, command.via, {}};
+  std::vector<Question> out;
+  const auto add = [&](const std::string& ids) {
+    out.push_back(only_once(post(command.action == Action::letters_redrive
+                                     ? redrive_ids_target(letters, ids)
+                                     : purge_ids_target(letters, ids) + (command.with_refused ? "&with_refused=true" : ""))));
+  };
+  if (holding.messages == 0) return out;
+  if (takes_one_message(command)) add(command.id);
+  for (auto rest = ids_of(command, holding); !rest.empty(); rest = rest.subspan(std::min(rest.size(), wire::kIdsMax)))
+    add(wire::ids_text(rest.first(std::min(rest.size(), wire::kIdsMax))));
+  return out;
+}
+
 std::vector<Question> requests_for(const Command& command, const Holding& holding, const Owners& owners) {
   const admin::Letters letters{command.argument, command.channel, command.via, holding.tail};
   const auto when = [](bool wanted, Question request) {
@@ -111,9 +128,10 @@ std::vector<Question> requests_for(const Command& command, const Holding& holdin
     case Action::remove:
       return when(holding.has_target, only_once(post_to_target(command, Change::remove)));
     case Action::letters_redrive:
-      return when(holding.messages > 0, takes_one_message(command) ? only_once(post(redrive_one_target(letters, command.id)))
-                                                                   : post(redrive_target(letters, kRedriveBatch)));
+      if (takes_by_id(command)) return by_ids(command, holding);
+      return when(holding.messages > 0, post(redrive_target(letters, kRedriveBatch)));
     case Action::letters_purge:
+      if (takes_by_id(command)) return by_ids(command, holding);
       return when(holding.messages > 0, post(purge_target(letters) + (holding.refused > 0 ? "&with_refused=true" : "")));
     case Action::letters_move:
       return when(holding.messages > 0, only_once(post(admin::move_target(command.argument, command.channel, command.id))));
@@ -145,6 +163,9 @@ std::string objection(const Command& command, const Owners& owners) {
       return {};
     case Action::letters_move:
     case Action::letters_redrive:
+    case Action::letters_purge:
+      if (command.ids && owners.share_node_id)
+        return "several Brokers share a node id, so an id could name two letters; choose one Broker with --broker";
       if (!takes_one_message(command)) break;
       if (owners.with_messages > 1)
         return fmt::format("several Brokers have a message {}, because they share a node id; choose one with --broker",
@@ -162,7 +183,7 @@ std::string objection(const Command& command, const Owners& owners) {
 
 std::string impact_of(const Command& command, const Owners& owners) {
   const std::string target = target_text(command), brokers = count_of(owners.of_target, "Broker");
-  const std::string up_to = command.up_to.empty() ? "" : "up to ";
+  const std::string up_to = command.up_to.empty() && !command.ids ? "" : "up to ";
   const std::string messages = count_of(owners.messages, "unfinished message");
   const std::string channels =
       command.channel.empty() && !owners.channels.empty()
@@ -191,7 +212,7 @@ std::string caution_of(const Command& command, const Owners& owners) {
   if (owners.history > 0)
     return fmt::format("The {} keeps a history of {}. No rewind will reach {}.", target_text(command),
                        count_of(owners.history, "message"), command.policy ? "those older than the TTL" : "them");
-  if (command.action != Action::letters_redrive || takes_one_message(command) || owners.messages == 0) return {};
+  if (command.action != Action::letters_redrive || takes_by_id(command) || owners.messages == 0) return {};
   return fmt::format(
       "This delivers {}{} to the {} again.{}", command.up_to.empty() ? "" : "up to ",
       count_of(std::min(owners.messages, command.limit), "dead letter"), target_text(command),
@@ -209,6 +230,11 @@ std::vector<Question> limited_redrive(const Command& command, const Holding& hol
 }
 
 }  // namespace
+
+std::span<const std::uint64_t> ids_of(const Command& command, const Holding& holding) {
+  if (!command.ids || holding.node_id == 0) return {};
+  return std::ranges::equal_range(*command.ids, holding.node_id, {}, &wire::node_of);
+}
 
 std::optional<Question> count_request(const Command& command, std::int64_t since_ms, const Holding& holding) {
   if (rewinds_on(command, holding)) return rewinding(command, since_ms, true);

@@ -35,13 +35,17 @@ std::optional<Question> count_request(const Command& command, std::int64_t since
 // The failure says why the command cannot be carried out at all.
 tl::expected<Plan, std::string> plan_of(const Command& command, std::int64_t since_ms, std::span<const Holding> holdings);
 
+// Every Broker is asked whether it has a single message. Several go to the Brokers whose node id they have.
 inline bool takes_one_message(const Command& command) { return !command.id.empty(); }
+inline bool takes_by_id(const Command& command) { return takes_one_message(command) || command.ids; }
+std::span<const std::uint64_t> ids_of(const Command& command, const Holding& holding);  // of Command::ids
+
 inline bool redrives_some(const Command& command) {
-  return command.action == Action::letters_redrive && !takes_one_message(command) && command.limit != UINT64_MAX;
+  return command.action == Action::letters_redrive && !takes_by_id(command) && command.limit != UINT64_MAX;
 }
 inline bool needs_tail(const Command& command) {
-  return command.action == Action::empty || command.action == Action::letters_purge ||
-         (command.action == Action::letters_redrive && !takes_one_message(command));
+  return command.action == Action::empty ||
+         ((command.action == Action::letters_purge || command.action == Action::letters_redrive) && !takes_by_id(command));
 }
 
 }  // namespace rq::ctl

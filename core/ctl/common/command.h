@@ -37,6 +37,7 @@ enum class Action : std::uint8_t {
   peek,
   letters_list,
   // ... and change it.
+  cancel,
   create,
   configure,
   pause,
@@ -146,8 +147,11 @@ struct Command {
 
   // Of messages.
   std::string id{}, state{};  // as the Broker names them
+  // Those that --id has chosen for a cancel, a redrive or a purge, each once. An empty list chooses nothing, and not everything.
+  std::optional<std::vector<std::uint64_t>> ids{};
   std::uint64_t limit = UINT64_MAX, body_bytes = kMessageBytesMax;
   bool raw = false;                      // print only the bodies, unescaped
+  bool raw_to_terminal = false;          // ... except for what a terminal would obey
   std::optional<std::string> message{};  // to publish; nothing: standard input has them
   bool whole = false;                    // standard input is one message
   std::int64_t defer_ms = 0;
@@ -173,6 +177,10 @@ constexpr bool asks_brokers(Action action) { return action >= Action::brokers &&
 constexpr bool is_survey(Action action) { return action >= Action::brokers && action <= Action::scrub; }
 constexpr bool names_topic(Action action) { return action >= Action::publish && action <= Action::letters_move; }
 constexpr bool is_operation(Action action) { return action >= Action::create && action <= Action::letters_move; }
+constexpr bool only_reads_brokers(Action action) {
+  return (action >= Action::brokers && action <= Action::doctor && action != Action::scrub) ||
+         (action >= Action::tail && action <= Action::letters_list && action != Action::consume);
+}
 constexpr bool subscribes(Action action) { return action == Action::tail || action == Action::consume; }
 inline bool on_kubernetes(const Command& command) { return command.brokers.empty() && command.lookups.empty(); }
 

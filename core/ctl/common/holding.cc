@@ -21,7 +21,8 @@ std::uint64_t history_of(const wire::TopicCounts& topic) {
 
 Holding holding_of(const Command& command, std::string broker, const kube::Json& stats) {
   Holding out{.broker = std::move(broker),
-              .tail = wire::tail_text(kube::text_at(stats, {"tail"}), kube::text_at(stats, {"start_id"}))};
+              .tail = wire::tail_text(kube::text_at(stats, {"tail"}), kube::text_at(stats, {"start_id"})),
+              .node_id = count_at(stats, "node_id")};
   const auto topics = wire::read_topic_stats(bytes_of(compact(stats)));
   if (!topics) return {.broker = out.broker, .failure = "invalid statistics: " + topics.error()};
   const auto topic = std::ranges::find(*topics, command.argument, &wire::TopicCounts::name);

@@ -20,6 +20,7 @@ Message message_of(std::string_view broker, const kube::Json& row) {
               .state = std::string(kube::text_at(row, {"state"})),
               .due_at_ms = kube::number_at(row, {"due_at_ms"})};
   out.first_id = kube::text_at(row, {"first_id"});
+  out.error = kube::text_at(row, {"error"});
   out.cause = kube::text_at(row, {"cause"});
   out.deliveries = count_at(row, "deliveries");
   if (const kube::Json* holder = kube::find(row, {"holder"})) out.holder = *holder;
@@ -43,6 +44,7 @@ std::string message_json(const Message& message) {
     out["deliveries"] = message.deliveries;
   }
   if (!message.first_id.empty()) out["first_id"] = message.first_id;
+  if (!message.error.empty()) out["error"] = message.error;
   out["size"] = message.size;
   if (message.body) {
     const bool truncated = message.body->size() < message.size;

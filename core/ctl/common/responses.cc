@@ -27,6 +27,8 @@ std::string_view advice_for(const Answer& answer, const Command& command) {
   if (answer.status == 401 && command.action == Action::doctor)
     return "; name the Console token's file with --console-token-file";
   if (answer.status == 401 && !on_kubernetes(command)) return "; name the admin token's file with --token-file";
+  if (answer.status == 403 && command.action == Action::cancel && command.channel.empty())
+    return "; name a Channel of your grant";
   if (answer.code == "NOT_FOUND") return "; this Broker's version does not have that route";
   if (answer.code == "E_BAD_TAIL") return "; look at what it holds now, and run the command without --up-to";
   if (answer.code == "E_VIA_REQUIRED") return "; name one with --via";

@@ -1,6 +1,7 @@
 // The part of a command that talks to Brokers. Ctl finds the Brokers and their tokens, and then drives one Task until it ends.
 #pragma once
 
+#include <algorithm>
 #include <memory>
 #include <optional>
 #include <string>
@@ -27,7 +28,12 @@ struct Session {
   Instant find_brokers_at = Instant::never();  // a Task sets this to have `brokers` refreshed
   std::optional<io::End> ended{};
 
-  void end(int status, std::string reason = {}) { ended = io::End{status, std::move(reason)}; }
+  bool escaped_raw = false;  // A body was not printed as it is, so the command has not done what was asked.
+
+  void end(int status, std::string reason = {}) {
+    ended = io::End{escaped_raw ? std::max(status, 1) : status, std::move(reason)};
+  }
+  void print_raw(std::string_view body);  // with a line end
   void report(const Answer& failed) { terminal.complain(failed.broker + ": " + failed.failure); }
 };
 

@@ -45,7 +45,7 @@ Counts counts_of(const wire::MergedTopic& from) {
 struct Share {
   std::string_view channel, broker;
   Counts counts;
-  const wire::TopicCounts* topic;  // on that Broker
+  const wire::TopicCounts* topic;  // on that Broker; null in a sum
   std::optional<std::uint64_t> consumers{};
 };
 
@@ -60,6 +60,28 @@ std::vector<Share> shares_of(const wire::MergedTopic& topic) {
       out.push_back(
           {channel.name, channel.owners[i], counts_of(*channel.shares[i]), topic.shares[owner], channel.shares[i]->client_count});
     }
+  return out;
+}
+
+// The rows of each Channel come together, at the place of its first one. If there are several, their sum leads them.
+std::vector<Share> with_sums(const std::vector<Share>& rows) {
+  std::map<std::string_view, std::vector<Share>> by_channel;
+  for (const Share& row : rows) by_channel[row.channel].push_back(row);
+  std::vector<Share> out;
+  for (const Share& row : rows) {
+    const std::vector<Share> parts = std::exchange(by_channel[row.channel], {});
+    Share sum{row.channel, "(all)", {}, nullptr};
+    for (const Share& part : parts) {
+      for (const auto count : {&Counts::waiting, &Counts::in_flight, &Counts::deferred, &Counts::requeued, &Counts::timed_out})
+        sum.counts.*count += part.counts.*count;
+      if (part.counts.oldest_ms)
+        sum.counts.oldest_ms = std::min(*part.counts.oldest_ms, sum.counts.oldest_ms.value_or(UINT64_MAX));
+      // A worker connects to every owner, so a sum would count it several times.
+      if (part.consumers) sum.consumers = std::max(*part.consumers, sum.consumers.value_or(0));
+    }
+    if (parts.size() > 1) out.push_back(sum);
+    out.insert(out.end(), parts.begin(), parts.end());
+  }
   return out;
 }
 
@@ -251,18 +273,20 @@ std::string Backlog::detail(const Command& command, std::int64_t now_ms) const {
   std::ranges::stable_sort(rows, std::greater(), [&](const Share& row) {
     return rank_of(row.counts, row.topic->message_count, row.topic->segment_bytes, command.sort);
   });
+  if (command.format == Format::table) rows = with_sums(rows);
   for (const auto& [channel, broker, counts, topic, consumers] : rows) {
     std::vector<std::string> cells{channel.empty() ? "(no Channel)" : std::string(channel), std::string(broker),
                                    table.number(counts.waiting)};
     if (ages) cells.push_back(age_of(counts, now_ms));
-    cells.insert(
-        cells.end(),
-        {table.number(counts.in_flight), table.number(counts.deferred), table.number(counts.requeued),
-         table.number(counts.timed_out), consumers ? table.number(*consumers) : "",
-         counts.paused   ? "true"
-         : topic->paused ? "topic"
-                         : "false",
-         topic->policy.ttl_discard ? duration_text(static_cast<std::int64_t>(topic->policy.ttl_seconds) * kSecond) : ""});
+    cells.insert(cells.end(), {table.number(counts.in_flight), table.number(counts.deferred), table.number(counts.requeued),
+                               table.number(counts.timed_out), consumers ? table.number(*consumers) : "",
+                               topic == nullptr ? ""
+                               : counts.paused  ? "true"
+                               : topic->paused  ? "topic"
+                                                : "false",
+                               topic != nullptr && topic->policy.ttl_discard
+                                   ? duration_text(static_cast<std::int64_t>(topic->policy.ttl_seconds) * kSecond)
+                                   : ""});
     table.add(std::move(cells));
   }
   // Plain output has one kind of row, on which scripts rely.

@@ -13,7 +13,8 @@
 
 namespace rq::ctl {
 namespace {
-constexpr const char* kShowsNoBodies = "it has no admin token (security.admin_token_file), so it shows no bodies";
+constexpr const char* kShowsNoBodies =
+    "it has no admin token (security.admin_token_file), so it shows no bodies unless security.open_bodies is set";
 }  // namespace
 
 void Find::start(Now now) {
@@ -112,7 +113,10 @@ void Find::take_copy(Source& source, const Answer& answer) {
 }
 
 std::string Find::take_page(Source& source, const kube::Json& page) {
-  if (!kube::flag_at(page, {"bodies"})) return kShowsNoBodies;
+  if (!kube::flag_at(page, {"bodies"})) {
+    bodies_withheld_ = true;
+    return kShowsNoBodies;
+  }
   const std::string_view log_id = kube::text_at(page, {"log_id"});
   if (std::exchange(source.log_id, log_id) != log_id && source.from > 0) {
     source.from = 0;  // After a restart, positions may mean other messages.

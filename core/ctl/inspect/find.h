@@ -78,6 +78,7 @@ class Find final : public Task {
   std::vector<Found> found_;
   std::int64_t since_ms_ = 0;
   std::uint64_t matches_ = 0;
+  bool bodies_withheld_ = false;  // from a search by content
   std::string why_no_body_ = "it is no longer stored";
 };
 

@@ -101,7 +101,7 @@ void Find::print() {
   if (lacks_a_body()) terminal.complain(fmt::format("The body cannot be shown: {}.", why_no_body_));
   if (command_.format == Format::json) return terminal.print(json());
   for (const Found& found : found_)
-    if (command_.raw && found.body) terminal.say(*found.body);
+    if (command_.raw && found.body) session_.print_raw(*found.body);
   if (!command_.raw && !found_.empty()) terminal.print(table());
   if (command_.format == Format::table && !shows_bodies() && verdict() == "found")
     terminal.complain("Add --body to see the whole body.");
@@ -126,6 +126,8 @@ void Find::finish() {
   const bool incomplete = by_id() ? command_.raw && lacks_a_body() : std::ranges::any_of(sources_, &Source::failed);
   if (result == "found") return session_.end(incomplete ? 1 : 0);
   if (result == "no_topic") return session_.end(1, missing_target_text(command_, true));
+  if (result == "broker_down" && bodies_withheld_)
+    return session_.end(1, "--contains needs the bodies, which a Broker withholds; --id works without them");
   if (result == "broker_down") return session_.end(1, "the message may be on a Broker that is down or could not be searched");
   if (!by_id()) return session_.end(1, "no stored message of that span contains this text");
   if (result == "no_longer_stored")

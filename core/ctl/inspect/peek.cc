@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <boost/json/value.hpp>
+#include <span>
 
 #include "core/base/utc.h"
 #include "core/ctl/common/excerpt.h"
@@ -34,6 +35,58 @@ std::string body_cell(const Message& message) {
   if (!message.body) return {};
   if (message.body->size() >= message.size) return escaped_controls(*message.body);
   return escaped_controls(whole_characters(*message.body)) + "...";
+}
+
+// A letter's own attempts are those in the dead-letter Topic. What counts is how often its Channel had tried it.
+std::string attempts_of_letter(const Message& letter, const Table& table) {
+  return letter.cause.empty() ? "" : table.number(letter.deliveries);
+}
+
+Table messages_table(std::span<const Message> rows, bool letters, Format format, WallTime now) {
+  std::vector<Table::Column> columns{{"ID"},     {"BROKER"},     {"STATE"}, {"ATTEMPTS", true}, {"PUBLISHED"}, {"DUE"},
+                                     {"HOLDER"}, {"SIZE", true}, {"BODY"}};
+  if (letters) columns.insert(columns.end(), {{"CAUSE"}, {"FIRST ID"}, {"ERROR"}});
+  Table table(format, std::move(columns));
+  for (const Message& row : rows) {
+    std::vector<std::string> cells{row.id,
+                                   row.broker,
+                                   row.state,
+                                   letters ? attempts_of_letter(row, table) : table.number(row.attempts),
+                                   time_text(row.timestamp_ns / kMillisecond, now, format),
+                                   row.due_at_ms ? time_text(*row.due_at_ms, now, format) : "",
+                                   holder_text(row.holder),
+                                   table.number(row.size),
+                                   body_cell(row)};
+    if (letters) cells.insert(cells.end(), {row.cause.empty() ? "unknown" : row.cause, row.first_id, row.error});
+    table.add(std::move(cells));
+  }
+  return table;
+}
+
+// It leads with what tells why a letter is there. Only a letter in a Channel of the dead-letter Topic has a state of its own.
+Table letters_for_people(std::span<const Message> rows, const Command& command, WallTime now) {
+  const std::size_t error_bytes = command.id.empty() ? 60 : SIZE_MAX;
+  std::vector<Table::Column> columns{{"ID"},         {"AGE", true}, {"CAUSE"}, {"ERROR"}, {"BODY"}, {"ATTEMPTS", true},
+                                     {"SIZE", true}, {"FIRST ID"},  {"BROKER"}};
+  if (!command.via.empty()) columns.insert(columns.end(), {{"STATE"}, {"HOLDER"}});
+  Table table(Format::table, std::move(columns));
+  for (const Message& row : rows) {
+    const auto age_seconds = static_cast<std::uint64_t>(std::max<std::int64_t>(0, now.ns - row.timestamp_ns) / kSecond);
+    const std::string error =
+        row.error.size() > error_bytes ? std::string(whole_characters(row.error.substr(0, error_bytes))) + "..." : row.error;
+    std::vector<std::string> cells{row.id,
+                                   Table::age(age_seconds),
+                                   row.cause.empty() ? "unknown" : row.cause,
+                                   error,
+                                   body_cell(row),
+                                   attempts_of_letter(row, table),
+                                   table.number(row.size),
+                                   row.first_id,
+                                   row.broker};
+    if (!command.via.empty()) cells.insert(cells.end(), {row.state, holder_text(row.holder)});
+    table.add(std::move(cells));
+  }
+  return table;
 }
 
 // What a listing by id has looked at.
@@ -148,7 +201,7 @@ void Peek::take_statistics(const Answer& answer, Now now) {
 void Peek::print(Message message, Now now) {
   ++printed_;
   if (command_.raw) {
-    if (message.body) session_.terminal.say(*message.body);
+    if (message.body) session_.print_raw(*message.body);
   } else if (command_.format == Format::json) {
     session_.terminal.print((printed_ == 1 ? "{\"messages\": [\n  " : ",\n  ") + message_json(message));
   } else {
@@ -160,28 +213,8 @@ void Peek::print(Message message, Now now) {
 void Peek::print_rows(Now now) {
   const Format format = command_.format;
   const bool letters = command_.action == Action::letters_list;
-  std::vector<Table::Column> columns{{"ID"},     {"BROKER"},     {"STATE"}, {"ATTEMPTS", true}, {"PUBLISHED"}, {"DUE"},
-                                     {"HOLDER"}, {"SIZE", true}, {"BODY"}};
-  constexpr std::ptrdiff_t kCauseColumn = 3;
-  if (letters) columns.insert(columns.begin() + kCauseColumn, {"CAUSE", false, true});
-  if (letters) columns.insert(columns.begin() + kCauseColumn + 1, {"FIRST ID", false, true});
-  Table table(format, std::move(columns));
-  for (const Message& row : rows_) {
-    // A letter's own attempts are those in the dead-letter Topic. What counts is how often its Channel had tried it.
-    const std::string attempts = !letters ? table.number(row.attempts) : row.cause.empty() ? "" : table.number(row.deliveries);
-    std::vector<std::string> cells{row.id,
-                                   row.broker,
-                                   row.state,
-                                   attempts,
-                                   time_text(row.timestamp_ns / kMillisecond, now.wall, format),
-                                   row.due_at_ms ? time_text(*row.due_at_ms, now.wall, format) : "",
-                                   holder_text(row.holder),
-                                   table.number(row.size),
-                                   body_cell(row)};
-    if (letters) cells.insert(cells.begin() + kCauseColumn, row.cause.empty() ? "unknown" : row.cause);
-    if (letters) cells.insert(cells.begin() + kCauseColumn + 1, row.first_id);
-    table.add(std::move(cells));
-  }
+  const Table table = letters && format == Format::table ? letters_for_people(rows_, command_, now.wall)
+                                                         : messages_table(rows_, letters, format, now.wall);
   rows_.clear();
   const std::string text = table.text();
   const bool repeats_heading = std::exchange(heading_printed_, true) && format == Format::plain;
@@ -214,11 +247,15 @@ void Peek::finish(Now now) {
   if (bodies_withheld_)
     terminal.complain(
         "A Broker shows bodies only if it has an admin token (security.admin_token_file), because anybody who reaches its port "
-        "could read them otherwise. `tail` shows new messages without one.");
+        "could read them otherwise. Set security.open_bodies to allow that. `tail` shows new messages without either.");
   if (!command_.id.empty() && printed_ == 0)
     return session_.end(1, fmt::format("message {0} was not found among {2}; `find {1} --id {0} --body` shows its state and its "
                                        "body, even if it is finished",
                                        command_.id, command_.argument, listed_text(command_)));
+  // A script that saves all letters may purge them next.
+  if (bodies_withheld_ && command_.action == Action::letters_list && command_.format == Format::json &&
+      command_.limit == UINT64_MAX)
+    return session_.end(1, "the list lacks bodies, so it is no copy of the letters; add --body-bytes 0 if you need none");
   session_.end(failed_.empty() && !(command_.raw && bodies_withheld_) ? 0 : 1);
 }
 

@@ -190,9 +190,11 @@ void Tail::announce() {
 
 void Tail::print(const Message& message) {
   if (session_.ended || !message.body) return;
-  session_.terminal.say(command_.format == Format::json ? message_json(message)
-                        : command_.raw                  ? *message.body
-                                                        : escaped_controls(*message.body));
+  if (command_.raw) {
+    session_.print_raw(*message.body);
+  } else {
+    session_.terminal.say(command_.format == Format::json ? message_json(message) : escaped_controls(*message.body));
+  }
   if (++printed_ == command_.limit) session_.end(0);
 }
 

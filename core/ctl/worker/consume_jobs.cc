@@ -6,6 +6,7 @@
 
 #include "core/base/utc.h"
 #include "core/ctl/worker/consume.h"
+#include "core/nsq/last_error.h"
 
 namespace rq::ctl {
 namespace {
@@ -58,7 +59,7 @@ void Consume::take(Owner& owner, Message message, Now now) {
 }
 
 std::string Consume::loss_text(const Job& job, Now now) {
-  if (now.mono < job.kept_until) return "it has expired or timed out, or was emptied, rewound or moved";
+  if (now.mono < job.kept_until) return "it has expired or timed out, or was cancelled, emptied, rewound or moved";
   return fmt::format("the Broker delivers a message again after {} (queue.max_message_timeout_ms)",
                      duration_text(job.owner->link->hold_ns_max()));
 }
@@ -146,7 +147,8 @@ void Consume::requeue(const Job& job, const Handler::Outcome& outcome, Now now) 
                                     next_attempt_text(job, rejects, delay_ms)),
                         fields_about(message));
   if (job.owner->listed && now.mono >= job.owner->stats_until) ask_for_stats(*job.owner, now);
-  answer(*job.owner, fmt::format("{} {} {}", rejects ? "REJ" : "REQ", message.id, delay_ms), now);
+  const std::string error = link.can_reject() ? " " + nsq::last_error_text(outcome.failure) : "";
+  answer(*job.owner, fmt::format("{} {} {}{}", rejects ? "REJ" : "REQ", message.id, delay_ms, error), now);
 }
 
 // A RDY that falls goes first, or the answer would make room for another message.

@@ -1,0 +1,59 @@
+#include "core/ctl/common/id_list.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "core/base/hex.h"
+#include "core/base/text.h"
+#include "core/base/utf8.h"
+#include "core/ctl/common/table.h"
+
+namespace rq::ctl {
+namespace {
+constexpr std::size_t kWordBytesMax = 40;  // An error shows so much of it.
+}  // namespace
+
+bool IdList::add(std::string_view bytes) {
+  constexpr std::string_view kSeparators = " \t\r\n,\"[]";
+  for (const char c : bytes) {
+    if (!error_.empty()) break;
+    if (++bytes_ > kBytesMax) error_ = fmt::format("{} is too long for a list of at most {} ids", source_, grouped(kIdsMax));
+    if (c == '\0' && utf16_) continue;
+    if (kSeparators.find(c) != kSeparators.npos) {
+      end_word();
+      line_ += c == '\n' ? 1 : 0;
+      continue;
+    }
+    word_ += c;
+    utf16_ = utf16_ || (bytes_ == 2 && (word_ == "\xff\xfe" || word_ == "\xfe\xff"));
+    if ((utf16_ && bytes_ == 2) || word_ == "\xef\xbb\xbf") word_.clear();  // a byte order mark
+    if (word_.size() > kWordBytesMax) end_word();
+  }
+  return error_.empty();
+}
+
+void IdList::end_word() {
+  const std::string word = std::exchange(word_, {});
+  if (word.empty() || !error_.empty()) return;
+  const std::optional<std::uint64_t> id = parse_hex16(lower(word));
+  if (!id) {
+    error_ = fmt::format("{}{}: \"{}{}\" is not a message id of 16 hexadecimal digits", source_,
+                         line_ > 1 ? fmt::format(", line {}", line_) : "", escaped_controls(word.substr(0, kWordBytesMax)),
+                         word.size() > kWordBytesMax ? "..." : "");
+  } else if (ids_.size() == kIdsMax) {
+    error_ = fmt::format("{} has more than {} ids; split it, and run the command for each part", source_, grouped(kIdsMax));
+  } else {
+    ids_.push_back(*id);
+  }
+}
+
+tl::expected<std::vector<std::uint64_t>, std::string> IdList::finish() && {
+  end_word();
+  if (!error_.empty()) return tl::unexpected(error_ + "; nothing was changed");
+  std::ranges::sort(ids_);
+  ids_.erase(std::unique(ids_.begin(), ids_.end()), ids_.end());
+  return std::move(ids_);
+}
+
+}  // namespace rq::ctl

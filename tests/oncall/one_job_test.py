@@ -1,0 +1,91 @@
+"""One job on three real Brokers: it is cancelled, or it fails, tells why, and is redriven or purged."""
+import json
+
+import pytest
+
+from tests.docs import sandbox
+from tests.oncall import incidents
+from tests.oncall.functions import Function
+from tests.oncall.output import on_terminal, rows, table
+from tests.support.cluster import Cluster
+from tests.support.waiting import until
+
+
+@pytest.fixture(scope="module")
+def cluster(shared):
+    return incidents.start_cluster(shared)
+
+
+def screen_of(cluster, *arguments, status=0):
+    ended, screen, _ = on_terminal(cluster, arguments, b"", b"")
+    assert ended == status, screen
+    return screen.decode().replace("\r\n", "\n")
+
+
+def test_reminders_are_cancelled_through_the_proxy_and_by_the_command(cluster):
+    cluster.create("reminders", "mail")
+    ids = [json.loads(cluster.proxy.post("/pub?topic=reminders&defer=600000&ids=true", b"m")[1])["first_id"] for _ in range(30)]
+    assert len({each[:4] for each in ids}) == 3
+    answer = cluster.proxy.post("/topic/cancel?topic=reminders&id=" + ",".join(ids[:10]), headers={"X-RustQueue-Token": incidents.TOKEN})
+    assert [(each["id"], each["result"]) for each in json.loads(answer[1])["results"]] == [(each, "cancelled") for each in ids[:10]]
+    for bad in ("\n".join([*ids, "null"]).encode(), b"x" * 10_000_000):
+        assert b"nothing was changed" in cluster.ctl("cancel", "reminders", "--id", "-", stdin=bad, status=1).stderr
+    done = cluster.ctl("cancel", "reminders", "--id", ids[10], "--id", "-", stdin="\r\n".join(ids[11:29]).encode("utf-16"))
+    assert [row["STATE BEFORE"] for row in table(done)] == ["deferred"] * 19
+    assert [each["id"] for each in rows(cluster, "peek", "reminders", "mail")] == ids[29:]
+    assert sum(broker.metric("rustqueue_cancelled_messages_total") for broker in cluster.brokers) == 29
+
+
+def test_letters_tell_their_errors_and_the_runbook_redrives_those_with_one_status(cluster):
+    cluster.declare("orders", 'channels = [{ name = "billing", max_deliveries = 1 }]')
+    for broker in cluster.brokers:
+        broker.publish("orders", ["500", "504", "422"])
+    with Function(lambda _, body: int(body)) as function, cluster.workspace.run(
+            "rustqueuectl", "--brokers", cluster.broker_list, "consume", "orders", "billing", "--post", function.url, "--reject", "422"):
+        until("all are letters", lambda: len(rows(cluster, "dead-letters", "list", "orders", "billing")) == 9)
+    listing = ("dead-letters", "list", "orders", "billing")
+    assert all(row["BODY"] in row["ERROR"] and list(row)[-1] == "ERROR" for row in table(cluster.ctl(*listing)))
+    assert screen_of(cluster, *listing).split()[:5] == ["ID", "AGE", "CAUSE", "ERROR", "BODY"]
+
+    [block] = [each for each in sandbox.blocks("docs/operations/runbook.md") if "--id -" in each]
+    variables = {"PATH": f"{cluster.workspace.programs}:{cluster.environment['PATH']}", "RUSTQUEUE_BROKERS": cluster.broker_list}
+    for _ in range(2):
+        sandbox.paste(block, cluster.folder, **cluster.environment | variables)
+        assert cluster.depths("orders", "billing") == [1, 1, 1]
+    first_ids = " ".join(each["first_id"] for each in rows(cluster, *listing) if each["cause"] == "rejected").encode()
+    cluster.ctl("dead-letters", "purge", "orders", "billing", "--yes", "--id", "-", stdin=first_ids)
+    cluster.brokers[0].restart()
+    assert [row["BODY"] for row in table(cluster.ctl(*listing))] == ["500"] * 3
+    screen = screen_of(cluster, "dead-letters", "redrive", "orders", "billing", "--yes")
+    assert "--up-to" not in screen and cluster.depths("orders", "billing") == [2, 2, 2]
+    assert any("(all)" in line and "6" in line.split() for line in screen_of(cluster, "topics", "orders").splitlines())
+
+
+def test_raw_prints_at_a_terminal_and_fails_only_if_it_escapes(cluster):
+    cluster.ctl("pub", "text", "a\tb\nü")
+    assert screen_of(cluster, "peek", "text", "--raw") == "a\tb\nü\n"
+    cluster.ctl("pub", "escape", "\x1b[2J")
+    screen = screen_of(cluster, "peek", "escape", "--raw", status=1)
+    assert "\x1b[2J" not in screen and "escaped" in screen
+    assert cluster.ctl("peek", "escape", "--raw").stdout == b"\x1b[2J\n"
+
+
+def test_saving_letters_without_their_bodies_fails(workspace):
+    cluster = Cluster(workspace, brokers=1)
+    cluster.publish("t.c.DLQ", 2)
+    save = ("dead-letters", "list", "t", "c", "--all", "-o", "json")
+    assert b"open_bodies" in cluster.ctl(*save, status=1).stderr
+    cluster.ctl(*save, "--body-bytes", "0")
+    cluster.brokers[0].restart({"security": {"open_bodies": True}})
+    assert len([each["body_base64"] for each in json.loads(cluster.ctl(*save).stdout)["messages"]]) == 2
+
+
+def test_the_help_as_people_ask_for_it(cluster):
+    def said(*arguments, status=0):
+        done = cluster.ctl(*arguments, status=status)
+        return (done.stdout + done.stderr).decode()
+    assert said("help", "dead-letters", "list") == said("dead-letters", "list", "--help")
+    assert "--tls-key" not in said("--help") and "--tls-key" in said("--help-all")
+    assert said("version") == said("--version")
+    assert said("topic", "list").splitlines()[0] == said("topics").splitlines()[0]
+    assert "did you mean --limit?" in said("peek", "t", "--limt", "3", status=2)
