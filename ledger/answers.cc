@@ -33,7 +33,7 @@ void Ledger::fin_sent(ConsumerRef ref, std::string_view id, Now now) {
   // Also for a message that the client no longer holds: its next delivery may be on the way, and then this FIN finishes that.
   if (Copy* copy = copy_with_id(consumer, id)) {
     ++copy->fins_open;
-    copy->settled_at = now.mono;
+    copy->settled_at = std::max(copy->settled_at, now.mono);
     if (settings_.settle_ns > 0) {
       Fins& fins = consumer.fins.try_emplace(std::string(id), Fins{now.mono, now.mono}).first->second;
       fins.last = now.mono;

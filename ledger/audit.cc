@@ -50,7 +50,7 @@ std::vector<Ledger::Promise> Ledger::promises(Now now) const {
       if (publish.answer != Answer::ok || !owed(channel, publish)) continue;
       for (MessageRef ref = publish.first; ref < publish.first + publish.count; ++ref) {
         const auto copy = channel.copies.find(ref);
-        const bool known = copy != channel.copies.end(), finished = known && copy->second.finished;
+        const bool known = copy != channel.copies.end(), finished = known && (copy->second.finished || copy->second.cancelled);
         const bool kept = settings_.relaxed_ns == 0 && !(known && copy->second.settled()) && untouched(channel, ref);
         if (finished || kept)
           all.push_back({topics_[channel.topic].name, channel.name, messages_[ref].label, messages_[ref].hash, finished});
@@ -94,7 +94,8 @@ void Ledger::audit_whole(const Channel& channel, Now now) {
     std::uint32_t seen = 0;
     for (MessageRef ref = publish.first; ref < publish.first + publish.count; ++ref) {
       const auto copy = channel.copies.find(ref);
-      if (copy != channel.copies.end() && (copy->second.deliveries > 0 || copy->second.moved)) ++seen;
+      if (copy != channel.copies.end() && (copy->second.deliveries > 0 || copy->second.moved || copy->second.fins_open > 0))
+        ++seen;
     }
     if (seen != 0 && seen != publish.count)
       find("L8", fmt::format("{}: {} of {} messages of one request", describe(channel, publish.first), seen, publish.count), now);

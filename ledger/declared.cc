@@ -49,8 +49,9 @@ void Ledger::note_droppable(std::uint32_t ref) {
 // Within the range nothing is final any more, and attempts may start again. Older messages keep what is known of them.
 void Ledger::doubt_rewound(Channel& channel, Instant until) {
   for (auto& [ref, copy] : channel.copies) {
-    if (messages_[ref].timestamp_ns < channel.rewind.since_ns) continue;
+    if (!messages_[ref].id.empty() && messages_[ref].timestamp_ns < channel.rewind.since_ns) continue;
     copy.finished = false;
+    copy.cancelled.reset();
     copy.seen.clear();
     copy.highest = copy.run_start_floor = copy.requeued = 0;
   }

@@ -16,7 +16,9 @@ bool Ledger::lease_certain(const Consumer& consumer, const Held& held, Instant n
   if (const auto source = messages_[held.message].letter_of; source && publishes_[messages_[*source].publish].evicted)
     return false;
   const auto& departures = channels_[consumer.channel].departures;
-  if (const auto at = departures.find(held.message); at != departures.end() && at->second.moves_sent > 0) return false;
+  if (const auto at = departures.find(held.message);
+      at != departures.end() && at->second.moves_sent + at->second.cancels_sent > 0)
+    return false;
   for (const Topic::Policy& policy : topics_[publish.topic].policies)
     if (policy.until + settings_.transit_ns >= held.at && expires(publish, policy.ttl_ns) <= now) return false;
   return now < held.at + (consumer.lease_ns - settings_.transit_ns);
@@ -73,6 +75,7 @@ void Ledger::delivered(ConsumerRef ref, std::string_view id, std::int64_t timest
   check_identity(channel, message, id, timestamp_ns, now);
   check_deadline(consumers_[ref], message, now);
   check_pause(consumers_[ref], message, now);
+  check_cancelled(consumers_[ref], message, now);
   check_copy(ref, message, attempts, now);
   check_holders(ref, message, attempts, now);
   Copy& copy = channel.copies[message];

@@ -72,6 +72,7 @@ ChannelRef Ledger::channel_ref(std::string_view topic, std::string_view name) {
   channels_.push_back(std::move(channel));
   const auto ref = static_cast<ChannelRef>(channels_.size() - 1);
   topics_[owner].channels.push_back(ref);
+  for (CancelRecord& cancel : cancels_) doubt_cancelled(cancel, ref);
   return ref;
 }
 

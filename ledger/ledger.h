@@ -24,6 +24,7 @@
 //  L16 a rewind owes its range again, and brings nothing older back
 //  L17 a search by id calls a message settled only after a FIN, unfinished only before a final one, and in flight while it is
 //      held
+//  L18 what a cancel has answered for is neither delivered nor moved afterwards, and a message that is owed is not called unknown
 //
 // The owner reports events in the order of time. Bodies must be unique over the whole history.
 #pragma once
@@ -48,6 +49,7 @@ using MessageRef = std::uint32_t;
 using ChannelRef = std::uint32_t;
 using ConsumerRef = std::uint32_t;  // one subscription of one connection
 using RemovalRef = std::uint32_t;
+using CancelRef = std::uint32_t;
 
 enum class Answer : std::uint8_t {
   waiting,
@@ -91,6 +93,7 @@ struct Totals {
   std::uint64_t removals = 0, runs = 0, clean_stops = 0, suspects = 0;
   std::uint64_t letters = 0;           // dead letters seen
   std::uint64_t repeated_letters = 0;  // those that a crash has left beside their messages
+  std::uint64_t cancelled = 0;         // (Channel, message) pairs that a cancel has found unfinished
   std::uint64_t audited = 0;           // (Channel, message) pairs that had to be there
 };
 
@@ -157,6 +160,14 @@ class Ledger {
   // What `find`, begun at `asked`, has said of it, by Channel. Without a row it is not stored. Returns how many were judged.
   std::size_t searched(MessageRef message, const std::map<std::string, std::string>& states, Instant asked, Now now);
 
+  // --- cancels, one for each message of a request. Without a Channel it concerns all.
+  MessageRef first_message(PublishRef publish) const { return publishes_[publish].first; }
+  CancelRef cancel_sent(MessageRef message, std::string_view channel, Now now);
+  // The states before, by Channel. A message that the Broker does not know has none.
+  void cancel_answered(CancelRef cancel, const std::map<std::string, std::string>& states, bool known, Now now);
+  void cancel_refused(CancelRef cancel);        // It has changed nothing.
+  void cancel_lost(CancelRef cancel, Now now);  // It may have happened, and may still happen.
+
   // --- the Broker and the clock
   // `served`: it had opened its directory, which makes durable what an earlier run left.
   void broker_stopped(Stop how, Now now, bool served = true);
@@ -220,9 +231,10 @@ class Ledger {
     bool finished = false;              // durably
     std::uint16_t finished_attempts = 0;
     Instant finished_at;
-    bool moved = false;      // its dead letter was seen
-    Instant settled_at{-1};  // its latest FIN was sent, or its latest letter was seen
-    Instant rewound_at{-1};  // a rewind that brought it back was sent
+    bool moved = false;            // its dead letter was seen
+    Instant settled_at{-1};        // its latest FIN was sent, or its latest letter was seen
+    Instant rewound_at{-1};        // a rewind that brought it back was sent
+    std::optional<Now> cancelled;  // A cancel has answered for it, whatever its state was.
     bool settled() const { return (fins_open > 0 || moved) && settled_at >= rewound_at; }
   };
   struct Letter {
@@ -233,7 +245,7 @@ class Ledger {
   // The way of one message from one Channel to the dead letters. Unlike a Copy, it outlives removals.
   struct Departure {
     std::vector<Letter> letters;  // in the order of their timestamps
-    std::uint32_t moves_sent = 0;
+    std::uint32_t moves_sent = 0, cancels_sent = 0;
     bool rejected = false;
   };
   struct RunEnd {
@@ -338,6 +350,15 @@ class Ledger {
     Instant until = Instant::never();  // It may take effect until then.
   };
 
+  struct CancelRecord {
+    MessageRef message;
+    std::string channel;
+    Instant sent;
+    Instant until = Instant::never();      // It may take effect until then.
+    bool in_doubt = true;                  // It has neither an answer nor a refusal.
+    std::vector<ChannelRef> doubted = {};  // It counts as one of their open FINs.
+  };
+
   std::uint32_t topic_ref(std::string_view name);
   ChannelRef channel_ref(std::string_view topic, std::string_view name);
   void begin_channel(Channel& channel);
@@ -349,6 +370,8 @@ class Ledger {
   void doubt_rewound(Channel& channel, Instant until);
   void note_droppable(std::uint32_t topic);
   void doubt_unsynced(Now now);
+  void doubt_cancelled(CancelRecord& cancel, ChannelRef channel);
+  void check_cancelled(const Consumer& consumer, MessageRef message, Now now);
   std::uint64_t hidden_deliveries(std::int64_t age_ns, std::int64_t lease_ns) const;
   Instant expires(const Publish& publish, std::int64_t ttl_ns) const;
   bool may_have_expired(const Publish& publish, Instant now) const;
@@ -388,6 +411,7 @@ class Ledger {
   std::vector<Channel> channels_;
   std::vector<Consumer> consumers_;
   std::vector<RemovalRecord> removals_;
+  std::vector<CancelRecord> cancels_;
   std::uint32_t run_ = 0;
   Stop last_stop_ = Stop::clean;
   std::vector<RunEnd> run_ends_;

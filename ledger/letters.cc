@@ -49,6 +49,11 @@ void Ledger::add_letter(Channel& from, MessageRef source, WallTime stored, Now n
   std::ranges::stable_sort(letters, {}, [](const Letter& each) { return each.stored.ns; });
   if (from.ephemeral) return;
   const std::size_t lives = further_lives(from, source);
+  // Unlike a FIN, a cancel cannot cross a move by hand.
+  if (const std::optional<Now>& cancelled = from.copies[source].cancelled;
+      cancelled && settings_.wall_is_steady && stored > cancelled->wall && lives == from.departures[source].moves_sent &&
+      totals_.runs == totals_.clean_stops)
+    find("L18", describe(from, source) + " was cancelled, and has become a dead letter afterwards", now);
   if (letters.size() > 1 + lives + totals_.runs - totals_.clean_stops)
     return find("L12", describe(from, source) + " has more dead letters than crashes explain", now);
   if (lives > 0) return;
@@ -72,7 +77,7 @@ MessageRef Ledger::letter(const Channel& channel, MessageRef source, std::string
     if (known == by_id_.end()) add_letter(channels_[*from], source, WallTime{timestamp_ns}, now);
     Copy& copy = channels_[*from].copies[source];
     copy.moved = true;
-    copy.settled_at = now.mono;
+    copy.settled_at = std::max(copy.settled_at, now.mono);
   }
   if (known != by_id_.end()) {
     if (messages_[known->second].letter_of != source)

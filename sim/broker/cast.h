@@ -8,6 +8,7 @@
 
 #include "sim/broker/actor.h"
 #include "sim/broker/administrator.h"
+#include "sim/broker/canceller.h"
 #include "sim/broker/consumer.h"
 #include "sim/broker/producer.h"
 
@@ -46,6 +47,7 @@ class Cast {
   Stage& stage_;
   SimDisk& disk_;
   Administrator* administrator_ = nullptr;
+  Canceller* canceller_ = nullptr;
   std::vector<Producer*> producers_;
   std::vector<Consumer*> consumers_;
   std::vector<Process*> actors_;

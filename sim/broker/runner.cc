@@ -390,6 +390,7 @@ class Run {
     };
     count("ambiguous messages", totals.ambiguous);
     count("FINs seen durable", totals.fins_durable);
+    count("messages cancelled", totals.cancelled);
     count("copies audited", totals.audited);
     count("Broker starts", life_->process().boots());
     count("clean stops", ends.clean_exits);

@@ -78,6 +78,7 @@ constexpr Swarm::Key kKeys[] = {
     {"admin_gap_ms", &Swarm::admin_gap_ms},
     {"removals", &Swarm::removals},
     {"moves", &Swarm::moves},
+    {"cancel_gap_ms", &Swarm::cancel_gap_ms},
     {"policy_gap_ms", &Swarm::policy_gap_ms},
     {"ttl_s", &Swarm::ttl_s},
     {"layers", &Swarm::layers},
@@ -301,6 +302,7 @@ Swarm Swarm::draw(const Random& random, std::string_view overrides) {
   s.small_batches = draws.one_of("small_batches", {0, 1});
   s.rejects = draws.maybe("rejects", 3, 100, 700);
   s.moves = draws.maybe("moves", 4, 200, 700);
+  s.cancel_gap_ms = draws.maybe("cancel_gap_ms", 2, 100, 800);
   s.chain_ms = draws.maybe("chain_ms", 2, 300, 3'000);
   std::string error;
   RQ_CHECK(s.apply(overrides, error));

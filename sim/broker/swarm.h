@@ -75,6 +75,7 @@ struct Swarm {
   std::int64_t removals = 0;       // per 1024 of them: empty or delete
   std::int64_t rewinds = 0;        // per 1024 of them
   std::int64_t moves = 0;          // per 1024 of them, if there are dead letters: a message is moved there
+  std::int64_t cancel_gap_ms = 0;  // mean pause between the requests of a client that delays and cancels messages; 0: none
   std::int64_t policy_gap_ms = 0;  // mean pause between changes of a Topic's policy; 0: none
   std::int64_t ttl_s = 2;          // longest TTL drawn then
   std::int64_t layers = 0;         // per 1024 introductions: TLS, a compression, or both

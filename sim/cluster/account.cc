@@ -6,9 +6,10 @@
 
 namespace rq::sim::cluster {
 
-void Account::sent(const std::string& topic, const std::string& body) {
+void Account::sent(const std::string& topic, const std::string& body, bool delayed) {
   ++sends_;
   Message& message = messages_[body];
+  message.delayed = delayed;
   message.topic = topic;
   ++message.possible;
 }
@@ -32,10 +33,27 @@ Instant Account::delivered(const std::string& channel, const std::string& body, 
     if (finding_.empty()) finding_ = fmt::format("\"{:.60}\" was delivered and never sent", body);
     return Instant::never();
   }
+  if (at->second.cancelled.contains(channel) && finding_.empty())
+    finding_ = fmt::format("A4: \"{:.60}\" was cancelled in {}, and is delivered there", body, channel);
   at->second.ids.emplace(message_id);
   const bool first = at->second.channels.insert(channel).second;
   judge(body, at->second);
-  return first && at->second.possible == 1 ? at->second.acknowledged_at : Instant::never();
+  return first && at->second.possible == 1 && !at->second.delayed ? at->second.acknowledged_at : Instant::never();
+}
+
+void Account::cancelled(const std::string& body, const std::string& channel, const std::set<std::string>& taken_from,
+                        bool known) {
+  Message& message = messages_.at(body);
+  for (const std::string& each : channels_[message.topic])
+    if (!known && (channel.empty() || channel == each) && message.is_owed_to(each) && finding_.empty())
+      finding_ = fmt::format("A4: \"{:.60}\" is owed to {}, and a cancel calls it unknown", body, each);
+  cancels_ += taken_from.size();
+  message.cancelled.insert(taken_from.begin(), taken_from.end());
+  message.excused.insert(taken_from.begin(), taken_from.end());
+}
+
+void Account::may_be_cancelled(const std::string& body, const std::string& channel) {
+  messages_.at(body).excused.insert(channel);
 }
 
 void Account::judge(const std::string& body, const Message& message) {
@@ -50,7 +68,7 @@ std::string Account::missing() const {
     const auto channels = channels_.find(message.topic);
     if (channels == channels_.end()) return fmt::format("\"{:.60}\" was acknowledged for the Topic {}", body, message.topic);
     for (const std::string& channel : channels->second) {
-      if (!message.channels.contains(channel))
+      if (message.is_owed_to(channel))
         return fmt::format("\"{:.60}\" was acknowledged and has not reached {}:{}", body, message.topic, channel);
     }
   }

@@ -4,6 +4,8 @@
 //  A2 A body is stored at most as often as it was sent without a certain refusal: whoever passes publishes on never sends one
 //     twice.
 //  A3 Nobody gets what was never sent.
+//  A4 A Channel in which a message was cancelled before its time never gets it, and every other Channel does. No cancel calls an
+//     acknowledged message unknown that is still owed.
 #pragma once
 
 #include <cstdint>
@@ -21,31 +23,41 @@ class Account {
   void add_channel(const std::string& topic, const std::string& channel) { channels_[topic].insert(channel); }
 
   // Bodies are unique.
-  void sent(const std::string& topic, const std::string& body);
+  void sent(const std::string& topic, const std::string& body, bool delayed = false);
   void refused(const std::string& body);  // the latest time that it was sent: it is certainly not stored by that
   void acknowledged(const std::string& body, Instant now);
-  // Returns when it was acknowledged, if this is the first delivery of its only copy to the Channel. Otherwise, never.
+  // Returns when it was acknowledged, if this is the first delivery of its only copy to the Channel, and had no delay.
   Instant delivered(const std::string& channel, const std::string& body, std::string_view message_id);
 
+  // The answer to a cancel that came before the message was due. Without `channel`, it concerned all.
+  void cancelled(const std::string& body, const std::string& channel, const std::set<std::string>& taken_from, bool known);
+  void may_be_cancelled(const std::string& body, const std::string& channel);
+
+  std::uint64_t cancels() const { return cancels_; }
   std::uint64_t sends() const { return sends_; }
   std::uint64_t acknowledgements() const { return acknowledgements_; }
   std::uint64_t deliveries() const { return deliveries_; }
   std::string missing() const;                             // the first that A1 still waits for; empty: none
-  const std::string& finding() const { return finding_; }  // the first breach of A2 or A3
+  const std::string& finding() const { return finding_; }  // the first breach of A2 to A4
 
  private:
   struct Message {
     std::string topic;
+    bool delayed = false;
     std::uint32_t possible = 0;  // times that it may have been stored
     Instant acknowledged_at = Instant::never();
-    std::set<std::string, std::less<>> ids;  // of its copies
-    std::set<std::string> channels;          // that got it
+    std::set<std::string, std::less<>> ids;    // of its copies
+    std::set<std::string> channels;            // that got it
+    std::set<std::string> cancelled, excused;  // Channels that must not get it, and that need not; "" stands for all
+    bool is_owed_to(const std::string& channel) const {
+      return !channels.contains(channel) && !excused.contains(channel) && !excused.contains("");
+    }
   };
   void judge(const std::string& body, const Message& message);
 
   std::map<std::string, std::set<std::string>> channels_;  // by Topic
   std::map<std::string, Message> messages_;                // by body
-  std::uint64_t sends_ = 0, acknowledgements_ = 0, deliveries_ = 0;
+  std::uint64_t sends_ = 0, acknowledgements_ = 0, deliveries_ = 0, cancels_ = 0;
   std::string finding_;
 };
 

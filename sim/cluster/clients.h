@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "sim/cluster/canceller.h"
 #include "sim/cluster/consumer.h"
 #include "sim/cluster/producer.h"
 
@@ -33,6 +34,7 @@ class Clients {
   SimDisk& disk_;
   std::vector<const Workload*> publishers_;
   std::vector<Serial> serial_;
+  std::unique_ptr<Canceller> canceller_;
   std::vector<Process*> intruders_;
 };
 

@@ -16,6 +16,7 @@ constexpr Plan::Key kPlanKeys[] = {
     {"burst", &Plan::burst},
     {"heartbeat_ms", &Plan::heartbeat_ms},
     {"py_producers", &Plan::py_producers},
+    {"cancel_ms", &Plan::cancel_ms},
     {"fenced", &Plan::fenced},
     {"budget_kib", &Plan::budget_kib},
     {"retry_bytes", &Plan::retry_bytes},
@@ -103,6 +104,7 @@ Plan Plan::draw(const Random& random) {
   plan.drained_ms = draws.one_of("drained_ms", {0, 12'000});
   plan.py_producers = draws.one_of("py_producers", {0, 1, 1});
   plan.fenced = draws.maybe("fenced", 3, 1, 1);
+  plan.cancel_ms = draws.maybe("cancel_ms", 3, 300, 1'500);
   plan.budget_kib = draws.maybe("budget_kib", 3, 12, 48);
   plan.retry_bytes = draws.maybe("retry_bytes", 2, 300, 3'000);
   plan.freeze_ms = draws.maybe("freeze_ms", 2, 8'000, 30'000);

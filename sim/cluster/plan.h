@@ -17,8 +17,9 @@ struct Plan : WrittenPlan<Plan> {
   std::int64_t steady_producers = 0;                   // never retry, and keep one connection
   std::int64_t burst = 4, heartbeat_ms = 30'000;       // theirs: most publishes sent at once, and the heartbeat interval
   std::int64_t py_producers = 0;                       // match responses as pynsq does, and use `burst` too
-  std::int64_t fenced = 0;                             // 1: an eighth of those bursts' publishes go to a fenced Topic
-  std::int64_t budget_kib = 0;                         // of a Broker's publishes, so that it throttles; 0: the default
+  std::int64_t cancel_ms = 0;    // mean pause between the requests of a client that delays and cancels messages; 0: none
+  std::int64_t fenced = 0;       // 1: an eighth of those bursts' publishes go to a fenced Topic
+  std::int64_t budget_kib = 0;   // of a Broker's publishes, so that it throttles; 0: the default
   std::int64_t retry_bytes = 0;  // of a proxy's retry budget, so that publishes stream without a copy; 0: the default
   std::int64_t kodo = 0;         // 1: three Brokers, the proxies are Gateways, and the steady producers are Kodo's
   std::int64_t topics = 2, channels = 1, consumers = 1;  // Channels a Topic, consumers a Channel; each knows every discovery

@@ -66,7 +66,8 @@ class ClusterRun {
             stage_.account.deliveries(),
             world_.counts().kills,
             world_.counts().power_losses,
-            {.counts = {{"ms of publishing", ms(stage_.availability.ticks)},
+            {.counts = {{"messages cancelled", static_cast<std::int64_t>(stage_.account.cancels())},
+                        {"ms of publishing", ms(stage_.availability.ticks)},
                         {"ms in which service is demanded", ms(stage_.availability.demanding_ticks)}},
              .peaks = {}}};
   }
@@ -183,7 +184,8 @@ class ClusterRun {
     stage_.publish = false;
     members_->heal();
     if (!wait([this] { return members_->all_serve(); }, kConvergeNs)) return stage_.fail("liveness: a Broker does not serve");
-    if (!wait([this] { return clients_.idle(); }, kConvergeNs)) return stage_.fail("liveness: a producer cannot publish");
+    if (!wait([this] { return clients_.idle(); }, kConvergeNs))
+      return stage_.fail("liveness: a producer cannot publish or cancel");
     if (!wait([this] { return stage_.account.missing().empty(); }, kConvergeNs))
       return stage_.fail("liveness: " + stage_.account.missing());
     if (!wait([this] { return members_->budgets_are_free(); }, kConvergeNs))

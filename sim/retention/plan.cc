@@ -30,6 +30,7 @@ std::span<const Plan::Key> Plan::keys() {
       {"clock_steps", &Plan::clock_steps},
       {"broadcasts", &Plan::broadcasts},
       {"promises", &Plan::promises},
+      {"cancels", &Plan::cancels},
       {"restarts", &Plan::restarts},
   };
   return kAll;
@@ -62,6 +63,7 @@ Plan Plan::draw(const Random& random) {
   plan.clock_steps = draws.maybe("clock_steps", 2, 1, 1);
   plan.broadcasts = draws.maybe("broadcasts", 2, 1, 3);
   plan.promises = draws.maybe("promises", 2, 1, 1);
+  plan.cancels = draws.maybe("cancels", 4, 1, 4);
   return plan;
 }
 
@@ -77,6 +79,7 @@ void Plan::configure(broker::Config& config) const {
   config.queue.ephemeral_queue_messages = 5;
   config.queue.ephemeral_channels_consume = config.queue.bootstrap_window_yields = broadcasts > 0;
   config.queue.max_delivery_attempts = 0;
+  config.security.open_bodies = true;
   config.queue.topics_file = "topics.toml";
   if (imported > 0) config.storage.nsqd_data_path = "nsq";
   if (imported > 0) config.storage.data_path = "nsq/rustqueue-data";

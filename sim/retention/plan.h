@@ -19,7 +19,7 @@ struct Plan : WrittenPlan<Plan> {
   std::int64_t provisional = 0;  // Discovery lists a Channel that this Broker lacks.
   // The weights of the user's actions, beside 10 for publishing, 6 for consuming and 2 for waiting.
   std::int64_t edits = 2, rewinds = 0, redrives = 0, channels = 0, ttls = 0, shortages = 0, restarts = 0;
-  std::int64_t evictions = 0, ephemerals = 0, clock_steps = 0, promises = 0;
+  std::int64_t evictions = 0, ephemerals = 0, clock_steps = 0, promises = 0, cancels = 0;
   std::int64_t broadcasts = 0;  // With any, ephemeral Channels consume and the bootstrap window yields.
 
   static std::span<const Key> keys();

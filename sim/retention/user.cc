@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <utility>
 
 namespace rq::sim::retention {
@@ -49,6 +50,8 @@ void User::step() {
                  {"edit", plan_.edits, &User::edit},
                  {"rewind", plan_.rewinds, &User::rewind},
                  {"redrive", plan_.redrives, &User::redrive},
+                 {"cancel", plan_.cancels, &User::cancel},
+                 {"choose letters", std::min(plan_.cancels, plan_.redrives), &User::choose_letters},
                  {"change a Channel", plan_.channels, &User::change_channel},
                  {"expire", plan_.ttls, &User::expire},
                  {"fill the volume", plan_.shortages, &User::fill_volume},

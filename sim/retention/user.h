@@ -6,6 +6,7 @@
 #include "core/wire/topic_stats.h"
 #include "ledger/stock.h"
 #include "sim/broker/harness.h"
+#include "sim/kit/caller.h"
 #include "sim/kit/run.h"
 #include "sim/retention/plan.h"
 
@@ -43,9 +44,21 @@ class User {
   void consume() { consume_from(any_channel(), false); }
   void consume_from(const std::string& name, bool finish_all);
   void watch_briefly();
+  void add_letters(const std::string& channel);
   void redrive();
   void rewind();
   void rewind_to(const std::string& name, std::int64_t since_ms, bool must_fit);
+
+  // user_ids.cc
+  struct Chosen {
+    std::string target;   // of the cancel; empty if there is nothing to cancel
+    std::string channel;  // empty for all
+    std::vector<Stock::Ref> messages{};
+  };
+  Chosen choose_cancel();
+  void take_cancel(const Chosen& chosen, const HttpReply& reply);
+  void cancel();
+  void choose_letters();
 
   // user_broadcast.cc
   void broadcast();
@@ -74,6 +87,7 @@ class User {
   Stock stock_;
   std::map<std::string, std::deque<std::string>> letters_;  // by Channel
   std::set<std::string> lettered_;                          // A body becomes a letter only once.
+  std::unique_ptr<Caller> bystander_;                       // It cancels while the user waits for a redrive.
   std::uint64_t bodies_ = 0, dropped_ = 0;
 };
 

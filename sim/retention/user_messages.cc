@@ -100,14 +100,18 @@ void User::watch_briefly() {
   stock_.expect(dropped_ != dropped_before || got == owed, "S1: an ephemeral Channel gets other messages than the first ones");
 }
 
+void User::add_letters(const std::string& channel) {
+  std::string lines;
+  for (std::uint64_t more = one_to(30); more > 0; --more)
+    lines += *lettered_.insert(letters_[channel].emplace_back(new_body())).first + "\n";
+  h_.http("POST", "/mpub?topic=t." + channel + ".DLQ", lines);
+}
+
 void User::redrive() {
   const std::string name = any_channel();
   if (name.empty()) return;
   std::deque<std::string>& letters = letters_[name];
-  std::string lines;
-  for (std::uint64_t more = one_to(30); more > 0; --more)
-    lines += *lettered_.insert(letters.emplace_back(new_body())).first + "\n";
-  h_.http("POST", "/mpub?topic=t." + name + ".DLQ", lines);
+  add_letters(name);
   if (!well()) return;
   const std::uint64_t wanted = std::min<std::uint64_t>(one_to(60), letters.size());
   const std::int64_t sent_ms = wall_ms();
