@@ -127,6 +127,29 @@ paths:
       responses:
         "200": {$ref: "#/components/responses/Done"}
         default: {$ref: "#/components/responses/Refused"}
+  /topic/cancel:
+    post:
+      operationId: cancelMessages
+      tags: [topics]
+      summary: Finish messages by their IDs
+      x-tokens: [admin]
+      security: [{bearer: []}, {header: []}, {}]
+      parameters:
+        - $ref: "#/components/parameters/Topic"
+        - name: channel
+          in: query
+          description: Cancel only in this Channel. The default is all Channels.
+          schema: {$ref: "#/components/schemas/Name"}
+        - $ref: "#/components/parameters/IdList"
+      responses:
+        "200":
+          description: The result of each ID. No crash undoes it.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/Cancellation"}}
+        default:
+          description: An error. With `E_MESSAGE_NOT_FOUND`, `E_UNRESOLVED` and `E_REFUSED`, it has the result of each ID too.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/Cancellation"}}
   /v1/topics/policy:
     post:
       operationId: setTopicPolicy
@@ -342,6 +365,24 @@ paths:
           content:
             application/json: {schema: {$ref: "#/components/schemas/Transfer"}}
         default: {$ref: "#/components/responses/Refused"}
+  /v1/dead-letters/redrive-ids:
+    post:
+      operationId: redriveChosenDeadLetters
+      tags: [dead_letters]
+      summary: Move chosen dead letters back
+      x-tokens: [admin]
+      security: [{bearer: []}, {header: []}, {}]
+      parameters:
+        - $ref: "#/components/parameters/Topic"
+        - $ref: "#/components/parameters/Channel"
+        - $ref: "#/components/parameters/Via"
+        - $ref: "#/components/parameters/IdList"
+      responses:
+        "200":
+          description: What was moved or discarded.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/Transfer"}}
+        default: {$ref: "#/components/responses/Refused"}
   /v1/dead-letters/redrive-one:
     post:
       operationId: redriveDeadLetter
@@ -372,10 +413,26 @@ paths:
         - $ref: "#/components/parameters/Channel"
         - $ref: "#/components/parameters/Via"
         - $ref: "#/components/parameters/Tail"
-        - name: with_refused
-          in: query
-          description: Also discard the messages whose move to the dead letters is refused.
-          schema: {type: boolean}
+        - $ref: "#/components/parameters/WithRefused"
+      responses:
+        "200":
+          description: What was moved or discarded.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/Transfer"}}
+        default: {$ref: "#/components/responses/Refused"}
+  /v1/dead-letters/purge-ids:
+    post:
+      operationId: purgeChosenDeadLetters
+      tags: [dead_letters]
+      summary: Discard chosen dead letters
+      x-tokens: [admin]
+      security: [{bearer: []}, {header: []}, {}]
+      parameters:
+        - $ref: "#/components/parameters/Topic"
+        - $ref: "#/components/parameters/Channel"
+        - $ref: "#/components/parameters/Via"
+        - $ref: "#/components/parameters/IdList"
+        - $ref: "#/components/parameters/WithRefused"
       responses:
         "200":
           description: What was moved or discarded.
@@ -680,6 +737,17 @@ components:
       required: true
       description: The ID of the message, or of its dead letter.
       schema: {$ref: "#/components/schemas/MessageId"}
+    IdList:
+      name: id
+      in: query
+      required: true
+      description: Up to 256 IDs, separated by commas.
+      schema: {type: string, pattern: "^[0-9a-fA-F]{16}(,[0-9a-fA-F]{16})*$"}
+    WithRefused:
+      name: with_refused
+      in: query
+      description: Also discard the messages whose move to the dead letters is refused.
+      schema: {type: boolean}
     OnlyId:
       name: id
       in: query
@@ -805,6 +873,25 @@ components:
         has_topic: {type: boolean}
         channels: {type: array, items: {$ref: "#/components/schemas/Fate"}}
         letter_topics: {type: array, items: {type: string}}
+    Cancellation:
+      type: object
+      properties:
+        message: {type: string, description: The code of an error.}
+        detail: {type: string, description: An explanation of that error for people.}
+        https_port: {type: integer, format: int64, description: "With `TLS_REQUIRED`, the port to use."}
+        node_id: {type: integer, format: int64, description: The Broker that answers. The proxy leaves it out.}
+        results: {type: array, items: {$ref: "#/components/schemas/CancelResult"}}
+    CancelResult:
+      type: object
+      required: [id, result]
+      properties:
+        id: {$ref: "#/components/schemas/MessageId"}
+        result:
+          type: string
+          description: >-
+            One of `cancelled`, `finished`, `dead_letter`, `redriven` and `unknown`, or from the proxy `unresolved` and `refused`.
+        detail: {type: string}
+        channels: {type: array, description: The states before the cancel., items: {$ref: "#/components/schemas/Fate"}}
     Fate:
       type: object
       description: What one Channel has done with a message.
@@ -855,6 +942,7 @@ components:
         cause: {type: string, description: "Of a dead letter: `attempts`, `age`, `rejected` or `moved`."}
         deliveries: {type: integer, format: int64, description: "Of a dead letter: how often its Channel had delivered it."}
         first_id: {$ref: "#/components/schemas/MessageId"}
+        error: {type: string, description: "Of a dead letter: what the worker said of its last delivery."}
         due_at_ms: {type: integer, format: int64, description: "When a deferred message is due, or one in flight times out."}
         holder: {$ref: "#/components/schemas/Holder"}
         truncated: {type: boolean}
@@ -878,7 +966,7 @@ components:
         purged_refused: {type: integer, format: int64, description: Refused messages that were discarded.}
         remaining: {type: integer, format: int64}
         stopped: {type: string, description: Why it ended early.}
-        behind_others: {type: boolean, description: A restart lists the letter again.}
+        not_found: {type: array, description: The IDs that name no letter., items: {$ref: "#/components/schemas/MessageId"}}
     Statistics:
       type: object
       required: [complete, node_id, collected_at_ms, tail, start_id, topics, disk_total_bytes, disk_available_bytes,

@@ -9,7 +9,7 @@ import argparse, concurrent.futures, functools, json, math, os, statistics, subp
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from pathlib import Path
 
-from tests.bench import cliff_controls, host, run, transports
+from tests.bench import cancels, cliff_controls, host, run, transports
 from tests.bench.cloud_volume import GP3
 from tests.bench.rig import MISSED, Figures, Goal, Rig, enter, parser_with, serving, show, sleep_until
 from tests.support.ports import free_port
@@ -360,6 +360,7 @@ def starts(args: Args, kept: str) -> Iterator[Goal]:
 COMPARED = ("backlog", "history")
 CASES: dict[str, Callable[[Args], Iterator[Goal]]] = {
     **{case.__name__: case for case in (consumers, collect, drain, crash, recovery, stop, due, retries, deflate, reconnect, large, hot, cpu)},
+    "cancel": cancels.cancel, "chosen": cancels.chosen,
     **{kept: functools.partial(starts, kept=kept) for kept in COMPARED}}
 
 

@@ -23,6 +23,9 @@ OF_SUBSCRIBERS = {"RDY": "RDY 2", "FIN": "FIN {}", "REQ": "REQ {} 0", "REJ": "RE
 UPGRADE = {"Connection": "Upgrade", "Upgrade": "websocket", "Sec-WebSocket-Version": "13",
            "Sec-WebSocket-Key": "MDEyMzQ1Njc4OWFiY2RlZg==", "Sec-WebSocket-Protocol": "rustqueue.live.v1"}
 STRANGERS = (None, "other.secret", "revoked.secret", "right.token")
+# Each user's grant, and the values of `channel` with which it may cancel. An empty one stands for all Channels.
+CANCELLERS = {"one": (("--subscribe", "t/c"), {"c"}), "prefix": (("--subscribe", "t/c*"), {"c", "cc"}),
+              "all": (("--subscribe", "t/*"), {"c", "cc", "d", ""}), "producer": (("--publish", "t"), set())}
 
 
 def routes():
@@ -32,13 +35,17 @@ def routes():
 
 
 class Guarded(Cluster):
-    """The users `right` and `revoked` have every grant for the Topic t, and `other` has those for another Topic."""
+    """The users `right` and `revoked` have every grant for the Topic t, `other` has those for another Topic, and the CANCELLERS
+    have one each."""
 
     def __init__(self, workspace):
+        def new_user(*arguments):
+            return subprocess.check_output([workspace.programs / "rustqueuectl", "new-user", *arguments], cwd=workspace.folder, text=True)
+
         def entry(name, topic, *more):
-            return subprocess.run([workspace.programs / "rustqueuectl", "new-user", name, "--publish", topic, "--subscribe",
-                                   topic + "/*", *more], cwd=workspace.folder, capture_output=True, text=True, check=True).stdout
+            return new_user(name, "--publish", topic, "--subscribe", topic + "/*", *more)
         users = entry("right", "t", "--admin") + entry("other", "u")
+        users += "".join(new_user(name, *grant) for name, (grant, _) in CANCELLERS.items())
         security = {name + "_token_file": workspace.file(name + ".token", name + "-password") for name in ("registry", "console")}
         security |= {"users_file": workspace.file("users.toml", users + entry("revoked", "t", "--admin")),
                      "console_management_enabled": True}
@@ -51,7 +58,7 @@ class Guarded(Cluster):
         self.opened_before = {(server, name): self.connect(server, "revoked.secret") for server in (self.broker, self.proxy) for name in GRANTED}
         self.broker.post("/topic/create?topic=t", headers=self.bearer("revoked.token"))
         workspace.file("users.toml", users)
-        until("the user is revoked", lambda: "users=2" in self.broker.output())
+        until("the user is revoked", lambda: f"users={2 + len(CANCELLERS)}" in self.broker.output())
 
     def read(self, name):
         return (self.folder / name).read_text()
@@ -68,6 +75,9 @@ class Guarded(Cluster):
             client.body("AUTH", self.read(secret).encode())
             client.admitted = client.frame()[0] == RESPONSE
         return client
+
+    def newest_id(self):
+        return json.loads(self.broker.get("/v1/stats")[1])["tail"]
 
     def state(self):
         def channels(topic):
@@ -99,6 +109,8 @@ def is_refused(client, command):
 def test_route(guarded, server, method, path):
     tokens, before = TOKENS_OF[method, path], guarded.state()
     target = path + (ARGUMENTS.get(path, "delete") if path.endswith("/") else "") + "?topic=t" + "&channel=c" * ("/topic" not in path)
+    if path == "/topic/cancel":
+        target += "&id=" + guarded.newest_id()
 
     def status(credential):
         return server.request(method, target, b"m" if tokens == ["publish"] else None, guarded.bearer(credential))[0]
@@ -119,6 +131,19 @@ def test_a_grant_allows_creating_what_it_names(guarded, server):
     for target in ("/topic/create?topic=u", "/channel/create?topic=u&channel=c"):
         server.post(target, headers=guarded.bearer("other.token"))
     assert b"lacks the grant: admin" in server.post("/topic/delete?topic=u", headers=guarded.bearer("other.token"), want=403)[1]
+
+
+@pytest.mark.parametrize("user", CANCELLERS)
+def test_a_cancel_needs_a_grant_for_each_channel_that_it_changes_or_shows(guarded, server, user):
+    guarded.broker.create("t", "cc", "d")
+    for channel in ("c", "cc", "d", ""):
+        guarded.broker.publish("t", ["m"])
+        target, before = f"/topic/cancel?topic=t&id={guarded.newest_id()}" + f"&channel={channel}" * bool(channel), guarded.state()
+        allowed = channel in CANCELLERS[user][1]
+        answer = server.post(target, headers=guarded.bearer(user + ".token"), want=200 if allowed else 403)[1]
+        shown = [each["channel"] for result in json.loads(answer).get("results", []) for each in result["channels"]]
+        assert shown == ([] if not allowed else [channel] if channel else ["c", "cc", "d"])
+        assert (guarded.state() != before) == allowed
 
 
 def test_live_feed(guarded):

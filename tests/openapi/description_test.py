@@ -105,6 +105,14 @@ def use_dead_letters(call, ids):
     tail = call("getStatistics")["tail"]
     assert call("redriveDeadLetters", tail=tail, limit=10, **letters)["moved"] == 1
     assert call("purgeDeadLetters", tail=tail, with_refused=True, **letters)["purged"] == 0
+    first, second, last = (call("publish", b"m", ids=True, **ORDERS)["first_id"] for _ in range(3))
+    for each in (first, second):
+        call("moveToDeadLetters", id=each, **BILLING)
+    results = call("cancelMessages", id=f"{first},{last},0002000000000001", **BILLING)["results"]
+    assert [each["result"] for each in results] == ["dead_letter", "cancelled", "unknown"]
+    assert call("cancelMessages", want=404, id="0002000000000001", **ORDERS)["results"]
+    assert call("redriveChosenDeadLetters", id=f"{second},{last}", **letters)["not_found"] == [last]
+    assert call("purgeChosenDeadLetters", id=first, with_refused=True, **letters)["purged"] == 1
     assert call("rewindChannel", since_ms=0, create=True, dry_run=True, **BILLING)["messages"]
 
 
@@ -164,7 +172,7 @@ def test_the_proxy_responds_as_described_with_two_brokers_with_one_and_with_none
         if leaving:
             leaving.stop()
         for name, operation in OPERATIONS.items():
-            values = {**BILLING, "option": "log_level", "format": "json"}
+            values = {**BILLING, "id": "0001000000000001", "option": "log_level", "format": "json"}
             arguments = {each["name"]: values[each["name"]] for each in operation.get("parameters", []) if each["name"] in values}
             statuses.add(call(name, b"m" if name.startswith("publish") else None, want=None, **arguments))
     assert statuses >= {200, 409, 502, 503}

@@ -1,5 +1,5 @@
 """What one version stored opens whole in the other, and in the first again afterwards."""
-import subprocess
+import json, subprocess
 
 from tests.support import letter_storm
 from tests.support.client import Nsq
@@ -166,3 +166,25 @@ def seeds_at(level, versions, workspace):
                     wal.unlink()
         assert contents(old, data) == contents(new, data), \
             "%s: the versions read different contents in the end" % data.parent.name
+
+
+def test_cancels_and_chosen_letters_across_a_rollback(versions, workspace):
+    """The old version may list a chosen letter again."""
+    for level in versions.levels:
+        with start(workspace, versions.new / "rustqueued", level, data=f"data{level}") as server:
+            server.create("t", "c", "d")
+            ids = {}
+            for topic in ("t", "t.c.DLQ"):
+                first = int(json.loads(server.post(f"/mpub?topic={topic}&ids=true", "\n".join(map(str, range(200))).encode())[1])["first_id"], 16)
+                ids[topic] = [f"{first + number:016x}" for number in range(200)]
+            server.post("/topic/cancel?topic=t&channel=c&id=" + ",".join(ids["t"][1::2]))
+            server.post("/topic/cancel?topic=t&id=" + ",".join(ids["t"][:50]))
+            server.post("/v1/dead-letters/purge-ids?topic=t&channel=c&id=" + ",".join(ids["t.c.DLQ"][1::2]))
+            server.kill()
+        with start(workspace, versions.old / "rustqueued", level, data=f"data{level}") as server:
+            for channel, left in ("c", range(50, 200, 2)), ("d", range(50, 200)):
+                assert server.channel("t", channel)["depth"] == len(left)
+                assert sorted(int(message.body) for message in consume(server.tcp, "t", channel, len(left))) == list(left)
+            server.create("t.c.DLQ", "archive")
+            letters = consume(server.tcp, "t.c.DLQ", "archive", server.channel("t.c.DLQ", "archive")["depth"])
+            assert {int(message.body) for message in letters} >= set(range(0, 200, 2))
