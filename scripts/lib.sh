@@ -29,9 +29,23 @@ export CCACHE_DEPEND=1
 . scripts/machine/apt.sh
 . scripts/machine/toolchain.sh
 
-# development_config DATA >CONFIG: the example configuration for a developer's machine.
+# development_config DATA >CONFIG: a configuration for a developer's machine.
 development_config() {
-  sed -f scripts/development.sed -e "s|^data_path = .*|data_path = \"$1\"|" rustqueued.example.toml
+  cat <<END
+# For development only: this Broker may fill the disk. docs/reference/configuration.md lists every key.
+[network]
+tcp_address = "127.0.0.1:4150"
+http_address = "127.0.0.1:4151"
+
+[storage]
+data_path = "$1"
+min_free_bytes = "64MiB"
+disk_high_watermark_percent = 100
+disk_low_watermark_percent = 99
+
+[queue]
+unsynced_finishes = 64
+END
 }
 
 # with_admin_token <CONFIG >CONFIG: adds an admin token to a Broker's configuration, and creates the token where rustqueuectl finds it.

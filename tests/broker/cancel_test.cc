@@ -83,9 +83,10 @@ TEST_P(Cancel, InOneChannelLeavesTheOthersAndFreesTheConsumer) {
   Client& consumer = h.consumer("t", "c", 1);
   const std::string id = consumer.message().value().id;
   EXPECT_EQ(cancel({id}, "&channel=c"), Texts{"cancelled c=in_flight"});
-  EXPECT_EQ(consumer.message().value().body, "next");
+  const Message next = consumer.message().value();
+  EXPECT_EQ(next.body, "next");
   consumer.req(id, 0);
-  consumer.fin(consumer.messages()[1].id);
+  consumer.fin(next.id);
   EXPECT_FALSE(consumer.message(1'000));
   EXPECT_EQ(drain(h, "t", "d"), (Texts{"held", "next"}));
 }

@@ -14,7 +14,7 @@ class LastError : public testing::Test, public OnCall {
   static constexpr const char* kFile = "data/dead-letters.errors";
   static constexpr const char* kRejects = R"({"feature_negotiation":true,"reject":true})";
 
-  LastError() : OnCall(true, [](broker::Config& config) { config.queue.max_delivery_attempts = 2; }) { create("t", {"c", "d"}); }
+  LastError() : OnCall(true, [](broker::Config& config) { config.queue.max_delivery_attempts = 3; }) { create("t", {"c", "d"}); }
 
   // The Channel's next message is delivered once for each answer, such as "REQ HTTP 500".
   void fail(std::string_view channel, const Texts& answers, const char* wishes = kRejects) {

@@ -27,12 +27,12 @@ class Chosen : public ThreeBrokers {
 TEST_F(Chosen, ACancelSendsEachIdToItsBrokerInBatches) {
   publish_everywhere("orders", 600);
   const std::vector<std::string> all = ids("peek orders billing");
-  EXPECT_TRUE(has(must("cancel orders billing" + flags(all, 2)), "cancelled 900 of 900 messages"));
+  EXPECT_TRUE(has(must("cancel orders billing -o table" + flags(all, 2)), "cancelled 900 of 900 messages"));
   EXPECT_EQ(depth("orders billing"), 900);
   EXPECT_EQ(depth("orders shipping"), 1'800);
   EXPECT_EQ(must("cancel orders -o plain --id " + all[0]), "ID\tRESULT\tCHANNEL\tSTATE BEFORE\tDETAIL\n" + all[0] +
-                                                               "\tcancelled\tbilling\tfinished\t\n" + all[0] +
-                                                               "\tcancelled\tshipping\twaiting\t\n");
+                                                               "\tcancelled\tbilling\tfinished\t-\n" + all[0] +
+                                                               "\tcancelled\tshipping\twaiting\t-\n");
 }
 
 TEST_F(Chosen, ACancelFailsForTheIdsOfAnAbsentBrokerAndCanBeRepeated) {

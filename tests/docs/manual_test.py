@@ -77,7 +77,7 @@ def test_readme(tree):
             elif "scripts/test" in block or "helm install" in block or "rustqueue-nsqd" in block:  # migration_test.py runs the last.
                 names_what_exists(block)
             else:
-                promised, printed = re.findall(r"# prints (.*)", block), sandbox.paste(block, tree).splitlines()
+                promised, printed = re.findall(r"# prints (.*)", block), sandbox.screen(block, tree).splitlines()
                 assert printed == promised, "%sprinted %s" % (block, printed)
                 seen.append(promised[-1])
                 cluster = seen[-2] == "scripts/cluster"

@@ -1,5 +1,5 @@
 """A place to paste the manual's commands: private ports, a small disk, and no process that outlives the test."""
-import contextlib, os, pathlib, re, shutil, signal, subprocess, tempfile, time
+import contextlib, os, pathlib, pty, re, shutil, signal, subprocess, tempfile, time
 
 from tests.support import ROOT
 from tests.support.namespaces import loopback_up, mount
@@ -39,6 +39,20 @@ def paste(block, tree, **variables):
                           stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=SECONDS)
     need(done.returncode == 0, "exit status %d of\n%s%s" % (done.returncode, block, done.stderr))
     return done.stdout
+
+
+def screen(script, tree, seconds=SECONDS):
+    """What a person sees who pastes the script into a terminal, where programs print other things than into a pipe."""
+    main, secondary = pty.openpty()
+    shown = b""
+    with subprocess.Popen(["timeout", str(seconds), "bash", "-c", script], cwd=tree, stdin=subprocess.DEVNULL, stdout=secondary,
+                          stderr=secondary):
+        os.close(secondary)
+        with contextlib.suppress(OSError):  # The last process has closed the terminal.
+            while piece := os.read(main, 65536):
+                shown += piece
+    os.close(main)
+    return shown.decode().replace("\r\n", "\n")
 
 
 @contextlib.contextmanager

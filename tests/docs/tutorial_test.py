@@ -1,5 +1,5 @@
 """Types the tutorial into one shell on a terminal, and compares what each block prints with the text block behind it."""
-import contextlib, os, pty, re, subprocess
+import re
 
 import pytest
 
@@ -27,16 +27,7 @@ def comparable(text):
 
 def outputs(tree):
     script = f"\necho '{MARK}'\n".join(block for block, _ in steps())
-    main, secondary = pty.openpty()
-    screen = b""
-    with subprocess.Popen(["timeout", "300", "bash", "-c", script + "\nkill $!; wait"], cwd=tree, stdin=subprocess.DEVNULL, stdout=secondary,
-                          stderr=secondary):
-        os.close(secondary)
-        with contextlib.suppress(OSError):  # The last process has closed the terminal.
-            while piece := os.read(main, 65536):
-                screen += piece
-    os.close(main)
-    return screen.decode().split(MARK)
+    return sandbox.screen(script + "\nkill $!; wait", tree, 300).split(MARK)
 
 
 def test_tutorial(shared):

@@ -56,8 +56,11 @@ def test_letters_tell_their_errors_and_the_runbook_redrives_those_with_one_statu
     cluster.ctl("dead-letters", "purge", "orders", "billing", "--yes", "--id", "-", stdin=first_ids)
     cluster.brokers[0].restart()
     assert [row["BODY"] for row in table(cluster.ctl(*listing))] == ["500"] * 3
+    [block] = [each for each in sandbox.blocks("docs/operations/runbook.md") if "$NEW" in each]
+    sandbox.paste(block, cluster.folder, ID=rows(cluster, *listing)[0]["id"], **cluster.environment | variables)
+    assert len(rows(cluster, *listing)) == 2 and b"visa" in cluster.ctl("peek", "orders", "billing").stdout
     screen = screen_of(cluster, "dead-letters", "redrive", "orders", "billing", "--yes")
-    assert "--up-to" not in screen and cluster.depths("orders", "billing") == [2, 2, 2]
+    assert "--up-to" not in screen and sum(cluster.depths("orders", "billing")) == 6
     assert any("(all)" in line and "6" in line.split() for line in screen_of(cluster, "topics", "orders").splitlines())
 
 
@@ -66,7 +69,7 @@ def test_raw_prints_at_a_terminal_and_fails_only_if_it_escapes(cluster):
     assert screen_of(cluster, "peek", "text", "--raw") == "a\tb\nü\n"
     cluster.ctl("pub", "escape", "\x1b[2J")
     screen = screen_of(cluster, "peek", "escape", "--raw", status=1)
-    assert "\x1b[2J" not in screen and "escaped" in screen
+    assert "\x1b[2J" not in screen and "shown as escapes" in screen
     assert cluster.ctl("peek", "escape", "--raw").stdout == b"\x1b[2J\n"
 
 

@@ -184,7 +184,7 @@ TEST_F(Compacting, NoChannelStartsAmongTheHolesAlsoIfTheClockGoesBack) {
 TEST_F(Compacting, EmptyingUpToATailAndMovingAMessageFindTheirIds) {
   compact();
   const PeekedMessage message = peek({.channel = "c", .from = 6'000}).messages.at(0);
-  w.engine().transfer({.kind = TransferRequest::Kind::move, .topic = "t", .channel = "c", .id = message.id + kEvery},
+  w.engine().transfer({.kind = TransferRequest::Kind::move, .topic = "t", .channel = "c", .ids = {message.id + kEvery}},
                       WaiterId{1ull << 41});
   ASSERT_TRUE(w.wait([&] { return !w.shard().transferred.empty(); }));
   EXPECT_EQ(w.shard().transferred[0].count, 1u);

@@ -187,7 +187,7 @@ TEST_F(Provisional, AMoveOrARedriveMakesItOrdinary) {
   publish(2);
   const MessageId id = w.engine().tail();
   list({"a", "b"});
-  EXPECT_EQ(transfer({.kind = TransferRequest::Kind::move, .topic = "t", .channel = "a", .id = id}).count, 1u);
+  EXPECT_EQ(transfer({.kind = TransferRequest::Kind::move, .topic = "t", .channel = "a", .ids = {id}}).count, 1u);
   EXPECT_EQ(transfer({.topic = "t", .channel = "b"}).count, 0u);
   EXPECT_EQ(depths(), "a=1 b?=2");
   publish(1, "t.b.DLQ");

@@ -191,7 +191,7 @@ TEST(Peek, ReadsOnlyThePagesThatItNeeds) {
   EXPECT_EQ(pages_for({.topic = "t", .channel = "c", .state = MessageState::in_flight}, 0), 0u);
   EXPECT_EQ(pages_for({.topic = "t", .channel = "c", .state = MessageState::deferred}, 0), 0u);
   EXPECT_EQ(pages_for({.topic = "t", .channel = "c", .from = 50'000}, 20), 1u);
-  EXPECT_LE(pages_for({.topic = "t", .channel = "c", .ids = {wanted}}, 1), 8u);
+  EXPECT_LE(pages_for({.topic = "t", .channel = "c", .id = wanted}, 1), 8u);
 }
 
 TEST(Peek, ATopicThatIsDeletedMeanwhileWaitsForTheRead) {
