@@ -132,7 +132,7 @@ void Diagnoser::judge_dead_letters(const DeadLetters& letters) {
                   {fmt::format("peek {}{}{}", letters.stored_in, via ? " " : "", letters.via),
                    fmt::format("topic delete {}", letters.stored_in)});
   report("dead_letters", letters.topic, letters.channel, letters.count,
-         say("it has {0} in {1}; find the cause in the consumer's log, and fix it before a `dead-letters redrive`",
+         say("it has {0} in {1}; find the cause in their list or in the consumer's log, and fix it before a redrive",
              "{1} 中有 {0}", count, letters.stored_in),
          {fmt::format("dead-letters list {} {}{}{}", letters.topic, letters.channel, via ? " --via " : "", letters.via)});
 }

@@ -742,7 +742,7 @@ components:
       in: query
       required: true
       description: Up to 256 IDs, separated by commas.
-      schema: {type: string, pattern: "^[0-9a-fA-F]{16}(,[0-9a-fA-F]{16})*$"}
+      schema: {type: string, pattern: "^[0-9a-f]{16}(,[0-9a-f]{16})*$"}
     WithRefused:
       name: with_refused
       in: query

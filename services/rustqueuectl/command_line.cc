@@ -56,6 +56,7 @@ std::vector<std::string> as_meant(std::vector<std::string> arguments) {
 // The flag of the command, or the global one, that `given` may be a misspelling or the start of. Empty if there is none.
 std::string nearest_flag(const CLI::App* command, std::string_view given) {
   given = given.substr(0, given.find('='));
+  if (given == "--json") return "-o json";
   const std::string wanted = "--" + std::string(given.substr(std::min(given.find_first_not_of('-'), given.size())));
   std::string nearest;
   std::size_t least = std::min<std::size_t>(3, wanted.size() / 2);
@@ -224,7 +225,7 @@ std::variant<CtlLine, int> parse_ctl_line(std::string_view program, std::vector<
   CtlWords words;
   describe_usage(app, words);
   const auto own_end = std::ranges::find(arguments, "--");
-  if (std::find(arguments.begin(), own_end, "--help-all") == own_end) hide_rare_flags(app);
+  const bool helps_with_all = std::find(arguments.begin(), own_end, "--help-all") != own_end;
   std::replace(arguments.begin(), own_end, std::string("--help-all"), std::string("--help"));
   if (!arguments.empty() && arguments.front() == "help") {  // It takes any words, which a subcommand of CLI11 does not.
     arguments.erase(arguments.begin());
@@ -232,6 +233,7 @@ std::variant<CtlLine, int> parse_ctl_line(std::string_view program, std::vector<
     if (const std::string& name = arguments.front(); !name.starts_with('-') && !has_command(app, name)) arguments.pop_back();
   }
   if (arguments.empty()) {
+    hide_rare_flags(app);
     std::cerr << app.help();
     return 2;
   }
@@ -242,6 +244,7 @@ std::variant<CtlLine, int> parse_ctl_line(std::string_view program, std::vector<
   try {
     app.parse(std::move(arguments));
   } catch (const CLI::Success& asked) {
+    if (!helps_with_all) hide_rare_flags(app);  // A hidden flag has no name in an error, so this comes last.
     return app.exit(asked);
   } catch (const CLI::ParseError& error) {
     return refuse(complaint(app, error), 2);

@@ -45,11 +45,12 @@ bool lacks_kubeconfig(const tl::expected<kube::Config, std::string>& found) {
 }
 
 std::string advice_without_kubernetes(const ctl::Command& command) {
-  const std::vector<std::string> local =
-      ctl::asks_brokers(command.action) ? service::local_cluster_flags() : std::vector<std::string>();
   std::string advice = "; without Kubernetes, use --brokers, --lookup or RUSTQUEUE_LOOKUP";
   if (!command.broker.empty()) advice += " (--broker only chooses among the Brokers that those name)";
-  return local.empty() ? advice : advice + "; for the one on this machine, add " + local[0] + " " + local[1];
+  if (!ctl::asks_brokers(command.action)) return advice;
+  const std::vector<std::string> local = service::local_cluster_flags();
+  return advice + (local.empty() ? "; nothing listens on this machine's ports 4161 and 4151"
+                                 : "; for the one on this machine, add " + local[0] + " " + local[1]);
 }
 
 // A guess can only show the wrong cluster, so no command that changes anything makes one.

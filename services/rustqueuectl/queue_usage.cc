@@ -167,7 +167,7 @@ class QueueUsage {
       value(each, "--via", command_.via, "Channel of the dead-letter Topic that holds the letters, if it has Channels", "NAME");
     CLI::App* move = with_channel(change(letters, "move", Action::letters_move, "Move one unfinished message to the dead letters",
                                          "dead-letters move orders billing 0001000000000038"));
-    value(move, "ID", command_.id, "Id of the message, as peek shows it", "")->required();
+    value(move, "ID,--id", command_.id, "Id of the message, as peek shows it", "")->required();
   }
 
   void add_drain() {

@@ -112,6 +112,14 @@ TEST_P(Cancel, ALetterIsReportedAndStays) {
   EXPECT_EQ(drain(h, "t", "c"), Texts{});
 }
 
+TEST_P(Cancel, ALetterOfOneChannelDoesNotHideARedrivenCopyInAnother) {
+  publish("t", {"failed"});
+  const std::string id = ids("t").at(0);
+  for (const char* channel : {"c", "d"}) ASSERT_EQ(post("/v1/dead-letters/move?topic=t&id=" + id + "&channel=" + channel), "200");
+  ASSERT_EQ(post("/v1/dead-letters/redrive?topic=t&channel=d"), "200");
+  EXPECT_EQ(cancel({id}), Texts{"redriven c=dead_letter d=redriven"});
+}
+
 // The cancel is sent at every moment around the move.
 TEST_P(Cancel, AMessageIsEitherCancelledOrMoved) {
   std::size_t moved = 0, cancelled = 0;

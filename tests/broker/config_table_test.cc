@@ -77,6 +77,7 @@ constexpr Row kRows[] = {
     {"security.registry_token_file", "", ""},
     {"security.console_token_file", "", ""},
     {"security.kodo_cleanup_token_file", "", ""},
+    {"security.open_bodies", "false", ""},
     {"security.console_management_enabled", "false", ""},
     {"security.kodo_cleanup_enabled", "false", ""},
     {"security.tls.certificate_file", "", ""},

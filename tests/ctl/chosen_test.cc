@@ -58,11 +58,10 @@ TEST_F(Chosen, ACancelThatComesTooLateOrNamesNothingSaysSo) {
   publish_everywhere("orders", 1);
   const std::string id = ids("peek orders billing").at(0);
   must("dead-letters move orders billing --id " + id);
-  const std::pair<std::string, const char*> rows[] = {{"orders --id " + id, "a dead letter stays"},
-                                                      {"orders --id 0001ffffffffffff", "an unknown message"},
-                                                      {"orders --id 0009000000000001", "none of these Brokers"},
-                                                      {"orders biling --id " + id, "does not have the Channel"},
-                                                      {"orders --id 12", "not a message id"}};
+  const std::pair<std::string, const char*> rows[] = {
+      {"orders -o table --id " + id, "and 1 in only some Channels"}, {"orders --id " + id, "a dead letter stays"},
+      {"orders --id 0001ffffffffffff", "an unknown message"},        {"orders --id 0009000000000001", "name all Brokers"},
+      {"orders biling --id " + id, "does not have the Channel"},     {"orders --id 12", "not a message id"}};
   for (const auto& [arguments, part] : rows) {
     const Result result = run("cancel " + arguments);
     EXPECT_EQ(result.status, 1) << arguments;

@@ -55,11 +55,13 @@ class Faults : public ThreeBrokers {
       if (first.status != 0 && !resume.empty()) must(resume);
       for (std::size_t broker = 0; broker < 3; ++broker) {
         const std::size_t old = count(listing + target, broker, 'o');
-        if (resume.empty() && old != 3) return "changed something without printing how to resume";
-        if (!resume.empty() && old != 0) return "left old messages";
+        // A small redrive prints how to resume only when it ends without success, which SIGKILL does not let it do.
+        const bool done = first.status == 0 || !resume.empty(), killed_redrive = !suffix.empty() && first.status == -1;
+        if (!done && !killed_redrive && old != 3) return "changed something without printing how to resume";
+        if (done && old != 0) return "left old messages";
         const bool warned = has(first.err, address(broker) + ": ") && !has(resume, address(broker) + "=");
         if (!warned && count(listing + target, broker, 'n') != 2) return "took newer messages";
-        if (!suffix.empty() && !resume.empty() && count("peek" + target, broker, 'o') < 3) return "lost dead letters";
+        if (!suffix.empty() && old + count("peek" + target, broker, 'o') < 3) return "lost dead letters";
       }
     }
     return {};

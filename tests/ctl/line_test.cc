@@ -64,6 +64,7 @@ TEST(CtlLine, WrongUseIsOneLineThatNamesIt) {
   EXPECT_NE(refusal({"maintenance", "q-1"}).find("enable|disable"), std::string::npos);
   EXPECT_NE(refusal({"maintenance", "q-1", "on"}).find("on not in {enable,disable}"), std::string::npos);
   EXPECT_NE(refusal({"status", "-o", "yaml"}).find("yaml"), std::string::npos);
+  EXPECT_NE(refusal({"topics", "--json"}).find("-o json"), std::string::npos);
   EXPECT_NE(refusal({"status", "--fast"}).find("--fast"), std::string::npos);
   EXPECT_NE(refusal({"topics", "--direct", "--proxied"}).find("--proxied"), std::string::npos);
   EXPECT_EQ(refusal({"storage", "5Gi", "--wait=soon"}), "Error: --wait: \"soon\" is not a duration such as 10m\n");
@@ -224,7 +225,7 @@ TEST(Completion, OffersWhatMayComeNext) {
     return out;
   };
   using Words = std::vector<std::string>;
-  EXPECT_EQ(words({"st"}), (Words{"status", "stats", "storage"}));
+  EXPECT_EQ(words({"st"}), (Words{"stats", "status", "storage"}));
   EXPECT_EQ(words({"-n", "rollout", "rollout", "re"}), (Words{"resume", "retry", "restart"}));
   EXPECT_EQ(words({"topics", "--so"}), Words{"--sort"});
   EXPECT_EQ(words({"topics", "--sort", ""}).size(), 7u);

@@ -73,7 +73,8 @@ TEST_F(Messages, PeekNamesTheHolderAndPrintsNoControlCharacters) {
       << table;
   const std::string json = must("peek orders billing -o json");
   EXPECT_TRUE(has(json, R"("attempts":1,)") && has(json, "\"body\":\"caf\u00e9\\u001b[2J\\n\\u009b\\u007f\"")) << json;
-  EXPECT_EQ(run_words({"peek", "orders", "billing", "--raw"}, true).status, 2);
+  const Result raw = run_words({"peek", "orders", "billing", "--raw"}, true);
+  EXPECT_TRUE(raw.status == 1 && has(raw.out, "caf\u00e9\\x1b[2J\n\\xc2\\x9b\\x7f\n")) << raw.out;
 }
 
 TEST(MessageText, BytesThatAreNotUtf8AreEscaped) {

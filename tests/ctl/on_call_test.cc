@@ -132,7 +132,8 @@ TEST_F(OnCall, OneLetterIsRedrivenFromAnyPlace) {
   const std::string b = letter(1);
   const Result middle = run("dead-letters redrive orders billing --id " + b);
   EXPECT_EQ(middle.out, "redrove 1 dead letter to Channel orders/billing on 1 of 3 Brokers (the others had nothing to do)\n");
-  EXPECT_TRUE(has(middle.err, "If it restarts before that")) << middle.err;
+  EXPECT_EQ(middle.err, "");
+  crash();
   EXPECT_EQ(letters(), "a\nc\nd\n");
   EXPECT_TRUE(has(must("dead-letters list"), "\tbilling\t3\t"));
   EXPECT_TRUE(has(run("dead-letters redrive orders billing --id " + b).err, "no Broker has a dead letter " + b));

@@ -63,7 +63,7 @@ TEST_F(Operations, AResumedCommandLeavesTheNewMessagesOfARestoredBrokerAlone) {
   };
   std::vector<std::string> resumes;
   for (const std::string command : {"channel empty", "dead-letters redrive", "dead-letters purge"}) {
-    publish_both(2);
+    publish_both(command.ends_with("redrive") ? 1'001 : 2);  // A smaller one does not print its tails.
     const std::string line = command + " orders billing --yes", said = run(line).err;
     const std::size_t at = said.find(" --up-to ");
     ASSERT_NE(at, said.npos) << said;
@@ -74,7 +74,7 @@ TEST_F(Operations, AResumedCommandLeavesTheNewMessagesOfARestoredBrokerAlone) {
   broker.kill();
   backup.restore();
   restart(broker);
-  publish_both(10);  // These get the ids of the lost messages.
+  publish_both(10);
   for (const std::string& line : resumes) EXPECT_TRUE(has(run(line).err, "restored or replaced")) << line;
   EXPECT_EQ(depth("orders billing"), 10);
   EXPECT_EQ(depth("orders.billing.DLQ"), 10);

@@ -83,6 +83,7 @@ void Cancel::divide(Now now) {
       owner->second->left = own;
       send_batch(*owner->second, now);
     } else if (silent.empty()) {
+      brokers_lack_ = true;
       report_all(own, CancelResult::kUnknown, fmt::format("none of these Brokers has the node id {}", node_id));
     } else {
       report_all(own, CancelResult::kUnresolved, fmt::format("it may be on {}", fmt::join(silent, " or ")));
@@ -123,7 +124,10 @@ void Cancel::report_all(Ids ids, std::string_view result, const std::string& det
 
 // Of many ids, people want to see only those that need their attention.
 void Cancel::report(CancelResult result) {
-  const bool runs = std::ranges::count(result.channels, "in_flight", &wire::Fate::state) > 0;
+  const auto was = [&](std::string_view state) { return std::ranges::count(result.channels, state, &wire::Fate::state) > 0; };
+  const bool runs = was("in_flight");
+  if (result.result != CancelResult::kCancelled && (runs || was("waiting") || was("deferred"))) ++partly_;
+  letters_stay_ = letters_stay_ || was(CancelResult::kDeadLetter);
   const bool first = reported_++ == 0;
   ++counts_[result.result];
   if (runs) ++running_;
@@ -141,6 +145,7 @@ std::string Cancel::summary() const {
   const auto cancelled = counts_.find(CancelResult::kCancelled);
   std::string text = fmt::format("cancelled {} of {} in the {}", grouped(cancelled == counts_.end() ? 0 : cancelled->second),
                                  count_of(command_.ids->size(), "message"), target_text(command_));
+  if (partly_ > 0) text += fmt::format(", and {} in only some Channels", grouped(partly_));
   if (running_ > 0) text += fmt::format("; in flight: {}", grouped(running_));
   for (const auto& [result, count] : counts_)
     if (result != CancelResult::kCancelled) text += fmt::format("; {}: {}", result, grouped(count));
@@ -172,9 +177,11 @@ void Cancel::finish() {
   std::vector<std::string> left;
   if (has(CancelResult::kUnresolved)) left.emplace_back("an unresolved message may still be delivered, so run the command again");
   if (has(CancelResult::kRefused)) left.emplace_back("a refused message is not cancelled");
-  if (has(CancelResult::kDeadLetter)) left.emplace_back("a dead letter stays until `dead-letters purge TOPIC CHANNEL --id ID`");
+  if (letters_stay_) left.emplace_back("a dead letter stays until `dead-letters purge TOPIC CHANNEL --id ID`");
   if (has(CancelResult::kRedriven)) left.emplace_back("a redriven message has a new id, so cancel that one too");
-  if (has(CancelResult::kUnknown))
+  if (brokers_lack_)
+    left.emplace_back("an id of another Broker is not cancelled, so name all Brokers of the cluster");
+  else if (has(CancelResult::kUnknown))
     left.push_back(fmt::format("an unknown message is of another Topic than {}, or was finished and is no longer stored",
                                command_.argument));
   session_.end(left.empty() ? 0 : 1, fmt::format("{}", fmt::join(left, "; ")));

@@ -55,6 +55,8 @@ class Cancel final : public Task {
   Instant wait_until_{};
   std::map<std::string, std::uint64_t, std::less<>> counts_;  // by result
   std::uint64_t reported_ = 0, running_ = 0;                  // The second were in flight somewhere.
+  std::uint64_t partly_ = 0;                                  // They are cancelled in some Channel, and were a letter of another.
+  bool letters_stay_ = false, brokers_lack_ = false;          // Some message is a letter; some id names none of the Brokers.
   std::vector<wire::CancelResult> rows_;                      // of the table
 };
 

@@ -41,6 +41,7 @@ void IdList::end_word() {
     error_ = fmt::format("{}{}: \"{}{}\" is not a message id of 16 hexadecimal digits", source_,
                          line_ > 1 ? fmt::format(", line {}", line_) : "", escaped_controls(word.substr(0, kWordBytesMax)),
                          word.size() > kWordBytesMax ? "..." : "");
+    if (word.starts_with('{')) error_ += " (to take the ids out of a list of messages, use jq -r '.messages[].id')";
   } else if (ids_.size() == kIdsMax) {
     error_ = fmt::format("{} has more than {} ids; split it, and run the command for each part", source_, grouped(kIdsMax));
   } else {

@@ -246,8 +246,9 @@ void Peek::finish(Now now) {
   if (pending_ > 0) terminal.complain(pending_letters_text(command_.argument, command_.channel, pending_));
   if (bodies_withheld_)
     terminal.complain(
-        "A Broker shows bodies only if it has an admin token (security.admin_token_file), because anybody who reaches its port "
-        "could read them otherwise. Set security.open_bodies to allow that. `tail` shows new messages without either.");
+        "A Broker shows bodies and last errors only if it has an admin token (security.admin_token_file), because anybody who "
+        "reaches its port could read them otherwise. Set security.open_bodies to allow that. `tail` shows new messages without "
+        "either.");
   if (!command_.id.empty() && printed_ == 0)
     return session_.end(1, fmt::format("message {0} was not found among {2}; `find {1} --id {0} --body` shows its state and its "
                                        "body, even if it is finished",

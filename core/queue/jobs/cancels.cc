@@ -207,8 +207,8 @@ void Cancels::conclude(Task& task) const {
     CancelResult& result = task.done.results[i];
     const auto any = [&](std::string_view state) { return std::ranges::count(result.channels, state, &wire::Fate::state) > 0; };
     const bool known = !result.result.empty() || !result.channels.empty();
-    result.result = any(CancelResult::kDeadLetter)                                            ? CancelResult::kDeadLetter
-                    : any(CancelResult::kRedriven)                                            ? CancelResult::kRedriven
+    result.result = any(CancelResult::kRedriven)                                              ? CancelResult::kRedriven
+                    : any(CancelResult::kDeadLetter)                                          ? CancelResult::kDeadLetter
                     : std::ranges::any_of(result.channels, is_unfinished, &wire::Fate::state) ? CancelResult::kCancelled
                     : known                                                                   ? CancelResult::kFinished
                                                                                               : CancelResult::kUnknown;
