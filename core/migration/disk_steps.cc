@@ -74,16 +74,16 @@ storage::Script& DiskSteps::new_script() {
 void DiskSteps::on_op(io::Op& op) {
   if (step_ == Step::remove) {
     if (removal_.poll({host_.disk, op}) && removal_.error())
-      failure_ = {removal_.error().code, {removal_.error_path(), std::nullopt, storage::describe(removal_.error())}};
+      failure_ = storage::fault_of(removal_.error_path(), removal_.error());
     return;
   }
   missing_ = step_ == Step::look && op.error.code == io::Errc::not_found;
   const bool read_nothing = step_ == Step::read && into_.empty() && op.error.code == io::Errc::eof;
   if (op.error && !missing_ && !read_nothing) {
-    failure_ = {op.error.code, {path_, std::nullopt, storage::describe(op.error)}};
-    if (step_ == Step::read) failure_->fault.offset = at_;
+    failure_ = storage::fault_of(path_, op.error);
+    if (step_ == Step::read) failure_->offset = at_;
   } else if (step_ == Step::read && op.value != into_.size()) {
-    failure_ = {io::Errc::eof, {path_, at_ + op.value, "the file became shorter while it was read"}};
+    failure_ = {path_, at_ + op.value, "the file became shorter while it was read"};
   } else if (step_ == Step::open) {
     file_ = op.file();
     open_path_ = path_;
@@ -94,7 +94,7 @@ void DiskSteps::on_op(io::Op& op) {
 }
 
 void DiskSteps::on_script(void* self, storage::Script& script) {
-  if (script.failed()) static_cast<DiskSteps*>(self)->failure_ = {script.error().code, script.fault()};
+  if (script.failed()) static_cast<DiskSteps*>(self)->failure_ = script.fault();
 }
 
 }  // namespace rq::migration

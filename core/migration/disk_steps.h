@@ -20,11 +20,6 @@ enum class Pull : std::uint8_t { item, wait, end };
 
 class DiskSteps {
  public:
-  struct Failure {
-    io::Errc code;
-    storage::Fault fault;
-  };
-
   explicit DiskSteps(io::Host& host);
 
   // A missing name is no failure for these three: see missing().
@@ -40,7 +35,7 @@ class DiskSteps {
 
   bool busy() const { return op_.in_flight || (script_ && script_->running()); }
   bool missing() const { return missing_; }
-  std::optional<Failure> take_failure() { return std::exchange(failure_, std::nullopt); }
+  std::optional<storage::Fault> take_failure() { return std::exchange(failure_, std::nullopt); }
 
  private:
   enum class Step : std::uint8_t { plain, look, close, close_for_next, open, read, remove };
@@ -59,7 +54,7 @@ class DiskSteps {
   bool missing_ = false;
   storage::TreeRemoval removal_;
   std::unique_ptr<storage::Script> script_;
-  std::optional<Failure> failure_;
+  std::optional<storage::Fault> failure_;
 };
 
 inline MutBuf writable(std::string& text) { return std::as_writable_bytes(std::span(text)); }

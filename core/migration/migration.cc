@@ -33,7 +33,7 @@ class Migration::Impl {
   void compare();
   void announce(std::string_view what);
   void on_trouble(const std::string& reason);
-  std::string explain(const DiskSteps::Failure& failed) const;
+  std::string explain(const storage::Fault& failed) const;
   void finish();
   const io::DirEntry* find(std::string_view name) const;
 
@@ -171,12 +171,12 @@ void Migration::Impl::announce(std::string_view what) {
   progress_at_ = job_.host.clock.now() + kImportProgressNs;
 }
 
-std::string Migration::Impl::explain(const DiskSteps::Failure& failed) const {
-  if (failed.code == io::Errc::locked) return "nsqd or another Broker is using it. Stop that process first";
-  if (failed.code == io::Errc::no_space)
-    return fmt::format("{}, after {} bytes. {}", failed.fault.message(), job_.tally.written_bytes, kWayOutOfSpace);
-  if (failed.code == io::Errc::denied) return failed.fault.message() + ". Run the Broker as the user who ran nsqd";
-  return failed.fault.message();
+std::string Migration::Impl::explain(const storage::Fault& failed) const {
+  if (failed.errc == io::Errc::locked) return "nsqd or another Broker is using it. Stop that process first";
+  if (failed.errc == io::Errc::no_space)
+    return fmt::format("{}, after {} bytes. {}", failed.message(), job_.tally.written_bytes, kWayOutOfSpace);
+  if (failed.errc == io::Errc::denied) return failed.message() + ". Run the Broker as the user who ran nsqd";
+  return failed.message();
 }
 
 // If the removal fails as well, the next import finishes it.

@@ -24,7 +24,7 @@ std::uint64_t Opener::topics_total() const { return impl_->topics_total_; }
 
 std::string Opener::next_step() const {
   if (impl_->next_step_ != nullptr) return impl_->next_step_;
-  if (!impl_->faults_.empty() && describes_an_error(impl_->faults_.front().what))
+  if (!impl_->faults_.empty() && impl_->faults_.front().errc != io::Errc::ok)
     return "Check the path, its permissions, the free space and the device. For a lost file or a bad sector, run rustqueued "
            "--salvage";
   const bool of_segment = !impl_->faults_.empty() && impl_->faults_.front().file.ends_with(".rqlog");
@@ -151,7 +151,7 @@ void Opener::Impl::resume(Phase phase) {
     case Phase::volume:  // If that is unknown, it counts as full.
       return enter(Phase::topics);
     case Phase::lock_read:
-      if (error && error.code != io::Errc::eof) return refuse(paths_.lock(), std::nullopt, describe(error));
+      if (error && error.code != io::Errc::eof) return refuse(fault_of(paths_.lock(), error));
       text_.resize(error ? 0 : op_.value);
       clean_ = is_clean_lock(text_);
       return enter(Phase::format);
@@ -164,7 +164,7 @@ void Opener::Impl::resume(Phase phase) {
       [[fallthrough]];
     case Phase::lock_write:
     case Phase::lock_sync:
-      if (error) return refuse(paths_.lock(), std::nullopt, describe(error));
+      if (error) return refuse(fault_of(paths_.lock(), error));
       return enter(static_cast<Phase>(static_cast<int>(phase) + 1));
     case Phase::format:
       return take_format();
@@ -194,7 +194,7 @@ void Opener::Impl::resume(Phase phase) {
     case Phase::parent:
       // A directory above may be closed to us, or of a kind that cannot be synced. After anything else, nothing below is certain.
       if (error && error.code != io::Errc::denied && error.os != EINVAL)
-        return refuse(parent_of(work_[work_at_]), std::nullopt, describe(error));
+        return refuse(fault_of(parent_of(work_[work_at_]), error));
       return sync_parent();
     case Phase::journal_room:
       return make_journal();

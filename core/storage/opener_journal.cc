@@ -21,7 +21,7 @@ void Opener::Impl::take_journal() {
     if (journal_->missing()) return settle_level();
     compatibility_ = {kJournalLevel, kJournalLevel};
   }
-  if ((journal_->missing() && !clean_) || (journal_->damage() && !describes_an_error(journal_->damage()->what)))
+  if ((journal_->missing() && !clean_) || (journal_->damage() && journal_->damage()->errc == io::Errc::ok))
     advise("Run rustqueued --salvage on the directory, or restore all of it. Never restore the journal alone");
   if (journal_->missing() && !clean_)
     add_fault({paths_.journal(), std::nullopt,
@@ -78,7 +78,7 @@ void Opener::Impl::start_epoch() {
 
 // The file is made if it is missing or has another size. It may take half of what is free, and nothing of the reserve.
 void Opener::Impl::make_journal() {
-  if (op_.error) return refuse(paths_.root(), std::nullopt, describe(op_.error));
+  if (op_.error) return refuse(fault_of(paths_.root(), op_.error));
   const JournalHeader wanted = next_header(options_.journal_bytes);
   if (journal_header_ && journal_header_->blocks == wanted.blocks) return enter(Phase::level);
   if (usage_.available / 2 < wanted.file_bytes()) return go_without_room();

@@ -33,7 +33,7 @@ void Opener::Impl::make_root() {
 void Opener::Impl::take_root() {
   const io::Error error = op_.error;
   if (options_.read_only) {
-    if (error) return refuse(paths_.root(), std::nullopt, describe(error));
+    if (error) return refuse(fault_of(paths_.root(), error));
     if (stat_.kind == io::FileKind::directory) return enter(Phase::lock);
     advise(kCheckThePath);
     return refuse(paths_.root(), std::nullopt, "not a directory");
@@ -44,7 +44,7 @@ void Opener::Impl::take_root() {
     work_at_ = 0;
     return make_root();
   }
-  if (error) return refuse(work_[work_at_], std::nullopt, describe(error));
+  if (error) return refuse(fault_of(work_[work_at_], error));
   if (++work_at_ < work_.size()) return make_root();
   enter(Phase::lock);
 }
@@ -55,7 +55,7 @@ void Opener::Impl::take_lock() {
   if (in_use_) return refuse(paths_.lock(), std::nullopt, "another process holds the lock of this data directory");
   // A copy may be without the file. It is not made here, and no Broker serves a directory without it.
   if (options_.read_only && op_.error.code == io::Errc::not_found) return enter(Phase::format);
-  if (op_.error) return refuse(paths_.lock(), std::nullopt, describe(op_.error));
+  if (op_.error) return refuse(fault_of(paths_.lock(), op_.error));
   lock_ = op_.file();
   enter(Phase::lock_read);
 }
@@ -74,7 +74,7 @@ void Opener::Impl::take_format() {
     case io::FileRead::Result::too_large:
       return refuse(paths_.format(), std::nullopt, "longer than 65536 bytes");
     case io::FileRead::Result::failed:
-      return refuse(paths_.format(), std::nullopt, describe(file_.error()));
+      return refuse(fault_of(paths_.format(), file_.error()));
     case io::FileRead::Result::ok:
       break;
   }
@@ -86,7 +86,7 @@ void Opener::Impl::take_older_format() {
   if (!op_.error)
     return refuse(paths_.in_root(work_[work_at_]), std::nullopt,
                   "exists without FORMAT: this directory has an older format or has lost its FORMAT");
-  if (op_.error.code != io::Errc::not_found) return refuse(paths_.in_root(work_[work_at_]), std::nullopt, describe(op_.error));
+  if (op_.error.code != io::Errc::not_found) return refuse(fault_of(paths_.in_root(work_[work_at_]), op_.error));
   if (++work_at_ < work_.size()) return host_.disk.stat(op_, paths_.in_root(work_[work_at_]), true, stat_);
   // A Broker would start here, with no messages. That must not pass for a usable copy.
   if (!options_.read_only) return enter(Phase::compatibility);
@@ -103,7 +103,7 @@ void Opener::Impl::take_compatibility() {
     case io::FileRead::Result::too_large:
       return refuse(path, std::nullopt, "longer than 65536 bytes");
     case io::FileRead::Result::failed:
-      return refuse(path, std::nullopt, describe(file_.error()));
+      return refuse(fault_of(path, file_.error()));
     case io::FileRead::Result::ok: {
       const Decoded<Compatibility> stored = decode_compatibility(bytes_of(file_.content()));
       if (!stored) return refuse(path, std::nullopt, stored.error());
@@ -148,7 +148,7 @@ void Opener::Impl::take_broker_meta() {
   if (file_.result() == io::FileRead::Result::too_large) {
     add_fault({path, std::nullopt, "above 64 MiB"});
   } else if (file_.result() == io::FileRead::Result::failed) {
-    add_fault({path, std::nullopt, describe(file_.error())});
+    add_fault(fault_of(path, file_.error()));
   } else if (const Decoded<BrokerMeta> meta = decode_broker_meta(bytes_of(file_.content())); !meta) {
     add_fault({path, std::nullopt, meta.error()});
   } else if (meta->node_id != options_.node_id && !options_.read_only) {
@@ -166,7 +166,7 @@ void Opener::Impl::take_management(bool fences) {
   const std::string path = fences ? paths_.fences() : paths_.operations();
   std::optional<std::string> defect;
   if (file_.result() == io::FileRead::Result::too_large) defect = "above 64 MiB";
-  if (file_.result() == io::FileRead::Result::failed) defect = describe(file_.error());
+  if (file_.result() == io::FileRead::Result::failed) add_fault(fault_of(path, file_.error()));
   if (file_.result() == io::FileRead::Result::ok) {
     const ConstBuf content = bytes_of(file_.content());
     if (fences) {
@@ -191,7 +191,7 @@ void Opener::Impl::take_management(bool fences) {
 
 void Opener::Impl::take_outbox_list() {
   if (op_.error && op_.error.code != io::Errc::not_found) {
-    add_fault({paths_.outbox(), std::nullopt, describe(op_.error)});
+    add_fault(fault_of(paths_.outbox(), op_.error));
     return go_on(Phase::list_audit);
   }
   work_.clear();
@@ -217,7 +217,7 @@ void Opener::Impl::take_outbox() {
   if (file_.result() == io::FileRead::Result::too_large) {
     defect = "impossible length";
   } else if (file_.result() != io::FileRead::Result::ok) {
-    defect = describe(file_.error());
+    add_fault(fault_of(paths_.outbox() + "/" + name, file_.error()));
   } else if (const auto entry = decode_outbox(bytes_of(file_.content())); !entry) {
     defect = entry.error();
   } else if (!outbox_name_fits(name, *entry)) {

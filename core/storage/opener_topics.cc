@@ -11,7 +11,7 @@ namespace rq::storage {
 
 void Opener::Impl::take_topic_list() {
   if (op_.error && op_.error.code != io::Errc::not_found) {
-    add_fault({paths_.topics(), std::nullopt, describe(op_.error)});
+    add_fault(fault_of(paths_.topics(), op_.error));
     return go_on(Phase::topics);
   }
   // The directory is made before broker.meta, and never removed.
@@ -267,7 +267,7 @@ void Opener::Impl::next_removal() {
     if (!std::exchange(removing_, true)) removal_.begin(plan.dir);
     if (!removal_.poll(call())) return;
     removing_ = false;
-    if (removal_.error()) return refuse(removal_.error_path(), std::nullopt, describe(removal_.error()));
+    if (removal_.error()) return refuse(fault_of(removal_.error_path(), removal_.error()));
   }
   enter(Phase::copies);
 }

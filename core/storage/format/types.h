@@ -7,6 +7,8 @@
 #include <tl/expected.hpp>
 #include <vector>
 
+#include "core/io/ports.h"
+
 namespace rq::storage {
 
 using Position = std::uint64_t;   // per Topic, from 1; 0 is invalid
@@ -48,7 +50,8 @@ struct Fault {
   std::string file;  // relative to the data directory where possible
   std::optional<std::uint64_t> offset;
   std::string what;
-  std::string message() const;  // "<file> at offset <n>: <what>"
+  io::Errc errc = io::Errc::ok;  // of the system call that an opening, a check, a script or a salvage has failed on
+  std::string message() const;   // "<file> at offset <n>: <what>"
 };
 template <class T>
 using Result = tl::expected<T, Fault>;

@@ -50,8 +50,8 @@ void ChannelLoad::begin(std::string dir, std::string stem, const UncleanStop* un
   stem_ = std::move(stem);
 }
 
-bool ChannelLoad::fail(const std::string& path, std::optional<std::uint64_t> offset, std::string what) {
-  fault_ = Fault{path, offset, std::move(what)};
+bool ChannelLoad::fail(Fault fault) {
+  fault_ = std::move(fault);
   return true;
 }
 
@@ -63,7 +63,7 @@ bool ChannelLoad::poll(io::DiskCall call) {
   if (!file_.poll(call)) return false;
   const std::string& path = state_ == State::checkpoint ? checkpoint_path_ : wal_path_;
   unreadable_ = file_.result() == io::FileRead::Result::failed;
-  if (unreadable_) return fail(path, std::nullopt, describe(file_.error()));
+  if (unreadable_) return fail(fault_of(path, file_.error()));
   if (state_ == State::wal) return replay();
   if (take_checkpoint()) return true;
   state_ = State::wal;
@@ -73,12 +73,12 @@ bool ChannelLoad::poll(io::DiskCall call) {
 
 // True when that is the end of it.
 bool ChannelLoad::take_checkpoint() {
-  if (file_.result() == io::FileRead::Result::too_large) return fail(checkpoint_path_, std::nullopt, "checkpoint above 64 MiB");
-  if (file_.result() == io::FileRead::Result::missing) return fail(checkpoint_path_, std::nullopt, "checkpoint vanished");
+  if (file_.result() == io::FileRead::Result::too_large) return fail({checkpoint_path_, std::nullopt, "checkpoint above 64 MiB"});
+  if (file_.result() == io::FileRead::Result::missing) return fail({checkpoint_path_, std::nullopt, "checkpoint vanished"});
   Decoded<Checkpoint> checkpoint = decode_checkpoint(bytes_of(file_.content()));
-  if (!checkpoint) return fail(checkpoint_path_, std::nullopt, "checkpoint: " + checkpoint.error());
+  if (!checkpoint) return fail({checkpoint_path_, std::nullopt, "checkpoint: " + checkpoint.error()});
   if (to_hex(checkpoint->channel.name) != stem_)
-    return fail(checkpoint_path_, std::nullopt, "checkpoint names another Channel than its file");
+    return fail({checkpoint_path_, std::nullopt, "checkpoint names another Channel than its file"});
   found_.image = std::move(checkpoint->channel);
   // The name decides as well: its lane would go with the last consumer, and files have no place in that.
   found_.ephemeral = checkpoint->ephemeral || nsq::ephemeral_name(found_.image.name);
@@ -105,8 +105,8 @@ bool ChannelLoad::replay() {
       if (has_intact_frame(rest)) found_.wal_bytes_to_save = file_.file_bytes() - image.wal_bytes;
       return true;
     }
-    if (read != WalRead::command) return fail(wal_path_, image.wal_bytes, wal_text(read));
-    if (image.wal_commands == kWalCommandsMax) return fail(wal_path_, image.wal_bytes, "more than 16384 commands");
+    if (read != WalRead::command) return fail({wal_path_, image.wal_bytes, wal_text(read)});
+    if (image.wal_commands == kWalCommandsMax) return fail({wal_path_, image.wal_bytes, "more than 16384 commands"});
     apply(image, command);
     ++image.wal_commands;
     image.wal_bytes += consumed;

@@ -32,7 +32,7 @@ class ChannelLoad {
 
  private:
   enum class State : std::uint8_t { start, checkpoint, wal };
-  bool fail(const std::string& path, std::optional<std::uint64_t> offset, std::string what);
+  bool fail(Fault fault);
   bool take_checkpoint();
   bool replay();
 

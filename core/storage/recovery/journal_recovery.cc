@@ -23,12 +23,12 @@ bool JournalRecovery::read(io::DiskCall call) {
       call.disk.open(call.op, paths_.journal(), io::OpenMode::read);
       return false;
     case State::open:
-      if (call.op.error) return fail(describe(call.op.error));
+      if (call.op.error) return fail(call.op.error);
       ring_ = call.op.file();
       return read_piece(call);
     case State::read:
       if (call.op.error || call.op.value != piece_.size())
-        fail(call.op.error ? describe(call.op.error) : "file became shorter while it was read");
+        call.op.error ? fail(call.op.error) : fail("file became shorter while it was read");
       else
         reader_->take(piece_);
       return read_piece(call);
@@ -55,11 +55,16 @@ bool JournalRecovery::fail(std::string what) {
   return true;
 }
 
+bool JournalRecovery::fail(const io::Error& error) {
+  damage_ = fault_of(paths_.journal(), error);
+  return true;
+}
+
 // True if there is nothing to replay.
 bool JournalRecovery::take_header() {
   missing_ = file_.result() == io::FileRead::Result::missing;
   if (missing_) return true;
-  if (file_.result() != io::FileRead::Result::ok) return fail(describe(file_.error()));
+  if (file_.result() != io::FileRead::Result::ok) return fail(file_.error());
   header_ = decode_journal_header(bytes_of(file_.content()), file_.file_bytes());
   if (!header_) return fail("no copy of its header is valid and fits its length");
   reader_.emplace(*header_);
@@ -101,10 +106,9 @@ void JournalRecovery::take_stat(const io::Error& error, const LookUp& found) {
   const auto& [entry, stat] = found;
   const std::string path = paths_.in_root(entry.key());
   if (error || stat.kind != io::FileKind::file) {
-    add_misfit(
-        {path, std::nullopt,
-         fmt::format("{}, but the journal has {} bytes for it", error ? describe(error) : "not a file", entry.mapped().bytes())});
-    return;
+    Fault fault = error ? fault_of(path, error) : Fault{path, std::nullopt, "not a file"};
+    fault.what += fmt::format(", but the journal has {} bytes for it", entry.mapped().bytes());
+    return add_misfit(std::move(fault));
   }
   std::uint64_t bytes = stat.bytes;
   if (auto earlier = content_.interrupted.extract(entry.key())) fit(path, std::move(earlier.mapped()), bytes);

@@ -40,6 +40,7 @@ class JournalRecovery {
   bool read_piece(io::DiskCall call);
   void take_content();
   bool fail(std::string what);
+  bool fail(const io::Error& error);
   void take_stat(const io::Error& error, const LookUp& found);
   void add_misfit(Fault fault);
   void fit(const std::string& path, JournalRun run, std::uint64_t& bytes);

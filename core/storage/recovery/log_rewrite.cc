@@ -28,7 +28,7 @@ void LogRewrite::read_piece() {
 
 void LogRewrite::on_call(io::Op& op) {
   constexpr std::uint64_t kRewritePieceBytes = 1 << 20;
-  if (op.error && !fault_) fault_ = Fault{job_.path, at_, describe(op.error)};
+  if (op.error && !fault_) fault_ = fault_of(job_.path, op.error, at_);
   switch (state_) {
     case State::open:
       if (fault_) return done_(self_);

@@ -32,15 +32,16 @@ bool SegmentCheck::finish() {
   return true;
 }
 
-bool SegmentCheck::fail(const std::string& path, std::optional<std::uint64_t> offset, std::string what) {
-  if (!fault_) fault_ = Fault{path, offset, std::move(what)};
+bool SegmentCheck::fail(Fault fault) {
+  if (!fault_) fault_ = std::move(fault);
   return finish();
 }
 
 bool SegmentCheck::failed_call(const std::string& path, const io::Error& error) {
   if (error.code != io::Errc::no_handles)
-    return fail(path, std::nullopt,
-                fmt::format("{} (positions {} to {})", describe(error), recorded_.first_position, recorded_.last_position));
+    return fail({path, std::nullopt,
+                 fmt::format("{} (positions {} to {})", describe(error), recorded_.first_position, recorded_.last_position),
+                 error.code});
   out_of_handles_ = true;
   return finish();
 }
@@ -77,9 +78,9 @@ bool SegmentCheck::poll(io::DiskCall call) {
 bool SegmentCheck::take_stat(io::DiskCall call) {
   if (call.op.error) return failed_call(segment_path_, call.op.error);
   if (stat_.bytes != recorded_.bytes)
-    return fail(segment_path_, std::min(stat_.bytes, recorded_.bytes),
-                fmt::format("sealed with {} bytes, has {} (positions {} to {})", recorded_.bytes, stat_.bytes,
-                            recorded_.first_position, recorded_.last_position));
+    return fail({segment_path_, std::min(stat_.bytes, recorded_.bytes),
+                 fmt::format("sealed with {} bytes, has {} (positions {} to {})", recorded_.bytes, stat_.bytes,
+                             recorded_.first_position, recorded_.last_position)});
   scan_.begin(segment_path_, stat_.bytes, recorded_.base, false, nullptr);
   state_ = State::scan;
   return take_scan(call);
@@ -95,14 +96,15 @@ bool SegmentCheck::take_scan(io::DiskCall call) {
   const SegmentInfo& found = scan_.info();
   if (scan_.fault()) {
     const Position at = std::max(scan_.position_before_record() + 1, recorded_.first_position);
-    return fail(segment_path_, scan_.fault()->offset, fmt::format("{} (position {})", scan_.fault()->what, at));
+    return fail(
+        {segment_path_, scan_.fault()->offset, fmt::format("{} (position {})", scan_.fault()->what, at), scan_.fault()->errc});
   }
   const std::string range = fmt::format("(positions {} to {})", recorded_.first_position, recorded_.last_position);
   if (found.crc != recorded_.crc)
-    return fail(segment_path_, 0,
-                fmt::format("checksum of the file is {:08x}, sealed with {:08x} {}", found.crc, recorded_.crc, range));
+    return fail({segment_path_, 0,
+                 fmt::format("checksum of the file is {:08x}, sealed with {:08x} {}", found.crc, recorded_.crc, range)});
   if (found.record_count != recorded_.record_count || found.message_count != recorded_.message_count)
-    return fail(segment_path_, 0, "holds other records than when it was sealed " + range);
+    return fail({segment_path_, 0, "holds other records than when it was sealed " + range});
   state_ = State::sidecar_stat;
   call.disk.stat(call.op, sidecar_path_, true, stat_);
   return false;
@@ -112,7 +114,7 @@ bool SegmentCheck::take_sidecar_stat(io::DiskCall call) {
   if (call.op.error) return failed_call(sidecar_path_, call.op.error);
   const std::uint64_t wanted = sidecar_bytes(recorded_.record_count, recorded_.message_count);
   if (stat_.bytes != wanted)
-    return fail(sidecar_path_, std::min(stat_.bytes, wanted), fmt::format("{} bytes instead of {}", stat_.bytes, wanted));
+    return fail({sidecar_path_, std::min(stat_.bytes, wanted), fmt::format("{} bytes instead of {}", stat_.bytes, wanted)});
   state_ = State::sidecar_open;
   call.disk.open(call.op, sidecar_path_, io::OpenMode::read);
   return false;
@@ -130,7 +132,7 @@ bool SegmentCheck::take_sidecar_piece(io::DiskCall call) {
   if (given_up_) {
     // Only the close is left.
   } else if (call.op.error) {
-    wrong(sidecar_read_, describe(call.op.error));
+    if (!fault_) fault_ = fault_of(sidecar_path_, call.op.error, sidecar_read_);
   } else if (call.op.value == 0) {
     wrong(sidecar_read_, "file became shorter while it was read");
   } else {

@@ -33,7 +33,7 @@ class SegmentCheck {
  private:
   enum class State : std::uint8_t { start, stat, scan, sidecar_stat, sidecar_open, sidecar_read, sidecar_close, end };
   bool finish();
-  bool fail(const std::string& path, std::optional<std::uint64_t> offset, std::string what);
+  bool fail(Fault fault);
   bool failed_call(const std::string& path, const io::Error& error);
   bool take_stat(io::DiskCall call);
   bool take_scan(io::DiskCall call);

@@ -38,7 +38,7 @@ bool SegmentScan::poll(io::DiskCall call) {
       return false;
     case State::open:
       if (call.op.error) {
-        fault_ = Fault{{}, std::nullopt, describe(call.op.error)};
+        fault_ = fault_of({}, call.op.error);
         out_of_handles_ = call.op.error.code == io::Errc::no_handles;
         return true;
       }
@@ -51,7 +51,8 @@ bool SegmentScan::poll(io::DiskCall call) {
       if (call.op.error && buffer_.size() > kScanBlockBytes) {
         buffer_.resize(kScanBlockBytes);  // block by block, so that what stands before the damage counts and the place is known
       } else if (call.op.error) {
-        fail(read_, describe(call.op.error));
+        if (!fault_) fault_ = fault_of({}, call.op.error, read_);
+        stop_ = true;
       } else if (call.op.value == 0) {
         fail(read_, "file became shorter while it was read");
       } else {

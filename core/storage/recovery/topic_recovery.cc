@@ -26,8 +26,8 @@ TopicRecovery::TopicRecovery(std::string dir, const Circumstances& circumstances
   plan_.dir = std::move(dir);
 }
 
-bool TopicRecovery::fail(std::string path, std::optional<std::uint64_t> offset, std::string what) {
-  if (!fault_) fault_ = Fault{std::move(path), offset, std::move(what)};
+bool TopicRecovery::fail(Fault fault) {
+  if (!fault_) fault_ = std::move(fault);
   return true;
 }
 
@@ -44,7 +44,7 @@ bool TopicRecovery::poll(io::DiskCall call) {
     case State::start:
       return list(call, State::list_topic, plan_.dir);
     case State::list_topic:
-      if (call.op.error) return fail(plan_.dir, std::nullopt, describe(call.op.error));
+      if (call.op.error) return fail(fault_of(plan_.dir, call.op.error));
       if (take_topic_list())
         return !from_hex(last_part(plan_.dir)) || list(call, State::segments_without_manifest, segments_dir_);
       state_ = State::manifest;
@@ -112,7 +112,7 @@ bool TopicRecovery::take_topic_list() {
 }
 
 bool TopicRecovery::look_for_data(io::DiskCall call) {
-  if (call.op.error && call.op.error.code != io::Errc::not_found) return fail(plan_.dir, std::nullopt, describe(call.op.error));
+  if (call.op.error && call.op.error.code != io::Errc::not_found) return fail(fault_of(plan_.dir, call.op.error));
   if (holds_topic_data(entries_)) {
     plan_.damage.emplace_back(
         "manifest: missing, so the Topic does not exist. Run --salvage to restore it, unless it was being deleted");
@@ -123,12 +123,12 @@ bool TopicRecovery::look_for_data(io::DiskCall call) {
 
 bool TopicRecovery::take_manifest() {
   const std::string path = plan_.dir + "/manifest";
-  if (file_.result() == io::FileRead::Result::too_large) return fail(path, std::nullopt, "manifest above 64 MiB");
-  if (file_.result() != io::FileRead::Result::ok) return fail(path, std::nullopt, describe(file_.error()));
+  if (file_.result() == io::FileRead::Result::too_large) return fail({path, std::nullopt, "manifest above 64 MiB"});
+  if (file_.result() != io::FileRead::Result::ok) return fail(fault_of(path, file_.error()));
   Decoded<Manifest> manifest = decode_manifest(bytes_of(file_.content()));
-  if (!manifest) return fail(path, std::nullopt, "manifest: " + manifest.error());
+  if (!manifest) return fail({path, std::nullopt, "manifest: " + manifest.error()});
   if (to_hex(manifest->name) != last_part(plan_.dir))
-    return fail(path, std::nullopt, "manifest names another Topic than its directory");
+    return fail({path, std::nullopt, "manifest names another Topic than its directory"});
   plan_.stored = std::move(*manifest);
   static_cast<Manifest&>(plan_.image) = plan_.stored;
   plan_.image.next_position = std::max<Position>(plan_.stored.next_position, 1);
@@ -137,15 +137,15 @@ bool TopicRecovery::take_manifest() {
 }
 
 bool TopicRecovery::take_segment_list() {
-  if (error_ && error_.code != io::Errc::not_found) return fail(segments_dir_, std::nullopt, describe(error_));
+  if (error_ && error_.code != io::Errc::not_found) return fail(fault_of(segments_dir_, error_));
   for (const io::DirEntry& entry : entries_) {
     const std::string path = segments_dir_ + "/" + entry.name;
     LogIndex base = 0;
     switch (parse_segment_name(entry.name, base)) {
       case SegmentName::malformed:
-        return fail(path, std::nullopt, "segment name without exactly 20 digits below 2^64");
+        return fail({path, std::nullopt, "segment name without exactly 20 digits below 2^64"});
       case SegmentName::segment:
-        if (entry.kind != io::FileKind::file) return fail(path, std::nullopt, "segment is not a regular file");
+        if (entry.kind != io::FileKind::file) return fail({path, std::nullopt, "segment is not a regular file"});
         files_.push_back({base, entry.bytes, Source::unknown, {}});
         break;
       case SegmentName::other:
@@ -165,7 +165,7 @@ bool TopicRecovery::take_segment_list() {
 }
 
 bool TopicRecovery::take_channel_list() {
-  if (error_ && error_.code != io::Errc::not_found) return fail(channels_dir_, std::nullopt, describe(error_));
+  if (error_ && error_.code != io::Errc::not_found) return fail(fault_of(channels_dir_, error_));
   for (const io::DirEntry& entry : entries_) {
     if (entry.name.ends_with(kCheckpointSuffix))
       stems_.push_back(entry.name.substr(0, entry.name.size() - kCheckpointSuffix.size()));
@@ -179,8 +179,8 @@ bool TopicRecovery::take_channel_list() {
     plan_.leftovers.insert(plan_.leftovers.begin(), channels_dir_ + "/" + stem + ".wal");
   // No crash leaves a Topic with neither a Channel nor a boundary. A new boundary would lie above what compaction has kept.
   if (!orphans.empty() && stems_.empty() && !plan_.stored.unrouted_from && plan_.stored.holes_through > 0)
-    return fail(channels_dir_ + "/" + orphans.front() + std::string(kCheckpointSuffix), std::nullopt,
-                "missing beside its WAL, and the compacted log has no other Channel to keep its unfinished messages");
+    return fail({channels_dir_ + "/" + orphans.front() + std::string(kCheckpointSuffix), std::nullopt,
+                 "missing beside its WAL, and the compacted log has no other Channel to keep its unfinished messages"});
   for (const std::string& stem : orphans) {
     const std::string& name = plan_.image.without_checkpoint.emplace_back(from_hex(stem).value_or(stem));
     plan_.damage.push_back("channels/" + stem + ".checkpoint: missing beside its WAL, so Channel " + name +
@@ -207,7 +207,7 @@ bool TopicRecovery::take_channel() {
   if (found.ephemeral) return false;
   plan_.image.channels.push_back(std::move(found.image));
   if (plan_.image.channels.size() <= kChannelsMax) return false;
-  return fail(channels_dir_, std::nullopt, "Topic " + plan_.image.name + " has more than 1024 Channels");
+  return fail({channels_dir_, std::nullopt, "Topic " + plan_.image.name + " has more than 1024 Channels"});
 }
 
 void TopicRecovery::add_candidates() {
@@ -297,7 +297,7 @@ bool TopicRecovery::doubts_scan() {
 bool TopicRecovery::take_end() {
   File& file = files_.back();
   const std::string path = segments_dir_ + "/" + segment_file_name(file.base);
-  if (end_->error()) return fail(path, scan_.info().bytes, describe(end_->error()));
+  if (end_->error()) return fail(fault_of(path, end_->error(), scan_.info().bytes));
   if (!circumstances_.unclean->explains(end_->found())) return take_scan();
   RQ_SOMETIMES(true, "recovery: a segment has an unwritten end");
   // A flipped bit in a last record that is padded with zeros looks the same, so that is saved too if any reserve can pay for it.

@@ -61,7 +61,7 @@ class TopicRecovery final : private SegmentVisitor {
     std::size_t file = SIZE_MAX;  // whose message has exactly this available-at
   };
 
-  bool fail(std::string path, std::optional<std::uint64_t> offset, std::string what);
+  bool fail(Fault fault);
   bool list(io::DiskCall call, State state, const std::string& dir);
   bool take_topic_list();
   bool look_for_data(io::DiskCall call);

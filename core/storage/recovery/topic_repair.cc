@@ -69,8 +69,8 @@ void TopicRepair::run(void (TopicRepair::*add)(Script&)) {
   script_->start();
 }
 
-void TopicRepair::fail(std::string path, std::optional<std::uint64_t> offset, std::string what) {
-  fault_ = Fault{std::move(path), offset, std::move(what)};
+void TopicRepair::fail(Fault fault) {
+  fault_ = std::move(fault);
   done_(self_);
 }
 
@@ -105,7 +105,7 @@ void TopicRepair::next() {
   stage_ = Stage::create_sidecar;
   const SegmentInfo& info = segment();
   if (sidecar_bytes(info.record_count, info.message_count) > kSidecarBytesMax)
-    return fail(sidecar_path(), std::nullopt, "sidecar would be above 512 MiB");
+    return fail({sidecar_path(), std::nullopt, "sidecar would be above 512 MiB"});
   pieces_.emplace(info.record_count, info.message_count);
   scanned_ = has_header_ = false;
   scan_.begin(plan_.dir + "/segments/" + segment_file_name(info.base), info.bytes, info.base, false, this);
@@ -116,7 +116,7 @@ void TopicRepair::on_scan(io::Op&) { write_more(); }
 
 // The scan goes on to its end, with nobody to listen; then there is a second try with room for all of it.
 void TopicRepair::on_space(bool given) {
-  if (!given) return fail(temporary_of(sidecar_path()), std::nullopt, "no space left");
+  if (!given) return fail({temporary_of(sidecar_path()), std::nullopt, "no space left", io::Errc::no_space});
   next();
 }
 
@@ -125,7 +125,7 @@ void TopicRepair::on_write(io::Op& op) {
     write_ = Write::no_space;
     return host_.disk.close(write_op_, std::exchange(file_, io::FileId::none));
   }
-  if (op.error) return fail(temporary_of(sidecar_path()), std::nullopt, describe(op.error));
+  if (op.error) return fail(fault_of(temporary_of(sidecar_path()), op.error));
   switch (write_) {
     case Write::open:
       file_ = op.file();
@@ -150,7 +150,8 @@ void TopicRepair::write_more() {
     if (!scan_.poll({host_.disk, scan_op_})) return;
     scanned_ = true;
     if (scan_.fault())
-      return fail(plan_.dir + "/segments/" + segment_file_name(segment().base), scan_.fault()->offset, scan_.fault()->what);
+      return fail({plan_.dir + "/segments/" + segment_file_name(segment().base), scan_.fault()->offset, scan_.fault()->what,
+                   scan_.fault()->errc});
   }
   if (write_ == Write::no_space) {
     const SegmentInfo& info = segment();

@@ -40,7 +40,7 @@ class TopicRepair final : private SegmentVisitor {
   void on_write(io::Op& op);
   void on_space(bool given);
   void write_more();
-  void fail(std::string path, std::optional<std::uint64_t> offset, std::string what);
+  void fail(Fault fault);
   void next();
   void run(void (TopicRepair::*add)(Script&));
   void add_segments(Script& script);

@@ -21,7 +21,7 @@ void FileCopy::begin(std::string from, std::uint64_t at, std::string to) {
 }
 
 bool FileCopy::fail(io::DiskCall call, const std::string& path, const io::Error& error) {
-  if (!fault_) fault_ = Fault{path, std::nullopt, describe(error)};
+  if (!fault_) fault_ = fault_of(path, error);
   return end(call);
 }
 

@@ -13,8 +13,10 @@ std::string describe(const io::Error& error) {
   return fmt::format("{}: {}", error.op, io::errc_name(error.code));
 }
 
-bool describes_an_error(std::string_view what) {
-  return what.find("(errno ") != std::string_view::npos || what.ends_with(io::errc_name(io::Errc::no_space));
+// A short read or a wrong checksum has no errno. It is a defect of the file, so its Fault has no Errc.
+Fault fault_of(std::string path, const io::Error& error, std::optional<std::uint64_t> offset) {
+  const bool of_system = error.os != 0 || error.code == io::Errc::no_space;
+  return {std::move(path), offset, describe(error), of_system ? error.code : io::Errc::ok};
 }
 
 Script::Script(io::Host& host, void* self, Done done, ScriptRetries* retries)
@@ -385,6 +387,6 @@ void Script::fail(std::size_t at, const io::Error& error) {
   failed_at_ = at;
 }
 
-Fault Script::fault() const { return {steps_[failed_at_].path, std::nullopt, describe(error_)}; }
+Fault Script::fault() const { return fault_of(steps_[failed_at_].path, error_); }
 
 }  // namespace rq::storage

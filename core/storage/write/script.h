@@ -190,6 +190,6 @@ class Script {
 
 // Text for a Fault: "<call>: <reason>", with errno where there is one.
 std::string describe(const io::Error& error);
-bool describes_an_error(std::string_view what);  // of the system, and not of a file's content
+Fault fault_of(std::string path, const io::Error& error, std::optional<std::uint64_t> offset = std::nullopt);
 
 }  // namespace rq::storage

@@ -13,7 +13,7 @@ constexpr std::uint64_t kSyncPieceBytes = 1 << 20;
 }  // namespace
 
 void TailSync::fail(const io::Error& error) {
-  if (!fault_) fault_ = Fault{state_ == State::barrier ? batch_path_ : tail_->path, std::nullopt, describe(error)};
+  if (!fault_) fault_ = fault_of(state_ == State::barrier ? batch_path_ : tail_->path, error);
 }
 
 bool TailSync::poll(io::DiskCall call) {
@@ -25,7 +25,7 @@ bool TailSync::poll(io::DiskCall call) {
     case State::open:
       if (error.code == io::Errc::no_handles && !files_.empty()) return flush(call);  // tail_ is tried again
       if (error.code == io::Errc::no_handles) {
-        starved_ = Fault{tail_->path, std::nullopt, describe(error)};
+        starved_ = fault_of(tail_->path, error);
         tails_.push_back(*tail_);
         return true;
       }
