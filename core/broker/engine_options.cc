@@ -4,7 +4,7 @@
 
 #include "core/broker/node/latency_text.h"
 #include "core/config/values.h"
-#include "core/storage/new_data.h"
+#include "core/storage/format/new_data.h"
 #include "core/storage/write/space_reserve.h"
 
 namespace rq::broker {

@@ -7,7 +7,7 @@
 
 #include "core/migration/import_record.h"
 #include "core/storage/format/format_files.h"
-#include "core/storage/new_data.h"
+#include "core/storage/format/new_data.h"
 #include "core/storage/write/journal.h"
 
 namespace rq::migration {

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "core/base/json_writer.h"
-#include "core/storage/new_data.h"
+#include "core/storage/format/new_data.h"
 
 namespace rq::migration {
 

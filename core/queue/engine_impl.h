@@ -21,7 +21,7 @@
 #include "core/queue/jobs/scrub.h"
 #include "core/queue/jobs/snapshots.h"
 #include "core/queue/jobs/transfers.h"
-#include "core/storage/opener.h"
+#include "core/storage/opener/opener.h"
 
 namespace rq::queue {
 

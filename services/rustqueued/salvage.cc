@@ -4,7 +4,7 @@
 
 #include <cstdio>
 
-#include "core/storage/salvage.h"
+#include "core/storage/salvage/salvage.h"
 #include "services/program/run.h"
 #include "services/rustqueued/data_directory.h"
 

@@ -1,4 +1,5 @@
-// `rustqueued --salvage PATH`: see core/storage/salvage.h. Returns the exit status: 0 when the directory opens afterwards.
+// `rustqueued --salvage PATH`: see core/storage/salvage/salvage.h. Returns the exit status: 0 when the directory opens
+// afterwards.
 #pragma once
 
 #include <string>

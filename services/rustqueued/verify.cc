@@ -4,8 +4,8 @@
 
 #include <cstdio>
 
-#include "core/storage/opener.h"
-#include "core/storage/verify.h"
+#include "core/storage/opener/opener.h"
+#include "core/storage/opener/verify.h"
 #include "io/real/process.h"
 #include "services/program/run.h"
 

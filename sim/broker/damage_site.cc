@@ -6,8 +6,8 @@
 #include <optional>
 #include <vector>
 
-#include "core/storage/salvage.h"
-#include "core/storage/verify.h"
+#include "core/storage/opener/verify.h"
+#include "core/storage/salvage/salvage.h"
 
 namespace rq::sim {
 namespace {

@@ -10,7 +10,7 @@
 #include "core/base/probe.h"
 #include "core/storage/format/format_files.h"
 #include "core/storage/format/paths.h"
-#include "core/storage/opener.h"
+#include "core/storage/opener/opener.h"
 #include "sim/broker/stored_messages.h"
 
 namespace rq::sim {

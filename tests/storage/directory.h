@@ -11,8 +11,8 @@
 #include "core/storage/format/manifest.h"
 #include "core/storage/format/paths.h"
 #include "core/storage/format/wal.h"
-#include "core/storage/opener.h"
-#include "core/storage/verify.h"
+#include "core/storage/opener/opener.h"
+#include "core/storage/opener/verify.h"
 #include "io/sim/world.h"
 #include "tests/storage/examples.h"
 

@@ -1,5 +1,5 @@
 // `rustqueued --salvage`: a damaged directory opens again, and what was not behind the damage is there.
-#include "core/storage/salvage.h"
+#include "core/storage/salvage/salvage.h"
 
 #include <gtest/gtest.h>
 #include <rapidcheck.h>

@@ -1,4 +1,4 @@
-// What recovery found: plain data, handed from the opener (core/storage/opener.h) to the queue engine.
+// What recovery found: plain data, handed from the opener (core/storage/opener/opener.h) to the queue engine.
 #pragma once
 
 #include <cstdint>

@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "core/storage/opener.h"
+#include "core/storage/opener/opener.h"
 
 namespace rq::storage {
 

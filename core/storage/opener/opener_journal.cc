@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "core/base/probe.h"
-#include "core/storage/opener_impl.h"
+#include "core/storage/opener/opener_impl.h"
 #include "core/storage/write/journal.h"
 
 namespace rq::storage {

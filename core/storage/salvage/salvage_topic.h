@@ -12,7 +12,7 @@
 #include "core/storage/recovery/channel_load.h"
 #include "core/storage/recovery/segment_scan.h"
 #include "core/storage/recovery/sidecar_load.h"
-#include "core/storage/salvage_log.h"
+#include "core/storage/salvage/salvage_log.h"
 
 namespace rq::storage {
 

@@ -1,4 +1,4 @@
-#include "core/storage/verify.h"
+#include "core/storage/opener/verify.h"
 
 #include <fmt/format.h>
 

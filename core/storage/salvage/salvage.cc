@@ -1,4 +1,4 @@
-#include "core/storage/salvage.h"
+#include "core/storage/salvage/salvage.h"
 
 #include <fmt/format.h>
 

@@ -1,7 +1,7 @@
 #include <algorithm>
 #include <cerrno>
 
-#include "core/storage/opener_impl.h"
+#include "core/storage/opener/opener_impl.h"
 
 namespace rq::storage {
 

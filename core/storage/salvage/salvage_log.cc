@@ -1,4 +1,4 @@
-#include "core/storage/salvage_log.h"
+#include "core/storage/salvage/salvage_log.h"
 
 #include <fmt/format.h>
 

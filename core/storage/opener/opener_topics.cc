@@ -4,7 +4,7 @@
 
 #include "core/base/hex.h"
 #include "core/base/probe.h"
-#include "core/storage/opener_impl.h"
+#include "core/storage/opener/opener_impl.h"
 #include "core/storage/recovery/recovery.h"
 
 namespace rq::storage {

@@ -1,4 +1,4 @@
-#include "core/storage/salvage_topic.h"
+#include "core/storage/salvage/salvage_topic.h"
 
 #include <fmt/format.h>
 

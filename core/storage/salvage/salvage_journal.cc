@@ -1,7 +1,7 @@
 // What --salvage does with the journal, before it looks at any Topic: it replays what it can, and leaves an empty journal.
 #include <fmt/format.h>
 
-#include "core/storage/salvage.h"
+#include "core/storage/salvage/salvage.h"
 #include "core/storage/write/journal.h"
 
 namespace rq::storage {

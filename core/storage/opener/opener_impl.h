@@ -16,7 +16,7 @@
 
 #include "core/storage/format/format_files.h"
 #include "core/storage/format/paths.h"
-#include "core/storage/opener.h"
+#include "core/storage/opener/opener.h"
 #include "core/storage/recovery/journal_recovery.h"
 #include "core/storage/recovery/log_rewrite.h"
 #include "core/storage/recovery/replayed_disk.h"

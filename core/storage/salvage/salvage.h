@@ -13,10 +13,10 @@
 #include <vector>
 
 #include "core/storage/format/paths.h"
-#include "core/storage/opener.h"
+#include "core/storage/opener/opener.h"
 #include "core/storage/recovery/journal_recovery.h"
 #include "core/storage/recovery/log_rewrite.h"
-#include "core/storage/salvage_topic.h"
+#include "core/storage/salvage/salvage_topic.h"
 #include "core/storage/write/file_copy.h"
 #include "core/storage/write/script.h"
 

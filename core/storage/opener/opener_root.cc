@@ -1,9 +1,9 @@
 // The part of the opener above the Topics: root directory, lock, FORMAT, COMPATIBILITY, broker.meta, management files, outbox.
 #include "core/base/probe.h"
 #include "core/storage/format/management_files.h"
+#include "core/storage/format/new_data.h"
 #include "core/storage/format/outbox.h"
-#include "core/storage/new_data.h"
-#include "core/storage/opener_impl.h"
+#include "core/storage/opener/opener_impl.h"
 
 namespace rq::storage {
 namespace {
