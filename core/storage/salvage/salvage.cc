@@ -14,28 +14,28 @@ Salvage::Salvage(io::Host& host, std::string data_path) : host_(host), paths_(da
 void Salvage::start() { run(); }
 
 void Salvage::run() {
-  while (state_ != State::done && step()) {
+  while (step() == Progress::next) {
   }
 }
 
-bool Salvage::give_up(std::string why) {
+Progress Salvage::give_up(std::string why) {
   report_ += "FAILED: " + why + "\n";
   state_ = State::done;
-  return false;
+  return Progress::refuse;
 }
 
-bool Salvage::step() {
+Progress Salvage::step() {
   switch (state_) {
     case State::start:
       state_ = State::root;
       host_.disk.stat(op_, paths_.root(), true, stat_);
-      return false;
+      return Progress::wait;
     case State::root:
       if (op_.error) return give_up(paths_.root() + ": " + describe(op_.error));
       if (stat_.kind != io::FileKind::directory) return give_up(paths_.root() + ": not a directory");
       state_ = State::list_root;
       host_.disk.list(op_, paths_.root(), entries_);
-      return false;
+      return Progress::wait;
     case State::list_root:
       return take_root_list();
     case State::lock:
@@ -44,12 +44,12 @@ bool Salvage::step() {
       lock_ = op_.file();
       state_ = State::unmark;
       host_.disk.truncate(op_, lock_, 0);
-      return false;
+      return Progress::wait;
     case State::unmark:
       if (op_.error) return give_up(paths_.lock() + ": " + describe(op_.error));
       state_ = State::unmarked;
       sync_lock();
-      return false;
+      return Progress::wait;
     case State::unmarked:
       if (op_.error) return give_up(paths_.lock() + ": " + describe(op_.error));
       // The first look at broker.meta repairs nothing: it says whether this is a directory of this format when FORMAT does not.
@@ -59,37 +59,39 @@ bool Salvage::step() {
       state_ = State::list_outbox;
       entries_.clear();
       host_.disk.list(op_, paths_.outbox(), entries_);
-      return false;
+      return Progress::wait;
     case State::list_outbox:
+      take_list(paths_.outbox());
       note_taken(paths_.outbox());
       for (const io::DirEntry& entry : entries_)
         if (entry.name.ends_with(".outbox")) files_.emplace_back(RootFile::outbox, paths_.outbox() + "/" + entry.name);
       return read_next();
     case State::file:
-      return file_.poll(call()) && take_file();
+      return file_.poll(call()) ? take_file() : Progress::wait;
     case State::journal:
-      return journal_->poll(call()) && take_journal();
+      return journal_->poll(call()) ? take_journal() : Progress::wait;
     case State::list_topics:
+      take_list(paths_.topics());
       for (const io::DirEntry& entry : entries_)
         if (entry.kind == io::FileKind::directory) topics_.push_back(paths_.topics() + "/" + entry.name);
       return next_topic();
     case State::topic:
-      return topic_->poll(call()) && take_topic();
+      return take_topic();
     case State::copy:
-      if (!copy_.poll(call())) return false;
+      if (!copy_.poll(call())) return Progress::wait;
       if (copy_.fault()) return give_up("cannot save what is to be cut: " + copy_.fault()->message());
       if (copy_.unreadable_bytes() > 0)
         line(topic_->copies()[copy_at_].to,
              fmt::format("{} bytes cannot be read and stand there as zeros", copy_.unreadable_bytes()));
       if (++copy_at_ == topic_->copies().size()) return start_script();
       start_copy();
-      return true;
+      return Progress::next;
     case State::script:
     case State::verify:
     case State::done:
-      return false;
+      return Progress::wait;
   }
-  return false;
+  return Progress::wait;
 }
 
 void Salvage::start_copy() {
@@ -101,15 +103,21 @@ void Salvage::note_taken(const std::string& dir) {
   for (const io::DirEntry& entry : entries_) taken_.insert(dir + "/" + entry.name);
 }
 
+void Salvage::take_list(const std::string& dir) {
+  if (!op_.error || op_.error.code == io::Errc::not_found) return;
+  line(dir, unreadable(fault_of(dir, op_.error)).what);
+  entries_.clear();
+}
+
 // A path mistyped costs nothing, not even a lock file.
-bool Salvage::take_root_list() {
+Progress Salvage::take_root_list() {
   if (op_.error) return give_up(paths_.root() + ": " + describe(op_.error));
   const auto known = [](const io::DirEntry& entry) { return entry.name == "FORMAT" || entry.name == "broker.meta"; };
   if (std::none_of(entries_.begin(), entries_.end(), known)) return give_up(paths_.root() + ": no data directory: left alone");
   note_taken(paths_.root());
   state_ = State::lock;
   host_.disk.lock(op_, paths_.lock(), io::LockKind::exclusive);
-  return false;
+  return Progress::wait;
 }
 
 void Salvage::sync_lock() {
@@ -119,18 +127,18 @@ void Salvage::sync_lock() {
 
 // --- root files and outbox
 
-bool Salvage::read_next() {
+Progress Salvage::read_next() {
   if (file_at_ == files_.size()) {
     if (!stored_has_journal_.value_or(true)) return list_topics();
     state_ = State::journal;
     journal_ = std::make_unique<JournalRecovery>(paths_, false, journal_epoch_);
-    return true;
+    return Progress::next;
   }
   state_ = State::file;
   const auto& [kind, path] = files_[file_at_];
   const bool marker = kind == RootFile::format || kind == RootFile::compatibility;
   file_.begin(path, kind == RootFile::outbox ? kOutboxBytesMax : marker ? kFormatBytesMax : kJsonBytesMax);
-  return true;
+  return Progress::next;
 }
 
 // What is wrong with the file that was read; empty when nothing is.
@@ -170,8 +178,9 @@ std::string Salvage::root_defect() {
   return "";
 }
 
-bool Salvage::take_file() {
+Progress Salvage::take_file() {
   const auto& [kind, path] = files_[file_at_];
+  if (!may_be_damage(file_.error().code)) return give_up(unreadable(fault_of(path, file_.error())).message());
   const bool missing = file_.result() == io::FileRead::Result::missing;
   std::string defect;
   if (missing && kind == RootFile::format) defect = "missing";
@@ -203,52 +212,51 @@ bool Salvage::take_file() {
   after_script_ = State::file;
   state_ = State::script;
   script_->start();
-  return false;
+  return Progress::wait;
 }
 
 // --- Topics
 
-bool Salvage::list_topics() {
+Progress Salvage::list_topics() {
   journal_.reset();
   state_ = State::list_topics;
   entries_.clear();
   host_.disk.list(op_, paths_.topics(), entries_);
-  return false;
+  return Progress::wait;
 }
 
-bool Salvage::next_topic() {
+Progress Salvage::next_topic() {
   if (topic_at_ == topics_.size()) return start_verify();
   topic_ = std::make_unique<TopicSalvage>(topics_[topic_at_], stored_has_journal_.value_or(false));
   state_ = State::topic;
-  return true;
+  return Progress::next;
 }
 
-bool Salvage::take_topic() {
-  const auto tell = [this](const std::string& each) {
-    line(topics_[topic_at_] + "/" + each.substr(0, each.find(':')), each.substr(each.find(':') + 2));
-  };
-  if (topic_->clean() || ++looks_ > kLooksMax) {
-    std::for_each(topic_->complaints().begin(), topic_->complaints().end(), tell);
+Progress Salvage::take_topic() {
+  const Progress progress = topic_->poll(call());
+  if (progress == Progress::wait) return progress;
+  if (progress == Progress::refuse || topic_->clean() || ++looks_ > kLooksMax) {
+    for (const Fault& complaint : topic_->complaints()) line(complaint.file, complaint.what);
     looks_ = 0;
     ++topic_at_;
     return next_topic();
   }
-  std::for_each(topic_->lines().begin(), topic_->lines().end(), tell);
+  for (const std::string& each : topic_->lines()) report_ += paths_.relative(topics_[topic_at_]) + "/" + each + "\n";
   repaired_ += topic_->lines().size();
   if (topic_->copies().empty()) return start_script();
   copy_at_ = 0;
   start_copy();
   state_ = State::copy;
-  return true;
+  return Progress::next;
 }
 
-bool Salvage::start_script() {
+Progress Salvage::start_script() {
   script_ = std::make_unique<Script>(host_, this, &Salvage::on_script);
   topic_->add_steps(*script_);
   after_script_ = State::topic;
   state_ = State::script;
   script_->start();
-  return false;
+  return Progress::wait;
 }
 
 void Salvage::on_script(void* self, Script& script) {
@@ -259,13 +267,13 @@ void Salvage::on_script(void* self, Script& script) {
     return;
   }
   if (salvage.after_script_ == State::journal) return void(salvage.list_topics());
-  const bool go_on = salvage.after_script_ == State::file ? salvage.read_next() : salvage.next_topic();  // the same one again
-  if (go_on) salvage.run();
+  const Progress progress = salvage.after_script_ == State::file ? salvage.read_next() : salvage.next_topic();  // the same again
+  if (progress == Progress::next) salvage.run();
 }
 
 // --- the end
 
-bool Salvage::start_verify() {
+Progress Salvage::start_verify() {
   OpenOptions options;
   options.data_path = paths_.root();
   options.node_id = 0;
@@ -274,7 +282,7 @@ bool Salvage::start_verify() {
   opener_ = std::make_unique<Opener>(host_, std::move(options));
   state_ = State::verify;
   opener_->start();
-  return false;
+  return Progress::wait;
 }
 
 void Salvage::settle() {

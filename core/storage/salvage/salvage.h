@@ -5,6 +5,7 @@
 //  I1 Nothing is removed or cut before its copy is durable; only sidecars are removed without one, since they can be made again.
 //  I2 It may be interrupted at any point and started again.
 //  I3 The lock is held throughout, and the mark of a clean stop is gone afterwards: the next start trusts no cache.
+//  I4 A directory that cannot be listed is left alone. So is a file that a permission or the limit on open files keeps closed.
 #pragma once
 
 #include <memory>
@@ -58,25 +59,26 @@ class Salvage {
   io::DiskCall call() { return {host_.disk, op_}; }
   void on_op(io::Op&) { run(); }
   void run();
-  bool step();  // false while a call is in flight
-  bool give_up(std::string why);
-  bool take_root_list();
+  Progress step();
+  Progress give_up(std::string why);
+  Progress take_root_list();
   void sync_lock();
   void note_taken(const std::string& dir);
+  void take_list(const std::string& dir);
   void start_copy();
-  bool read_next();
-  bool take_file();
+  Progress read_next();
+  Progress take_file();
   std::string root_defect();
-  bool take_journal();
-  bool replay_next();
+  Progress take_journal();
+  Progress replay_next();
   static void on_replayed(void* self);
-  bool renew_journal();
-  bool list_topics();
-  bool next_topic();
-  bool take_topic();
-  bool start_script();
+  Progress renew_journal();
+  Progress list_topics();
+  Progress next_topic();
+  Progress take_topic();
+  Progress start_script();
   static void on_script(void* self, Script& script);
-  bool start_verify();
+  Progress start_verify();
   void line(const std::string& file, const std::string& what) { report_ += paths_.relative(file) + ": " + what + "\n"; }
 
   io::Host& host_;

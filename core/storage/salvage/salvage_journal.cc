@@ -6,19 +6,22 @@
 
 namespace rq::storage {
 
-bool Salvage::take_journal() {
+Progress Salvage::take_journal() {
   if (journal_->missing() && !stored_has_journal_.value_or(false)) return list_topics();
+  if (journal_->damage() && !may_be_damage(journal_->damage()->errc)) return give_up(unreadable(*journal_->damage()).message());
+  for (const Fault& misfit : journal_->misfits())
+    if (!may_be_damage(misfit.errc)) return give_up(unreadable(misfit).message());
   stored_has_journal_ = true;
   runs_ = std::move(journal_->runs());
   next_run_ = runs_.begin();
   return replay_next();
 }
 
-bool Salvage::replay_next() {
+Progress Salvage::replay_next() {
   if (next_run_ == runs_.end()) return renew_journal();
   const auto& [path, run] = *next_run_++;
   rewrite_.start({.path = path, .from = run.offset, .end = run.end()});
-  return false;
+  return Progress::wait;
 }
 
 void Salvage::on_replayed(void* self) {
@@ -26,7 +29,7 @@ void Salvage::on_replayed(void* self) {
   salvage.rewrite_.fault() ? salvage.give_up(salvage.rewrite_.fault()->message()) : salvage.replay_next();
 }
 
-bool Salvage::renew_journal() {
+Progress Salvage::renew_journal() {
   const std::string path = paths_.journal();
   script_ = std::make_unique<Script>(host_, this, &Salvage::on_script);
   const bool has_entries = !runs_.empty() || !journal_->misfits().empty();
@@ -51,7 +54,7 @@ bool Salvage::renew_journal() {
   after_script_ = State::journal;
   state_ = State::script;
   script_->start();
-  return false;
+  return Progress::wait;
 }
 
 }  // namespace rq::storage

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "core/base/hex.h"
 #include "core/nsq/names.h"
@@ -13,13 +14,24 @@
 
 namespace rq::storage {
 
+Fault unreadable(Fault fault) {
+  fault.what = "cannot be read: " + fault.what + ": left alone";
+  return fault;
+}
+
 TopicSalvage::TopicSalvage(std::string dir, bool compacts) : dir_(std::move(dir)), compacts_(compacts) {}
 
-bool TopicSalvage::list(io::DiskCall call, State state, const std::string& dir) {
+Progress TopicSalvage::list(io::DiskCall call, State state, const std::string& dir) {
   state_ = state;
+  listed_ = dir;
   entries_.clear();
   call.disk.list(call.op, dir, entries_);
-  return false;
+  return Progress::wait;
+}
+
+Progress TopicSalvage::leave_alone(Fault fault) {
+  complaints_.push_back(unreadable(std::move(fault)));
+  return Progress::refuse;
 }
 
 void TopicSalvage::note_taken(const std::string& dir) {
@@ -27,7 +39,11 @@ void TopicSalvage::note_taken(const std::string& dir) {
     if (entry.name.find(".salvage") != std::string::npos) taken_.insert(dir + "/" + entry.name);
 }
 
-bool TopicSalvage::poll(io::DiskCall call) {
+Progress TopicSalvage::poll(io::DiskCall call) {
+  // A failed listing must not pass for an empty one, or what it hides would be replaced as missing.
+  if (const std::string dir = std::exchange(listed_, {});
+      !dir.empty() && call.op.error && call.op.error.code != io::Errc::not_found)
+    return leave_alone(fault_of(dir, call.op.error));
   switch (state_) {
     case State::start:
       return list(call, State::list_topic, dir_);
@@ -41,8 +57,8 @@ bool TopicSalvage::poll(io::DiskCall call) {
       [[fallthrough]];
     }
     case State::manifest:
-      if (!file_.poll(call)) return false;
-      if (take_manifest()) return true;
+      if (!file_.poll(call)) return Progress::wait;
+      if (take_manifest() == Progress::refuse) return Progress::refuse;
       return list(call, State::list_channels, dir_ + "/channels");
     case State::list_channels:
       take_channels();
@@ -51,7 +67,7 @@ bool TopicSalvage::poll(io::DiskCall call) {
       [[fallthrough]];
     case State::channel:
       while (channel_ < stems_.size()) {
-        if (!load_.poll(call)) return false;
+        if (!load_.poll(call)) return Progress::wait;
         take_channel();
         if (++channel_ < stems_.size()) load_.begin(dir_ + "/channels", stems_[channel_]);
       }
@@ -66,34 +82,34 @@ bool TopicSalvage::poll(io::DiskCall call) {
     case State::segments_without_manifest:
     case State::channels_without_manifest:
       return look_for_data(call);
-    case State::end:
-      return true;
   }
-  return true;
+  return Progress::next;
 }
 
 // Without data, a directory that has no manifest is the remains of a deletion or of an unfinished creation.
-bool TopicSalvage::look_for_data(io::DiskCall call) {
+Progress TopicSalvage::look_for_data(io::DiskCall call) {
   const std::optional<std::string> name = from_hex(last_part(dir_));
-  if (!name || !nsq::valid_name(*name)) return true;
-  if (!holds_topic_data(entries_))
-    return state_ == State::channels_without_manifest || list(call, State::channels_without_manifest, dir_ + "/channels");
+  if (!name || !nsq::valid_name(*name)) return Progress::next;
+  if (!holds_topic_data(entries_)) {
+    if (state_ == State::channels_without_manifest) return Progress::next;
+    return list(call, State::channels_without_manifest, dir_ + "/channels");
+  }
   manifest_ = Manifest{};
   manifest_->name = *name;
   replace_manifest_ = true;
   lines_.emplace_back("manifest: missing, written again; lost: pause, delivery policy and the unrouted boundary");
-  return true;
+  return Progress::next;
 }
 
-// True when the Topic is to be left alone: it is marked deleted.
-bool TopicSalvage::take_manifest() {
+Progress TopicSalvage::take_manifest() {
   const std::optional<std::string> name = from_hex(last_part(dir_));
+  if (!may_be_damage(file_.error().code)) return leave_alone(fault_of(dir_ + "/manifest", file_.error()));
   std::string defect;
   if (file_.result() == io::FileRead::Result::ok) {
     Decoded<Manifest> decoded = decode_manifest(bytes_of(file_.content()));
     if (decoded) {
       manifest_ = std::move(*decoded);
-      if (manifest_->deleted) return true;
+      if (manifest_->deleted) return Progress::refuse;
       if (!name || manifest_->name != *name) defect = "names another Topic than its directory";
     } else {
       defect = decoded.error();
@@ -101,10 +117,11 @@ bool TopicSalvage::take_manifest() {
   } else {
     defect = file_.result() == io::FileRead::Result::too_large ? "above 64 MiB" : describe(file_.error());
   }
-  if (defect.empty()) return false;
+  if (defect.empty()) return Progress::next;
   if (!name || !nsq::valid_name(*name)) {
-    complaints_.push_back("manifest: " + defect + "; the directory's name is no Topic's: cannot be repaired");
-    return true;
+    complaints_.push_back(
+        {dir_ + "/manifest", std::nullopt, defect + "; the directory's name is no Topic's: cannot be repaired"});
+    return Progress::refuse;
   }
   manifest_ = Manifest{};
   manifest_->name = *name;
@@ -112,7 +129,7 @@ bool TopicSalvage::take_manifest() {
   copies_.push_back({dir_ + "/manifest", 0, salvage_name(dir_ + "/manifest", taken_)});
   lines_.push_back("manifest: replaced, the old one is in " + last_part(copies_.back().to) + ": " + defect +
                    "; lost: pause, delivery policy, and what only it knew of positions and of the unrouted boundary");
-  return false;
+  return Progress::next;
 }
 
 void TopicSalvage::take_channels() {
@@ -139,10 +156,7 @@ void TopicSalvage::take_channel() {
   if (!fault && !load_.found().ephemeral) channels_.push_back(std::move(load_.found().image));
   if (!fault) return;
   const std::string name = "channels/" + last_part(fault->file);
-  if (load_.unreadable()) {
-    complaints_.push_back(name + ": cannot be read: " + fault->what + ": left alone");
-    return;
-  }
+  if (load_.unreadable()) return complaints_.push_back(unreadable(*fault));
   if (fault->file.ends_with(".wal") && fault->offset) {
     wal_cuts_.push_back({fault->file, *fault->offset});
     copies_.push_back({fault->file, *fault->offset, salvage_name(fault->file, *fault->offset, taken_)});
@@ -185,12 +199,14 @@ void TopicSalvage::take_segments() {
   for (ScannedSegment& segment : segments_) segment.sidecar_exists = sidecars_.contains(segment.base);
 }
 
-bool TopicSalvage::next_segment(io::DiskCall call) {
+Progress TopicSalvage::next_segment(io::DiskCall call) {
   for (;;) {
     if (state_ == State::scan) {
-      if (!scan_.poll(call)) return false;
+      if (!scan_.poll(call)) return Progress::wait;
       take_scan();
       const ScannedSegment& segment = segments_[segment_];
+      if (segment.fault && !may_be_damage(segment.fault->errc))
+        return leave_alone({dir_ + "/segments/" + segment_file_name(segment.base), std::nullopt, segment.fault->what});
       if (segment.fault && segment_ + 1 == segments_.size()) {
         end_.emplace(dir_ + "/segments/" + segment_file_name(segment.base), segment.good_bytes, segment.bytes,
                      scan_.next_index());
@@ -207,22 +223,21 @@ bool TopicSalvage::next_segment(io::DiskCall call) {
                      nullptr);
     }
     if (state_ == State::sidecar) {
-      if (!sidecar_.poll(call)) return false;
+      if (!sidecar_.poll(call)) return Progress::wait;
       segments_[segment_].sidecar_bad = sidecar_.defect() != nullptr || !(sidecar_.info() == scan_.info());
       ++segment_;
       state_ = State::list_segments;
       continue;
     }
     if (state_ == State::behind_fault) {
-      if (!end_->poll(call)) return false;
+      if (!end_->poll(call)) return Progress::wait;
       ScannedSegment& segment = segments_[segment_++];
       segment.last_cut_position = end_->found().last_position;
       if (!end_->found().zeroed) segment.bad_messages = end_->found().messages;
     }
     if (segment_ == segments_.size()) {
       decide();
-      state_ = State::end;
-      return true;
+      return Progress::next;
     }
     const ScannedSegment& segment = segments_[segment_];
     pending_first_ = 0;

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "core/storage/format/manifest.h"
+#include "core/storage/opener/progress.h"
 #include "core/storage/recovery/channel_load.h"
 #include "core/storage/recovery/segment_scan.h"
 #include "core/storage/recovery/sidecar_load.h"
@@ -16,11 +17,15 @@
 
 namespace rq::storage {
 
+// A missing permission or file handle says nothing about the file.
+inline bool may_be_damage(io::Errc errc) { return errc != io::Errc::denied && errc != io::Errc::no_handles; }
+Fault unreadable(Fault fault);  // the same, in the words of the report
+
 class TopicSalvage final : private SegmentVisitor {
  public:
   // `dir` is the path of a directory below topics/. `compacts`: the data has feature level 3.
   TopicSalvage(std::string dir, bool compacts);
-  bool poll(io::DiskCall call);
+  Progress poll(io::DiskCall call);  // After `refuse` the Topic is left alone, and only complaints() counts.
 
   // After the end.
   struct Copy {
@@ -32,7 +37,7 @@ class TopicSalvage final : private SegmentVisitor {
   void add_steps(Script& script) const;                             // then these
   const std::vector<std::string>& lines() const { return lines_; }  // below the Topic's directory
   bool clean() const { return lines_.empty(); }
-  const std::vector<std::string>& complaints() const { return complaints_; }  // what is wrong and stays so
+  const std::vector<Fault>& complaints() const { return complaints_; }  // what is wrong and stays so
 
  private:
   enum class State : std::uint8_t {
@@ -46,18 +51,18 @@ class TopicSalvage final : private SegmentVisitor {
     list_segments,
     scan,
     sidecar,
-    behind_fault,
-    end
+    behind_fault
   };
-  bool list(io::DiskCall call, State state, const std::string& dir);
+  Progress list(io::DiskCall call, State state, const std::string& dir);
+  Progress leave_alone(Fault fault);
   void note_taken(const std::string& dir);
-  bool look_for_data(io::DiskCall call);
-  bool take_manifest();
+  Progress look_for_data(io::DiskCall call);
+  Progress take_manifest();
   void restore_channel(const std::string& stem, const std::string& why);
   void take_channels();
   void take_channel();
   void take_segments();
-  bool next_segment(io::DiskCall call);
+  Progress next_segment(io::DiskCall call);
   void take_scan();
   void decide();
   void give_up_gaps();
@@ -67,6 +72,7 @@ class TopicSalvage final : private SegmentVisitor {
   State state_ = State::start;
   std::string dir_;
   bool compacts_;
+  std::string listed_;  // while its listing is in flight
   std::vector<io::DirEntry> entries_;
   io::FileRead file_;
   std::optional<Manifest> manifest_;
@@ -97,7 +103,8 @@ class TopicSalvage final : private SegmentVisitor {
 
   LogRemedy log_;
   std::vector<Copy> copies_;
-  std::vector<std::string> lines_, complaints_;
+  std::vector<std::string> lines_;
+  std::vector<Fault> complaints_;
   std::set<std::string> taken_, taken_segments_;  // names that an earlier run has used: paths; in segments/
 };
 
