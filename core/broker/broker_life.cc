@@ -71,6 +71,8 @@ void Broker::Impl::step_import(Now at) {
 
 // The next start may repeat the last batch of a catch-up that was cut short. So a stop gives it the grace period to finish.
 void Broker::Impl::step_catch_up(Now at) {
+  // A write that has found the volume full is repeated only after a reading of the free space.
+  if (guard.take_reading() && !guard.failed()) engine.hold_reserve(at, guard.usage().available, false);
   const bool working = from_nsqd->state() == MigrationState::working;
   if (!stop_requested) {
     if (!working) begin_measuring();
@@ -170,6 +172,7 @@ bool Broker::Impl::step(Now at) {
         if (stop_requested || !from_nsqd || from_nsqd->state() != MigrationState::behind) {
           begin_measuring();
         } else {
+          guard.begin();
           from_nsqd->catch_up(engine, make_waiter(WaiterKind::migration, 0));
         }
       } else if (at.mono >= grace_at) {

@@ -80,7 +80,7 @@ void DiskSteps::on_op(io::Op& op) {
   missing_ = step_ == Step::look && op.error.code == io::Errc::not_found;
   const bool read_nothing = step_ == Step::read && into_.empty() && op.error.code == io::Errc::eof;
   if (op.error && !missing_ && !read_nothing) {
-    failure_ = storage::fault_of(path_, op.error);
+    failure_ = storage::fault_of(step_ == Step::close_for_next ? open_path_ : path_, op.error);
     if (step_ == Step::read) failure_->offset = at_;
   } else if (step_ == Step::read && op.value != into_.size()) {
     failure_ = {path_, at_ + op.value, "the file became shorter while it was read"};

@@ -93,14 +93,8 @@ class Machine {
     return out;
   }
 
-  sim::World world;
-  sim::SimDisk& disk;
-  OpenOptions options;
-  bool keep_running = false;
-
- private:
   sim::Process& start() {
-    sim::Process& process = world.make_process("opener" + std::to_string(++opened_), disk, [this](io::Host& host, io::Turn&) {
+    sim::Process& process = world.make_process(next_name("opener"), disk, [this](io::Host& host, io::Turn&) {
       auto* shard = new OpenerShard(host, options);
       shard->opener.start();
       return std::unique_ptr<io::Shard, void (*)(io::Shard*)>(shard, [](io::Shard* s) { delete static_cast<OpenerShard*>(s); });
@@ -108,8 +102,15 @@ class Machine {
     process.start();
     return process;
   }
+  std::string next_name(const std::string& program) { return program + std::to_string(++processes_); }
 
-  int opened_ = 0;
+  sim::World world;
+  sim::SimDisk& disk;
+  OpenOptions options;
+  bool keep_running = false;
+
+ private:
+  int processes_ = 0;
 };
 
 // A segment file that is being written.

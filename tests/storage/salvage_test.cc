@@ -1,52 +1,14 @@
 // `rustqueued --salvage`: a damaged directory opens again, and what was not behind the damage is there.
-#include "core/storage/salvage/salvage.h"
-
 #include <gtest/gtest.h>
 #include <rapidcheck.h>
 #include <rapidcheck/gtest.h>
 
 #include <set>
 
-#include "tests/storage/directory.h"
+#include "tests/storage/salvage_run.h"
 
 namespace rq::storage::testing {
 namespace {
-
-struct SalvageShard final : io::Shard {
-  explicit SalvageShard(io::Host& host) : salvage(host, kPaths.root()) {}
-  void expire(Now) override {}
-  void settle(Now) override { salvage.settle(); }
-  Instant next_deadline() const override { return Instant::never(); }
-  Salvage salvage;
-};
-
-struct Salvaged {
-  std::string report;
-  bool ok = false;
-};
-
-// In a process of its own; with `kill_after_ns` it is killed then, and the report is empty.
-Salvaged salvage(Machine& machine, std::optional<std::int64_t> kill_after_ns = std::nullopt) {
-  static int number = 0;
-  sim::Process& process =
-      machine.world.make_process("salvage" + std::to_string(++number), machine.disk, [](io::Host& host, io::Turn&) {
-        auto* shard = new SalvageShard(host);
-        shard->salvage.start();
-        return std::unique_ptr<io::Shard, void (*)(io::Shard*)>(shard,
-                                                                [](io::Shard* s) { delete static_cast<SalvageShard*>(s); });
-      });
-  process.start();
-  Salvaged out;
-  if (kill_after_ns) {
-    machine.world.run_for(*kill_after_ns);
-  } else {
-    Salvage& run = static_cast<SalvageShard*>(process.shard())->salvage;
-    RQ_CHECK(machine.world.run_until([&] { return run.done(); }, 1'000 * kSecond));
-    out = {run.report(), run.ok()};
-  }
-  process.kill();
-  return out;
-}
 
 // Three sealed segments with three messages each, and an active one with two.
 void put_log(Machine& machine) {

@@ -36,7 +36,8 @@ class DiskGuard {
 
   DiskGuard(io::Host& host, const Config::Storage& storage);
 
-  void begin() { begun_ = true; }               // the data directory exists
+  // The data directory exists. Each call starts a new reading, and known() waits for it.
+  void begin() { begun_ = true, readings_ = 0, next_at_ = {}; }
   bool known() const { return readings_ > 0; }  // a first reading is there, good or bad
   bool failed() const { return failed_; }       // the latest reading failed
   bool pressure() const { return pressure_; }

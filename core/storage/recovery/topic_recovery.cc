@@ -112,7 +112,8 @@ bool TopicRecovery::take_topic_list() {
 }
 
 bool TopicRecovery::look_for_data(io::DiskCall call) {
-  if (call.op.error && call.op.error.code != io::Errc::not_found) return fail(fault_of(plan_.dir, call.op.error));
+  const std::string& dir = state_ == State::channels_without_manifest ? channels_dir_ : segments_dir_;
+  if (call.op.error && call.op.error.code != io::Errc::not_found) return fail(fault_of(dir, call.op.error));
   if (holds_topic_data(entries_)) {
     plan_.damage.emplace_back(
         "manifest: missing, so the Topic does not exist. Run --salvage to restore it, unless it was being deleted");

@@ -49,7 +49,8 @@ bool TreeRemoval::submit(io::DiskCall call) {
   const io::DirEntry& entry = level.entries[level.next];
   if (entry.name == "manifest" && !level.synced) {
     level.synced = true;
-    call.disk.sync_dir(call.op, level.path);
+    path_ = level.path;
+    call.disk.sync_dir(call.op, path_);
     return false;
   }
   ++level.next;
