@@ -1,9 +1,130 @@
-#include <algorithm>
-#include <cerrno>
+// The order of an opening, and the loop that follows it.
+#include <utility>
 
 #include "core/storage/opener/opener_impl.h"
 
 namespace rq::storage {
+
+// A fault in these steps leaves the directory as it was. That includes the clean marker, without which the next start would take
+// zeros at the end of a log for the work of a power loss.
+const Opener::Impl::Step Opener::Impl::kReading[] = {
+    {"data directory", &Impl::make_root, &Impl::take_root},
+    {"lock", &Impl::lock, &Impl::take_lock},
+    {"clean marker", &Impl::read_lock, &Impl::take_lock_text},
+    {"FORMAT", &Impl::read_format, &Impl::take_format},
+    {"older formats", &Impl::find_older_format, &Impl::take_older_format},
+    {"COMPATIBILITY", &Impl::read_compatibility, &Impl::take_compatibility},
+    {"broker.meta", &Impl::read_broker_meta, &Impl::take_broker_meta},  // Its epoch exposes an older journal.
+    {"journal", &Impl::read_journal, &Impl::read_journal},
+    {"journaled files", &Impl::find_journaled_files, &Impl::pump},
+    {"journal's faults", &Impl::check_journal},
+    {"feature level", &Impl::settle_level},  // Without COMPATIBILITY, only the journal shows the level.
+    {"fences", &Impl::read_fences, &Impl::take_fences},
+    {"operations", &Impl::read_operations, &Impl::take_operations},
+    {"outbox's names", &Impl::list_outbox, &Impl::take_outbox_list},
+    {"outbox", &Impl::read_outbox, &Impl::take_outbox},
+    {"audit's names", &Impl::list_audit, &Impl::take_audit_list},
+    {"Topics' names", &Impl::list_topics, &Impl::take_topic_list},
+    {"volume", &Impl::measure_volume, &Impl::take_volume},
+    {"Topics", &Impl::recover_topics, &Impl::pump},  // They are read as the replay will leave them.
+    {"Topics' limits", &Impl::check_topics},
+};
+
+// A crash may come between any two of these steps. --verify runs none of them.
+const Opener::Impl::Step Opener::Impl::kWriting[] = {
+    {"findings", &Impl::log_findings},
+    {"cut the marker", &Impl::cut_lock, &Impl::take_lock_cut},
+    {"cut it on the reserve", &Impl::cut_lock_on_reserve, &Impl::take_script},
+    {"process id", &Impl::write_lock, &Impl::take_lock_call},
+    {"sync the lock", &Impl::sync_lock, &Impl::take_lock_call},  // From here on, a crash counts as an unclean stop.
+    {"root files", &Impl::write_root_files, &Impl::take_script},
+    {"parents", &Impl::sync_parents, &Impl::take_parent},
+    {"replay", &Impl::replay, &Impl::pump},             // It is durable before the epoch voids its entries.
+    {"epoch", &Impl::start_epoch, &Impl::take_script},  // No other step may change a Topic before it.
+    {"room", &Impl::measure_room, &Impl::take_room},
+    {"new journal", &Impl::make_journal, &Impl::take_journal_file},
+    {"no room", &Impl::go_without_room, &Impl::take_script},
+    {"level 3", &Impl::raise_to_journal_level, &Impl::take_script},  // It is stored only once the journal is there.
+    {"FORMAT", &Impl::write_layout, &Impl::take_script},             // A new directory's level is final from here on.
+    {"deleted Topics", &Impl::remove_topics, &Impl::remove_topics},
+    {"copies", &Impl::save_ends, &Impl::pump},  // An end is saved before it is cut.
+    {"ends of logs", &Impl::sync_tails, &Impl::pump},
+    {"ends on the reserve", &Impl::rewrite_tails, &Impl::pump},
+    {"repairs", &Impl::repair_topics, &Impl::pump},                // What they store relies on durable logs.
+    {"broker.meta", &Impl::finish_directory, &Impl::take_script},  // It makes the opening count.
+};
+
+Opener::Impl::Impl(io::Host& host, OpenOptions options)
+    : host_(host), options_(std::move(options)), paths_(options_.data_path), retries_(options_.reserve, false) {
+  io::bind<&Impl::on_op>(op_, this);
+  for (const Step& step : kReading) steps_.push_back(&step);
+  if (options_.read_only) return;
+  for (const Step& step : kWriting) steps_.push_back(&step);
+}
+
+void Opener::Impl::go_on(Progress progress) {
+  while (progress == Progress::next && !steps_.empty() && (faults_.empty() || options_.read_only)) {
+    step_ = steps_.front();
+    steps_.pop_front();
+    scratch_ = {};
+    progress = (this->*step_->start)();
+    RQ_CHECK(progress != Progress::wait || step_->take != nullptr);
+  }
+  if (progress != Progress::wait) end();
+}
+
+// Only a Broker that starts keeps the lock. In every other case this runs again once the lock is released.
+void Opener::Impl::end() {
+  step_ = nullptr;
+  if (lock_ != io::FileId::none && (options_.read_only || !faults_.empty()))
+    return host_.disk.close(op_, std::exchange(lock_, io::FileId::none));
+  if (faults_.empty()) {
+    make_image(*result_);
+  } else {
+    if (options_.read_only) make_image(partial_);
+    result_ = tl::unexpected(faults_.front());
+  }
+  done_ = true;
+}
+
+void Opener::Impl::add_fault(Fault fault) {
+  fault.file = paths_.relative(fault.file);
+  faults_.push_back(std::move(fault));
+}
+
+Progress Opener::Impl::refuse(Fault fault) {
+  add_fault(std::move(fault));
+  return Progress::refuse;
+}
+
+void Opener::Impl::advise(const char* next_step) {
+  if (faults_.empty()) next_step_ = next_step;
+}
+
+Progress Opener::Impl::read_file(std::string path, std::uint64_t bytes_max) {
+  scratch_.file.begin(std::move(path), bytes_max);
+  RQ_CHECK(!scratch_.file.poll(call()));
+  return Progress::wait;
+}
+
+Progress Opener::Impl::list(const std::string& dir) {
+  host_.disk.list(op_, dir, scratch_.entries);
+  return Progress::wait;
+}
+
+Script& Opener::Impl::new_script() { return *(script_ = std::make_unique<Script>(host_, this, &Impl::on_script, &retries_)); }
+
+Progress Opener::Impl::run_script() {
+  script_->start();
+  return Progress::wait;
+}
+
+void Opener::Impl::on_script(void* self, Script&) {
+  Impl& impl = *static_cast<Impl*>(self);
+  impl.finished_ = std::move(impl.script_);  // It must outlive its own callback.
+  impl.used_lanes_.clear();
+  impl.resume();
+}
 
 Opener::Opener(io::Host& host, OpenOptions options) : impl_(std::make_unique<Impl>(host, std::move(options))) {}
 Opener::~Opener() = default;
@@ -31,224 +152,6 @@ std::string Opener::next_step() const {
   return std::string(impl_->options_.read_only ? "" : "rustqueued --verify lists all damage. ") +
          (of_segment ? "A sealed segment can be put back from a backup. " : "") +
          "To give up what is damaged, run rustqueued --salvage " + impl_->paths_.root();
-}
-
-Opener::Impl::Impl(io::Host& host, OpenOptions options)
-    : host_(host), options_(std::move(options)), paths_(options_.data_path), retries_(options_.reserve, false) {
-  io::bind<&Impl::on_op>(op_, this);
-}
-
-void Opener::Impl::start() { enter(Phase::make_root); }
-
-void Opener::Impl::on_op(io::Op&) { resume(phase_); }
-
-void Opener::Impl::enter(Phase phase) {
-  phase_ = phase;
-  switch (phase) {
-    case Phase::make_root:
-      return make_root();
-    case Phase::lock:
-      if (options_.locked) return enter(Phase::format);
-      return host_.disk.lock(op_, paths_.lock(), options_.read_only ? io::LockKind::shared : io::LockKind::exclusive);
-    case Phase::lock_read:
-      text_.assign(64, '\0');
-      return host_.disk.read(op_, lock_, 0, std::as_writable_bytes(std::span(text_.data(), text_.size())));
-    case Phase::lock_cut:
-      if (options_.locked) return enter(Phase::root_files);
-      // What is left is no clean marker, and the file keeps the block that the next one needs.
-      return host_.disk.truncate(op_, lock_, std::min<std::uint64_t>(text_.size(), 1));
-    case Phase::lock_write:
-      text_ = lock_content(options_.pid, false);
-      return host_.disk.rewrite(op_, lock_, 0, bytes_of(text_));
-    case Phase::lock_sync: {
-      const io::BarrierFile file{lock_, io::Durability::full};
-      return host_.disk.barrier(op_, {&file, 1});
-    }
-    case Phase::format:
-      return read_file(paths_.format(), kFormatBytesMax);
-    case Phase::older_formats:
-      work_ = {"rustqueue-format.json", "broker.meta", "catalog.json", "topics", "consensus"};
-      work_at_ = 0;
-      return host_.disk.stat(op_, paths_.in_root(work_[0]), true, stat_);
-    case Phase::compatibility:
-      return read_file(paths_.compatibility(), kFormatBytesMax);
-    case Phase::journal:
-      return read_journal();
-    case Phase::broker_meta:
-      return read_file(paths_.broker_meta(), kJsonBytesMax);
-    case Phase::fences:
-      return read_file(paths_.fences(), kJsonBytesMax);
-    case Phase::operations:
-      return read_file(paths_.operations(), kJsonBytesMax);
-    case Phase::list_outbox:
-      entries_.clear();
-      return host_.disk.list(op_, paths_.outbox(), entries_);
-    case Phase::outbox:
-      return next_outbox();
-    case Phase::list_audit:
-      entries_.clear();
-      return host_.disk.list(op_, paths_.audit(), entries_);
-    case Phase::list_topics:
-      entries_.clear();
-      return host_.disk.list(op_, paths_.topics(), entries_);
-    case Phase::volume:
-      return host_.disk.usage(op_, paths_.root(), usage_);
-    case Phase::journaled_files:
-    case Phase::topics:
-      make_lanes(kLanes);
-      return pump();
-    case Phase::root_files:
-      return write_root_files();
-    case Phase::parent:
-      // A kill on the first start may have left the name of the data directory without a sync, and of those above it.
-      if (!fresh_ && clean_) return enter(Phase::replay);
-      work_ = with_parents(paths_.root());
-      work_at_ = work_.size();
-      return sync_parent();
-    case Phase::replay:
-      make_tails();
-      if (options_.feature_level < kJournalLevel) return enter(Phase::layout);
-      return replay();
-    case Phase::epoch:
-      return start_epoch();
-    case Phase::journal_room:
-    case Phase::journal_file:
-      return host_.disk.usage(op_, paths_.root(), usage_);
-    case Phase::level:
-      return raise_to_journal_level();
-    case Phase::layout:
-      return write_layout();
-    case Phase::removals:
-      removal_plan_ = 0;
-      return next_removal();
-    case Phase::copies:
-      return save_ends();
-    case Phase::tails_on_reserve:
-      make_lanes(1);
-      return pump();
-    case Phase::tails:
-      make_lanes(std::min<std::size_t>(8, 1 + tails_.size() / 64));
-      return pump();
-    case Phase::topic_repairs:
-      make_lanes(repair_lanes(plans_.size()));
-      return pump();
-    case Phase::finish:
-      return finish_directory();
-    case Phase::unlock:
-      return host_.disk.close(op_, std::exchange(lock_, io::FileId::none));
-    case Phase::done:
-      return end();
-  }
-}
-
-void Opener::Impl::resume(Phase phase) {
-  const io::Error error = op_.error;
-  switch (phase) {
-    case Phase::make_root:
-      return take_root();
-    case Phase::lock:
-      return take_lock();
-    case Phase::volume:  // If that is unknown, it counts as full.
-      return enter(Phase::topics);
-    case Phase::lock_read:
-      if (error && error.code != io::Errc::eof) return refuse(fault_of(paths_.lock(), error));
-      text_.resize(error ? 0 : op_.value);
-      clean_ = is_clean_lock(text_);
-      return enter(Phase::format);
-    case Phase::lock_cut:
-      if (error.code == io::Errc::no_space) {  // It shares its block with a copy.
-        script_ = std::make_unique<Script>(host_, this, &Impl::on_script, &retries_);
-        script_->truncate(paths_.lock(), 1);
-        return run_script();
-      }
-      [[fallthrough]];
-    case Phase::lock_write:
-    case Phase::lock_sync:
-      if (error) return refuse(fault_of(paths_.lock(), error));
-      return enter(static_cast<Phase>(static_cast<int>(phase) + 1));
-    case Phase::format:
-      return take_format();
-    case Phase::older_formats:
-      return take_older_format();
-    case Phase::compatibility:
-      return take_compatibility();
-    case Phase::journal:
-      return read_journal();
-    case Phase::broker_meta:
-      return take_broker_meta();
-    case Phase::fences:
-      return take_management(true);
-    case Phase::operations:
-      return take_management(false);
-    case Phase::list_outbox:
-      return take_outbox_list();
-    case Phase::outbox:
-      return take_outbox();
-    case Phase::list_audit:
-      for (const io::DirEntry& entry : entries_)
-        if (entry.name.ends_with(".tmp") && entry.kind != io::FileKind::directory)
-          temporaries_.push_back(paths_.audit() + "/" + entry.name);
-      return enter(Phase::list_topics);
-    case Phase::list_topics:
-      return take_topic_list();
-    case Phase::parent:
-      // A directory above may be closed to us, or of a kind that cannot be synced. After anything else, nothing below is certain.
-      if (error && error.code != io::Errc::denied && error.os != EINVAL)
-        return refuse(fault_of(parent_of(work_[work_at_]), error));
-      return sync_parent();
-    case Phase::journal_room:
-      return make_journal();
-    case Phase::removals:
-      return next_removal();
-    case Phase::unlock:
-      return enter(Phase::done);
-    default:
-      RQ_CHECK(false);
-  }
-}
-
-void Opener::Impl::add_fault(Fault fault) {
-  fault.file = paths_.relative(fault.file);
-  faults_.push_back(std::move(fault));
-}
-
-void Opener::Impl::advise(const char* next_step) {
-  if (faults_.empty()) next_step_ = next_step;
-}
-
-void Opener::Impl::refuse(Fault fault) {
-  add_fault(std::move(fault));
-  enter(lock_ != io::FileId::none ? Phase::unlock : Phase::done);
-}
-
-void Opener::Impl::refuse(std::string path, std::optional<std::uint64_t> offset, std::string what) {
-  refuse(Fault{std::move(path), offset, std::move(what)});
-}
-
-void Opener::Impl::go_on(Phase phase) {
-  if ((faults_.empty() || options_.read_only) && phase != Phase::done) return enter(phase);
-  enter(lock_ != io::FileId::none ? Phase::unlock : Phase::done);
-}
-
-void Opener::Impl::end() {
-  if (faults_.empty()) {
-    make_image(*result_);
-  } else {
-    if (options_.read_only) make_image(partial_);
-    result_ = tl::unexpected(faults_.front());
-  }
-  done_ = true;
-}
-
-void Opener::Impl::run_script() { script_->start(); }
-
-void Opener::Impl::on_script(void* self, Script& script) {
-  Impl& impl = *static_cast<Impl*>(self);
-  impl.finished_ = std::move(impl.script_);
-  impl.used_lanes_.clear();
-  if (impl.phase_ == Phase::journal_file) return impl.take_journal_file(script);
-  if (script.failed()) return impl.refuse(script.fault());
-  impl.enter(impl.phase_ == Phase::finish ? Phase::done : static_cast<Phase>(static_cast<int>(impl.phase_) + 1));
 }
 
 }  // namespace rq::storage

@@ -23,7 +23,7 @@ struct OpenOptions {
   std::int64_t pid = 0;             // written into the lock file
   bool read_only = false;           // --verify: shares the lock, changes nothing, goes on after a Topic's fault
   bool reads_sealed = false;        // --verify: also reads every byte of the sealed segments, as a scrub does
-  bool locked = false;              // the caller holds the lock
+  bool locked = false;              // The caller holds the lock. This needs `read_only`.
   SpaceReserve* reserve = nullptr;  // for a volume without a free byte
   std::uint64_t journal_bytes = 64ull << 20;
   std::uint64_t first_sequence = 1;  // The next id is raised to at least this one.

@@ -1,11 +1,8 @@
-// The opener's machine. Phases run in the order of the enum; most are one call at a time, some are spread over lanes:
+// The opener's machine. Its steps run in the order of the two tables in opener.cc. Most make one call at a time or run a script,
+// and some spread their work over lanes.
 //
-//   read    lock, root files, journal, its files (lanes), outbox, then every Topic as the replay will leave it (lanes)
-//   write   lock, root files, replay (lanes), journal, FORMAT, removals, other ends of logs (lanes), repairs (lanes),
-//           directories, broker.meta
-//
-// A fault in the first half leaves the directory as it was. That includes the clean marker, without which the next start would
-// take zeros at the end of a log for the work of a power loss.
+//  I1 A step whose start says `wait` has its `take` called after each of its completions, until that says something else.
+//  I2 After a fault no further step starts, except in read-only mode, which goes on until a step says `refuse`.
 #pragma once
 
 #include <deque>
@@ -17,6 +14,7 @@
 #include "core/storage/format/format_files.h"
 #include "core/storage/format/paths.h"
 #include "core/storage/opener/opener.h"
+#include "core/storage/opener/progress.h"
 #include "core/storage/recovery/journal_recovery.h"
 #include "core/storage/recovery/log_rewrite.h"
 #include "core/storage/recovery/replayed_disk.h"
@@ -33,7 +31,7 @@ class Opener::Impl {
  public:
   Impl(io::Host& host, OpenOptions options);
 
-  void start();
+  void start() { go_on(Progress::next); }
 
   io::Host& host_;
   const OpenOptions options_;
@@ -52,49 +50,19 @@ class Opener::Impl {
   bool empty_ = false;
 
  private:
-  enum class Phase : std::uint8_t {
-    make_root,
-    lock,
-    lock_read,
-    format,
-    older_formats,
-    compatibility,
-    broker_meta,
-    journal,
-    journaled_files,
-    fences,
-    operations,
-    list_outbox,
-    outbox,
-    list_audit,
-    list_topics,
-    volume,
-    topics,
-    lock_cut,
-    lock_write,
-    lock_sync,
-    root_files,
-    parent,
-    replay,
-    epoch,
-    journal_room,
-    journal_file,
-    level,
-    layout,
-    removals,
-    copies,
-    tails,
-    tails_on_reserve,
-    topic_repairs,
-    finish,
-    unlock,
-    done,
+  struct Step {
+    const char* name;
+    Progress (Impl::*start)();
+    Progress (Impl::*take)() = nullptr;  // A step without one makes no call.
   };
+  static const Step kReading[], kWriting[];
+
   struct Lane {
     explicit Lane(Impl& owner)
         : impl(&owner),
           replayed(owner.host_.disk, owner.paths_.journal(), owner.runs_),
           rewrite(owner.host_, replayed, &owner.retries_, this, &Impl::on_rewritten) {}
+    bool is_extra() const { return op.tag >= kLanes; }
     Impl* impl;
     ReplayedDisk replayed;
     LogRewrite rewrite;
@@ -109,116 +77,113 @@ class Opener::Impl {
     std::unique_ptr<TailSync> tail;
     std::unique_ptr<TopicRepair> repair;
   };
+  using Give = bool (Impl::*)(Lane&);  // Starts the step's next piece of work in an idle lane, and says whether there was one.
 
-  io::DiskCall call() { return {host_.disk, op_}; }
-  void on_op(io::Op& op);
-  void enter(Phase phase);   // starts it
-  void resume(Phase phase);  // its call completed
-  void refuse(std::string path, std::optional<std::uint64_t> offset, std::string what);
-  void refuse(Fault fault);
-  void advise(const char* next_step);  // for the fault that follows, if that is the first
-  // Where a check goes on after a fault in read-only mode; otherwise the end.
-  void go_on(Phase phase);
+  // What only the running step needs. Each step starts with a new one.
+  struct Scratch {
+    io::FileRead file;
+    io::Stat stat;
+    std::vector<io::DirEntry> entries;
+    std::vector<std::string> paths;
+    std::size_t at = 0;  // in the list that the step works through
+    std::optional<TreeRemoval> removal;
+    Give give = nullptr;
+  };
+
+  // opener.cc
+  void go_on(Progress progress);
+  void on_op(io::Op&) { resume(); }
+  void resume() { step_ == nullptr ? end() : go_on((this->*step_->take)()); }
   void end();
+  void add_fault(Fault fault);
+  Progress refuse(Fault fault);
+  Progress refuse(std::string path, std::string what) { return refuse({std::move(path), std::nullopt, std::move(what)}); }
+  void advise(const char* next_step);  // for the fault that follows, if that is the first
+  io::DiskCall call() { return {host_.disk, op_}; }
+  Progress read_file(std::string path, std::uint64_t bytes_max);
+  Progress list(const std::string& dir);
+  Script& new_script();
+  Progress run_script();
+  static void on_script(void* self, Script& script);
+  Progress take_script() { return finished_->failed() ? refuse(finished_->fault()) : Progress::next; }
 
   // opener_root.cc
-  static std::vector<std::string> with_parents(const std::string& path);  // "/a/b" -> "/a", "/a/b"
-  void make_root();
-  void sync_parent();
-  void take_root();
-  void take_lock();
-  void read_file(std::string path, std::uint64_t bytes_max);
-  void take_format();
-  void take_older_format();
-  void take_compatibility();
-  void settle_level();
-  void take_broker_meta();
-  void take_management(bool fences);
-  void take_outbox_list();
-  void next_outbox();
-  void take_outbox();
+  Progress make_root(), take_root();
+  Progress lock(), take_lock(), read_lock(), take_lock_text();
+  Progress read_format() { return read_file(paths_.format(), kFormatBytesMax); }
+  Progress read_compatibility() { return read_file(paths_.compatibility(), kFormatBytesMax); }
+  Progress read_broker_meta() { return read_file(paths_.broker_meta(), kJsonBytesMax); }
+  Progress read_fences() { return read_file(paths_.fences(), kJsonBytesMax); }
+  Progress read_operations() { return read_file(paths_.operations(), kJsonBytesMax); }
+  Progress list_outbox() { return list(paths_.outbox()); }
+  Progress list_audit() { return list(paths_.audit()); }
+  Progress take_format(), find_older_format(), take_older_format(), take_compatibility(), take_broker_meta(), settle_level();
+  Progress take_fences(), take_operations(), take_outbox_list(), read_outbox(), take_outbox(), take_audit_list();
+  template <class Value>
+  std::optional<Value> decode_file(const std::string& path, const char* too_large, Decoded<Value> (*decode)(ConstBuf));
+  void note_temporaries(const std::string& dir);
+  Progress cut_lock(), take_lock_cut(), cut_lock_on_reserve(), write_lock(), sync_lock(), take_lock_call();
+  Progress write_root_files(), sync_parents(), take_parent(), write_layout();
   void add_marker(Script& script, const std::string& path, std::string content);
-  void write_root_files();
-  void write_layout();
 
   // opener_journal.cc
-  void read_journal();
-  void take_journal();
-  void replay();
+  bool wants_journal() const { return options_.feature_level >= kJournalLevel; }
+  Progress read_journal(), find_journaled_files(), check_journal(), replay(), start_epoch();
+  Progress measure_room(), take_room(), make_journal(), take_journal_file(), go_without_room(), raise_to_journal_level();
   JournalHeader next_header(std::uint64_t bytes) const;
-  void start_epoch();
-  void make_journal();
-  void take_journal_file(const Script& script);
-  void go_without_room();
-  void raise_to_journal_level();
   void add_level(Script& script);
 
   // opener_topics.cc
-  void take_topic_list();
-  static constexpr std::size_t kLanes = 8;  // Further lanes take only work that needs little memory.
+  Progress list_topics() { return list(paths_.topics()); }
+  Progress take_topic_list(), measure_volume(), recover_topics(), check_topics(), log_findings();
+  Progress take_volume() { return Progress::next; }  // If its size is unknown, it counts as full.
+  Progress remove_topics(), save_ends(), sync_tails(), rewrite_tails(), repair_topics(), finish_directory();
+  static constexpr std::size_t kLanes = 8;  // Extra lanes take only work that needs little memory.
   std::size_t repair_lanes(std::size_t repairs) const;
-  void make_lanes(std::size_t count);
-  void pump();
-  TopicRecovery::Circumstances circumstances();
-  static void on_rewritten(void* self);
-  void save_ends();
-  bool give_work(Lane& lane);
+  Progress spread(std::size_t lanes, Give give);
+  Progress pump();
+  bool give_look_up(Lane&lane), give_recovery(Lane&lane), give_rewrite(Lane&lane), give_tail(Lane&lane), give_repair(Lane&lane);
   void on_lane(io::Op& op);
+  static void on_rewritten(void* self);
+  static void on_repair(void* self);
+  TopicRecovery::Circumstances circumstances();
   void end_recovery(Lane& lane);
   bool begin_check(Lane& lane);  // False when no sealed segment of its Topic is left to read.
   void end_check(Lane& lane);
   void retire(Lane& lane);
-  void check_topic_count();
   void check_ids();
   void note_damage();
-  void next_removal();
   void make_tails();
-  static void on_repair(void* self);
-  void add_fault(Fault fault);
-  void finish_directory();
   void make_image(BrokerImage& image);
 
-  void run_script();
-  static void on_script(void* self, Script& script);
-
+  std::deque<const Step*> steps_;  // that have not started
+  const Step* step_ = nullptr;     // It is null once the opening ends.
+  Scratch scratch_;
   ScriptRetries retries_;
   io::Op op_;
-  Phase phase_ = Phase::make_root;
-  io::FileRead file_;
-  io::Stat stat_;
-  std::string text_;
-  std::vector<io::DirEntry> entries_;
-  std::vector<std::string> work_;  // root directories, older names or outbox files, one after the other
-  std::size_t work_at_ = 0;
-  std::vector<std::string> outbox_;
-  bool parents_ = false;
-  std::vector<std::string> temporaries_;
+  std::unique_ptr<Script> script_, finished_;
+  std::vector<std::unique_ptr<Lane>> lanes_, used_lanes_;
+
+  std::string lock_text_;
   bool fresh_ = false;  // no FORMAT yet
   Compatibility compatibility_;
   bool compatibility_changes_ = false;
+  bool meta_missing_ = false;
+  BrokerMeta meta_;
+  std::uint64_t found_sequence_ = 1;  // the next one before this opening has raised it
   std::unique_ptr<JournalRecovery> journal_;
   std::optional<JournalHeader> journal_header_;  // of the file as it is now
   JournalRuns runs_;                             // not replayed yet
   UncleanStop unclean_{runs_};
-  io::DiskUsage usage_;
-  bool meta_missing_ = false;
-  std::uint64_t found_sequence_ = 1;
-  BrokerMeta meta_;
+  bool lacks_room_ = false;  // for a journal of the configured size
   ManagementFences fences_;
   ManagementOperations operations_;
-  std::unique_ptr<Script> script_;
-  std::unique_ptr<Script> finished_;
-
-  std::vector<std::string> topic_dirs_;
+  std::vector<std::string> outbox_, temporaries_, topic_dirs_;
+  io::DiskUsage usage_;
   std::vector<TopicPlan> plans_;
   std::vector<bool> readable_;  // its plan is complete
-  std::vector<std::unique_ptr<Lane>> lanes_, used_lanes_;
-  std::size_t next_ = 0;  // of the work that the lanes share
   std::deque<LogTail> tails_;
   std::deque<LogRewrite::Job> rewrites_;
-  TreeRemoval removal_;
-  bool removing_ = false;
-  std::size_t removal_plan_ = 0;
 };
 
 }  // namespace rq::storage

@@ -10,15 +10,18 @@
 
 namespace rq::storage {
 
-void Opener::Impl::read_journal() {
-  if (!compatibility_.has_journal() && (!compatibility_changes_ || fresh_)) return settle_level();
+Progress Opener::Impl::read_journal() {
+  if (!compatibility_.has_journal() && (!compatibility_changes_ || fresh_)) return Progress::next;
   if (!journal_) journal_ = std::make_unique<JournalRecovery>(paths_, clean_, meta_.journal_epoch);
-  if (journal_->read(call())) enter(Phase::journaled_files);
+  return journal_->read(call()) ? Progress::next : Progress::wait;
 }
 
-void Opener::Impl::take_journal() {
+Progress Opener::Impl::find_journaled_files() { return journal_ ? spread(kLanes, &Impl::give_look_up) : Progress::next; }
+
+Progress Opener::Impl::check_journal() {
+  if (!journal_) return Progress::next;
   if (!compatibility_.has_journal()) {  // COMPATIBILITY is lost, and only the journal tells the level.
-    if (journal_->missing()) return settle_level();
+    if (journal_->missing()) return Progress::next;
     compatibility_ = {kJournalLevel, kJournalLevel};
   }
   if ((journal_->missing() && !clean_) || (journal_->damage() && journal_->damage()->errc == io::Errc::ok))
@@ -29,7 +32,7 @@ void Opener::Impl::take_journal() {
                "feature level with a journal"});
   if (journal_->damage()) add_fault(*journal_->damage());
   for (const Fault& fault : journal_->misfits()) add_fault(fault);
-  if (!faults_.empty() && !options_.read_only) return go_on(Phase::done);
+  if (!faults_.empty() && !options_.read_only) return Progress::refuse;
   journal_header_ = journal_->header();
   runs_ = std::move(journal_->runs());
   journal_.reset();
@@ -37,13 +40,15 @@ void Opener::Impl::take_journal() {
   for (const auto& [path, run] : runs_) bytes += run.bytes();
   if (bytes > 0)
     repairs_.push_back(fmt::format("{}: replay {} bytes into {} files", paths_.relative(paths_.journal()), bytes, runs_.size()));
-  settle_level();
+  return Progress::next;
 }
 
 // Every byte is written, also where the file seems to have it: a failed fsync leaves pages that are readable and not on disk.
 // The end of a log is rewritten for the same reason, so a run takes along the end that it touches. Only a cut is left for later,
 // because what it removes may have to be saved first.
-void Opener::Impl::replay() {
+Progress Opener::Impl::replay() {
+  make_tails();
+  if (!wants_journal()) return Progress::next;
   for (const auto& [path, run] : runs_) rewrites_.push_back({.path = path, .from = run.offset, .end = run.end()});
   for (LogTail& tail : std::exchange(tails_, {})) {
     const auto job = std::ranges::lower_bound(rewrites_, tail.path, {}, &LogRewrite::Job::path);
@@ -55,8 +60,7 @@ void Opener::Impl::replay() {
     }
     if (!joins || tail.cut) tails_.push_back(std::move(tail));
   }
-  make_lanes(repair_lanes(rewrites_.size()));
-  pump();
+  return spread(repair_lanes(rewrites_.size()), &Impl::give_rewrite);
 }
 
 // Epochs also rise from one file to the next, so that an older copy of the journal is recognised.
@@ -66,41 +70,40 @@ JournalHeader Opener::Impl::next_header(std::uint64_t bytes) const {
   return header;
 }
 
-// Until this is durable, nothing but the replay has changed a Topic's files.
-void Opener::Impl::start_epoch() {
+Progress Opener::Impl::start_epoch() {
   runs_.clear();
-  if (!journal_header_) return enter(Phase::journal_room);
-  script_ = std::make_unique<Script>(host_, this, &Impl::on_script, &retries_);
+  if (!journal_header_) return Progress::next;
   journal_header_ = next_header(journal_header_->file_bytes());
-  add_journal_header(*script_, paths_.journal(), *journal_header_);
-  run_script();
+  add_journal_header(new_script(), paths_.journal(), *journal_header_);
+  return run_script();
 }
+
+Progress Opener::Impl::measure_room() { return wants_journal() ? measure_volume() : Progress::next; }
+Progress Opener::Impl::take_room() { return op_.error ? refuse(fault_of(paths_.root(), op_.error)) : Progress::next; }
 
 // The file is made if it is missing or has another size. It may take half of what is free, and nothing of the reserve.
-void Opener::Impl::make_journal() {
-  if (op_.error) return refuse(fault_of(paths_.root(), op_.error));
+Progress Opener::Impl::make_journal() {
+  if (!wants_journal()) return Progress::next;
   const JournalHeader wanted = next_header(options_.journal_bytes);
-  if (journal_header_ && journal_header_->blocks == wanted.blocks) return enter(Phase::level);
-  if (usage_.available / 2 < wanted.file_bytes()) return go_without_room();
-  phase_ = Phase::journal_file;
+  if (journal_header_ && journal_header_->blocks == wanted.blocks) return Progress::next;
+  lacks_room_ = usage_.available / 2 < wanted.file_bytes();
+  if (lacks_room_) return Progress::next;
   script_ = std::make_unique<Script>(host_, this, &Impl::on_script);
   add_journal_creation(*script_, paths_.journal(), wanted);
-  run_script();
+  return run_script();
 }
 
-void Opener::Impl::take_journal_file(const Script& script) {
-  if (script.error().code == io::Errc::no_space) return go_without_room();
-  if (script.failed()) return refuse(script.fault());
-  journal_header_ = next_header(options_.journal_bytes);
-  enter(Phase::level);
+Progress Opener::Impl::take_journal_file() {
+  lacks_room_ = finished_->error().code == io::Errc::no_space;
+  if (!finished_->failed()) journal_header_ = next_header(options_.journal_bytes);
+  return lacks_room_ ? Progress::next : take_script();
 }
 
 // A directory at level 3 cannot be without a journal, so it keeps the one that it has, or gets the smallest.
-void Opener::Impl::go_without_room() {
+Progress Opener::Impl::go_without_room() {
+  if (!lacks_room_) return Progress::next;
   RQ_SOMETIMES(true, "opener: there is no room for the journal");
-  phase_ = Phase::level;
-  script_ = std::make_unique<Script>(host_, this, &Impl::on_script, &retries_);
-  script_->unlink(temporary_of(paths_.journal()));
+  new_script().unlink(temporary_of(paths_.journal()));
   if (compatibility_.has_journal() && !journal_header_) {
     journal_header_ = next_header(kJournalBytesMin);
     add_journal_creation(*script_, paths_.journal(), *journal_header_);
@@ -109,14 +112,13 @@ void Opener::Impl::go_without_room() {
       io::Level::warn, "journal_without_room",
       fmt::format("needed={} available={} feature_level={} journal_bytes={}", 2 * options_.journal_bytes, usage_.available,
                   compatibility_.active_writer_level, journal_header_ ? journal_header_->file_bytes() : 0));
-  run_script();
+  return run_script();
 }
 
-void Opener::Impl::raise_to_journal_level() {
-  if (compatibility_.active_writer_level >= kJournalLevel) return enter(Phase::layout);
-  script_ = std::make_unique<Script>(host_, this, &Impl::on_script, &retries_);
-  add_level(*script_);
-  run_script();
+Progress Opener::Impl::raise_to_journal_level() {
+  if (!wants_journal() || lacks_room_ || compatibility_.active_writer_level >= kJournalLevel) return Progress::next;
+  add_level(new_script());
+  return run_script();
 }
 
 void Opener::Impl::add_level(Script& script) {

@@ -8,24 +8,33 @@
 #include "core/storage/recovery/recovery.h"
 
 namespace rq::storage {
+namespace {
+bool opens(const TopicPlan& plan) { return plan.kind == TopicPlan::Kind::open; }
+}  // namespace
 
-void Opener::Impl::take_topic_list() {
-  if (op_.error && op_.error.code != io::Errc::not_found) {
-    add_fault(fault_of(paths_.topics(), op_.error));
-    return go_on(Phase::topics);
-  }
+Progress Opener::Impl::take_topic_list() {
+  if (op_.error && op_.error.code != io::Errc::not_found) return refuse(fault_of(paths_.topics(), op_.error));
   // The directory is made before broker.meta, and never removed.
   if (op_.error && options_.read_only && meta_.next_sequence > 1)
     add_fault({paths_.topics(), std::nullopt, "missing, although a Broker has run here: the copy is incomplete"});
-  for (const io::DirEntry& entry : entries_)
+  for (const io::DirEntry& entry : scratch_.entries)
     if (entry.kind == io::FileKind::directory) topic_dirs_.push_back(paths_.topics() + "/" + entry.name);
-  entries_ = {};
   topics_total_ = topic_dirs_.size();
   empty_ = topic_dirs_.empty();  // An import of nsqd's empty directory has written FORMAT already.
   plans_.resize(topic_dirs_.size());
   readable_.resize(topic_dirs_.size());
-  enter(Phase::volume);
+  return Progress::next;
 }
+
+Progress Opener::Impl::measure_volume() {
+  host_.disk.usage(op_, paths_.root(), usage_);
+  return Progress::wait;
+}
+
+Progress Opener::Impl::recover_topics() { return spread(kLanes, &Impl::give_recovery); }
+Progress Opener::Impl::sync_tails() { return spread(std::min(kLanes, 1 + tails_.size() / 64), &Impl::give_tail); }
+Progress Opener::Impl::rewrite_tails() { return spread(1, &Impl::give_rewrite); }
+Progress Opener::Impl::repair_topics() { return spread(repair_lanes(plans_.size()), &Impl::give_repair); }
 
 // Repairs that run side by side share the file system's commits.
 std::size_t Opener::Impl::repair_lanes(std::size_t repairs) const {
@@ -34,93 +43,64 @@ std::size_t Opener::Impl::repair_lanes(std::size_t repairs) const {
   return std::clamp<std::uint64_t>(std::min<std::uint64_t>(repairs, options_.handles_max / kHandlesOfALane), kLanes, kLanesMax);
 }
 
-void Opener::Impl::make_lanes(std::size_t count) {
-  next_ = 0;
+Progress Opener::Impl::spread(std::size_t lanes, Give give) {
+  scratch_.give = give;
   // This runs in the callback of a lane, which must outlive it.
   std::ranges::move(lanes_, std::back_inserter(used_lanes_));
   lanes_.clear();
-  for (std::size_t i = 0; i < count; ++i) {
+  for (std::size_t i = 0; i < lanes; ++i) {
     auto lane = std::make_unique<Lane>(*this);
     lane->op.tag = i;
     io::bind<&Impl::on_lane>(lane->op, this);
     lanes_.push_back(std::move(lane));
   }
+  return pump();
 }
 
-// Gives every idle lane its next piece of work; when there is none and all are idle, the phase is over.
-void Opener::Impl::pump() {
-  for (const auto& lane : lanes_)
-    while (!lane->busy && give_work(*lane)) {
-    }
-  if (std::any_of(lanes_.begin(), lanes_.end(), [](const auto& lane) { return lane->busy; })) return;
-  switch (phase_) {
-    case Phase::journaled_files:
-      return take_journal();
-    case Phase::topics:
-      return check_topic_count();
-    case Phase::replay:
-      return go_on(Phase::epoch);
-    case Phase::copies:
-      return go_on(Phase::tails);
-    case Phase::tails:
-      return go_on(Phase::tails_on_reserve);
-    case Phase::tails_on_reserve:
-      return go_on(Phase::topic_repairs);
-    case Phase::topic_repairs:
-      return go_on(Phase::finish);
-    default:
-      RQ_CHECK(false);
-  }
+// Gives every idle lane its next piece of work. The step is complete when there is none and all are idle.
+Progress Opener::Impl::pump() {
+  if (faults_.empty() || options_.read_only)
+    for (const auto& lane : lanes_) lane->busy = lane->busy || (this->*scratch_.give)(*lane);
+  return std::ranges::any_of(lanes_, &Lane::busy) ? Progress::wait : Progress::next;
 }
 
 TopicRecovery::Circumstances Opener::Impl::circumstances() {
   unclean_.has_journal = compatibility_.has_journal();
-  return {.unclean = clean_ ? nullptr : &unclean_,
-          .compacts = options_.feature_level >= kJournalLevel,
-          .lost_is_complete = meta_.journal_epoch != 0};
+  return {.unclean = clean_ ? nullptr : &unclean_, .compacts = wants_journal(), .lost_is_complete = meta_.journal_epoch != 0};
 }
 
-// False when there is nothing left to give.
-bool Opener::Impl::give_work(Lane& lane) {
-  if (!faults_.empty() && !options_.read_only) return false;
+bool Opener::Impl::give_look_up(Lane& lane) { return !journal_->look_up({host_.disk, lane.op}, lane.look_up); }
+
+bool Opener::Impl::give_recovery(Lane& lane) {
+  if (scratch_.at == topic_dirs_.size()) return false;
+  lane.plan = scratch_.at++;
+  lane.recovery = std::make_unique<TopicRecovery>(topic_dirs_[lane.plan], circumstances());
+  RQ_CHECK(!lane.recovery->poll({lane.replayed, lane.op}));
+  return true;
+}
+
+bool Opener::Impl::give_rewrite(Lane& lane) {
   constexpr std::uint64_t kSmallRewriteBytes = 32 << 10;
-  const bool small_only = lane.op.tag >= kLanes;
-  switch (phase_) {
-    case Phase::journaled_files:
-      lane.busy = !journal_->look_up({host_.disk, lane.op}, lane.look_up);
-      return lane.busy;
-    case Phase::topics:
-      if (next_ == topic_dirs_.size()) return false;
-      lane.plan = next_++;
-      lane.recovery = std::make_unique<TopicRecovery>(topic_dirs_[lane.plan], circumstances());
-      lane.busy = true;
-      RQ_CHECK(!lane.recovery->poll({lane.replayed, lane.op}));
-      return true;
-    case Phase::replay:
-    case Phase::copies:
-    case Phase::tails_on_reserve:
-      if (rewrites_.empty() || (small_only && rewrites_.front().end - rewrites_.front().from > kSmallRewriteBytes)) return false;
-      lane.busy = true;
-      lane.rewrite.start(std::move(rewrites_.front()));
-      rewrites_.pop_front();
-      return true;
-    case Phase::tails:
-      if (next_ == tails_.size() || lane.retired) return false;
-      lane.tail = std::make_unique<TailSync>(tails_, next_);
-      lane.busy = true;
-      RQ_CHECK(!lane.tail->poll({host_.disk, lane.op}));
-      return true;
-    case Phase::topic_repairs:
-      for (; next_ < plans_.size(); ++next_)
-        if (plans_[next_].kind == TopicPlan::Kind::open && (!clean_ || needs_repair(plans_[next_]))) break;
-      if (next_ == plans_.size() || (small_only && !plans_[next_].sidecars.empty())) return false;
-      lane.repair = std::make_unique<TopicRepair>(host_, retries_, plans_[next_++], !clean_, &lane, &Impl::on_repair);
-      lane.busy = true;
-      lane.repair->start();
-      return true;
-    default:
-      return false;
-  }
+  if (rewrites_.empty() || (lane.is_extra() && rewrites_.front().end - rewrites_.front().from > kSmallRewriteBytes)) return false;
+  lane.rewrite.start(std::move(rewrites_.front()));
+  rewrites_.pop_front();
+  return true;
+}
+
+bool Opener::Impl::give_tail(Lane& lane) {
+  if (scratch_.at == tails_.size() || lane.retired) return false;
+  lane.tail = std::make_unique<TailSync>(tails_, scratch_.at);
+  RQ_CHECK(!lane.tail->poll({host_.disk, lane.op}));
+  return true;
+}
+
+bool Opener::Impl::give_repair(Lane& lane) {
+  std::size_t& at = scratch_.at;
+  while (at < plans_.size() && !(opens(plans_[at]) && (!clean_ || needs_repair(plans_[at])))) ++at;
+  if (at == plans_.size() || (lane.is_extra() && !plans_[at].sidecars.empty())) return false;
+  lane.repair = std::make_unique<TopicRepair>(host_, retries_, plans_[at++], !clean_, &lane, &Impl::on_repair);
+  lane.repair->start();
+  return true;
 }
 
 void Opener::Impl::on_lane(io::Op& op) {
@@ -144,14 +124,14 @@ void Opener::Impl::on_lane(io::Op& op) {
     lane.tail.reset();
   }
   lane.busy = false;
-  pump();
+  resume();
 }
 
 void Opener::Impl::on_rewritten(void* self) {
   Lane& lane = *static_cast<Lane*>(self);
   if (lane.rewrite.fault()) lane.impl->add_fault(*lane.rewrite.fault());
   lane.busy = false;
-  lane.impl->pump();
+  lane.impl->resume();
 }
 
 // The lanes that hold the file handles go on with its share.
@@ -203,10 +183,10 @@ void Opener::Impl::on_repair(void* self) {
   Impl& impl = *lane.impl;
   if (lane.repair->fault()) impl.add_fault(*lane.repair->fault());
   lane.busy = false;  // the repair goes away with the next one, not inside its own callback
-  impl.pump();
+  impl.resume();
 }
 
-void Opener::Impl::check_topic_count() {
+Progress Opener::Impl::check_topics() {
   std::uint64_t topics = 0;
   for (std::size_t i = 0; i < plans_.size(); ++i) {
     if (!readable_[i]) plans_[i].kind = TopicPlan::Kind::ignore;
@@ -225,16 +205,18 @@ void Opener::Impl::check_topic_count() {
   }
   check_ids();
   note_damage();
-  if (options_.read_only || !faults_.empty()) return go_on(Phase::done);
+  return Progress::next;
+}
+
+Progress Opener::Impl::log_findings() {
   RQ_SOMETIMES(clean_, "opener: the last stop was clean");
-  RQ_SOMETIMES(!clean_ && topics > 0, "opener: the last stop was not clean");
+  RQ_SOMETIMES(!clean_ && std::ranges::any_of(plans_, opens), "opener: the last stop was not clean");
   for (const std::string& line : repairs_) host_.log.log(io::Level::info, "storage_repair", line);
   for (const std::string& line : damage_) host_.log.log(io::Level::error, "storage_damage", line);
-  enter(Phase::lock_cut);
+  return Progress::next;
 }
 
 void Opener::Impl::note_damage() {
-  const auto opens = [](const TopicPlan& plan) { return plan.kind == TopicPlan::Kind::open; };
   if (meta_missing_ && std::any_of(plans_.begin(), plans_.end(), opens))
     damage_.push_back(paths_.relative(paths_.broker_meta()) +
                       ": missing, so ids of messages that are no longer stored may be used again");
@@ -260,29 +242,28 @@ void Opener::Impl::check_ids() {
   }
 }
 
-void Opener::Impl::next_removal() {
-  for (; removal_plan_ < plans_.size(); ++removal_plan_) {
-    const TopicPlan& plan = plans_[removal_plan_];
-    if (plan.kind != TopicPlan::Kind::remove) continue;
-    if (!std::exchange(removing_, true)) removal_.begin(plan.dir);
-    if (!removal_.poll(call())) return;
-    removing_ = false;
-    if (removal_.error()) return refuse(fault_of(removal_.error_path(), removal_.error()));
+Progress Opener::Impl::remove_topics() {
+  std::optional<TreeRemoval>& removal = scratch_.removal;
+  for (; scratch_.at < plans_.size(); ++scratch_.at) {
+    if (plans_[scratch_.at].kind != TopicPlan::Kind::remove) continue;
+    if (!removal) removal.emplace().begin(plans_[scratch_.at].dir);
+    if (!removal->poll(call())) return Progress::wait;
+    if (removal->error()) return refuse(fault_of(removal->error_path(), removal->error()));
+    removal.reset();
   }
-  enter(Phase::copies);
+  return Progress::next;
 }
 
-void Opener::Impl::save_ends() {
+Progress Opener::Impl::save_ends() {
   for (const TopicPlan& plan : plans_) rewrites_.insert(rewrites_.end(), plan.copies.begin(), plan.copies.end());
-  make_lanes(kLanes);
-  pump();
+  return spread(kLanes, &Impl::give_rewrite);
 }
 
 // An empty log needs its sync too. The last process may have died between its truncation and the fsync, and a power loss would
 // then bring the old bytes back behind the new ones. Without a journal, the new bytes' own fsync covers the truncation, so the
 // many empty WALs of idle Channels wait for the start that raises the level.
 void Opener::Impl::make_tails() {
-  const bool syncs_empty_wals = compatibility_.has_journal() ? !clean_ : options_.feature_level >= kJournalLevel;
+  const bool syncs_empty_wals = compatibility_.has_journal() ? !clean_ : wants_journal();
   for (const TopicPlan& plan : plans_) {
     if (plan.kind != TopicPlan::Kind::open) continue;
     const bool cut = plan.cut_active.has_value();
@@ -301,8 +282,8 @@ void Opener::Impl::make_tails() {
 }
 
 // Directories after an unclean stop, then broker.meta, which makes the opening count.
-void Opener::Impl::finish_directory() {
-  script_ = std::make_unique<Script>(host_, this, &Impl::on_script, &retries_);
+Progress Opener::Impl::finish_directory() {
+  new_script();
   const auto removed = [](const TopicPlan& plan) { return plan.kind == TopicPlan::Kind::remove; };
   if (!clean_ || std::any_of(plans_.begin(), plans_.end(), removed)) script_->sync_dir(paths_.topics());
   if (!clean_) {
@@ -325,7 +306,7 @@ void Opener::Impl::finish_directory() {
   if (meta_.registry_revision != UINT64_MAX) ++meta_.registry_revision;
   meta_.journal_epoch = journal_header_ ? journal_header_->epoch : 0;
   script_->replace_file(paths_.broker_meta(), encode_broker_meta(meta_));
-  run_script();
+  return run_script();
 }
 
 void Opener::Impl::make_image(BrokerImage& image) {
