@@ -2,6 +2,7 @@
 // status.currentOperation is a rollout of the others.
 #pragma once
 
+#include <string>
 #include <string_view>
 
 #include "core/kube/json.h"
@@ -15,7 +16,12 @@ inline constexpr std::string_view kOnlyScaleDown = "OnlyOperation", kBesideOther
 // The condition about the PVCs that removed Brokers have left, and its reason while one is not known to be empty.
 inline constexpr std::string_view kOrphans = "OrphanedPVCs", kMayHoldMessages = "MayHoldMessages";
 
-// The first word of ScalingDown's message; empty: no Broker is leaving.
+// ScalingDown's message while it is true. Released readers take its first word for the Broker's name.
+inline std::string leaving_message(std::string_view broker, std::string_view way_back) {
+  return std::string(broker).append(" is removed once it is empty. ").append(way_back);
+}
+
+// The Broker that leaving_message() has named. It is empty if none is leaving.
 inline std::string_view leaving_broker(const boost::json::array& conditions) {
   for (const kube::Json& condition : conditions) {
     if (kube::text_at(condition, {"type"}) != kScalingDown || kube::text_at(condition, {"status"}) != "True") continue;

@@ -1,6 +1,9 @@
 #include "core/base/json_writer.h"
 
+#include <fmt/format.h>
+
 #include <charconv>
+#include <iterator>
 
 namespace rq {
 namespace {
@@ -104,6 +107,16 @@ JsonWriter& JsonWriter::value(std::uint64_t number) {
 JsonWriter& JsonWriter::value(std::int64_t number) {
   separate();
   put_number(out_, number);
+  return *this;
+}
+
+JsonWriter& JsonWriter::thousandths(std::int64_t number) {
+  return decimal(number < 0, number < 0 ? -static_cast<std::uint64_t>(number) : static_cast<std::uint64_t>(number));
+}
+
+JsonWriter& JsonWriter::decimal(bool negative, std::uint64_t thousandths) {
+  separate();
+  fmt::format_to(std::back_inserter(out_), "{}{}.{:03}", negative ? "-" : "", thousandths / 1'000, thousandths % 1'000);
   return *this;
 }
 

@@ -26,6 +26,9 @@ class JsonWriter {
   JsonWriter& value(bool flag);
   JsonWriter& value(std::string_view text);
   JsonWriter& value(const char* text) { return value(std::string_view(text)); }
+  // The number divided by 1,000, with three decimals.
+  JsonWriter& thousandths(std::uint64_t number) { return decimal(false, number); }
+  JsonWriter& thousandths(std::int64_t number);
   JsonWriter& null();
   template <class Value>
   JsonWriter& or_null(const std::optional<Value>& given) {
@@ -36,6 +39,7 @@ class JsonWriter {
  private:
   JsonWriter& open(char bracket);
   JsonWriter& close(char bracket);
+  JsonWriter& decimal(bool negative, std::uint64_t thousandths);
   void separate();
 
   std::string& out_;

@@ -82,7 +82,7 @@ void put_letters(JsonWriter& json, const Snapshot::Letters& letters) {
   json.key("dead_letters").value(letters.kept).key("waiting_letters").value(letters.waiting);
 }
 
-void put_summary(JsonWriter& json, std::string& out, const View& view) {
+void put_summary(JsonWriter& json, const View& view) {
   const Snapshot::Sums& sums = view.sums;
   const auto& samples = view.trend.samples();
   const Sample latest = samples.empty() ? Sample() : samples.back();
@@ -97,10 +97,10 @@ void put_summary(JsonWriter& json, std::string& out, const View& view) {
       counted_at_ms = broker.catalog_at_ms;
   json.key("summary").begin_object().key("stored_messages").value(sums.stored).key("depth").value(sums.depth);
   json.key("in_flight").value(sums.in_flight).key("deferred").value(sums.deferred).key("connections").value(sums.connections);
-  put_thousandths(json.key("publish_per_second"), out, latest.publish);
-  put_thousandths(json.key("deliver_per_second"), out, latest.deliver);
-  put_thousandths(json.key("finish_per_second"), out, latest.finish);
-  put_thousandths(json.key("publish_bytes_per_second"), out, latest.publish_bytes);
+  json.key("publish_per_second").thousandths(latest.publish);
+  json.key("deliver_per_second").thousandths(latest.deliver);
+  json.key("finish_per_second").thousandths(latest.finish);
+  json.key("publish_bytes_per_second").thousandths(latest.publish_bytes);
   json.key("retry_total").value(sums.retries).key("dead_letter_total").value(sums.dead_letters);
   json.key("throttled_total").value(sums.throttled).key("waiting").value(sums.waiting);
   put_letters(json, sums.letters);
@@ -152,10 +152,10 @@ void put_brokers(JsonWriter& json, const View& view, Form form) {
   json.end_array();
 }
 
-void put_storage(JsonWriter& json, std::string& out, const View& view) {
+void put_storage(JsonWriter& json, const View& view) {
   const Snapshot::Sums& sums = view.sums;
   json.key("storage").begin_object().key("total_bytes").value(sums.disk_total).key("available_bytes").value(sums.disk_available);
-  put_thousandths(json.key("used_percent"), out, sums.disk_used());
+  json.key("used_percent").thousandths(sums.disk_used());
   json.key("segment_count").value(sums.segments).key("segment_bytes").value(sums.segment_bytes);
   json.key("pressure_brokers").begin_array();
   for (const auto& [name, broker] : view.brokers)
@@ -180,16 +180,16 @@ void put_anomalies(JsonWriter& json, const View& view) {
   json.end_array();
 }
 
-void put_history(JsonWriter& json, std::string& out, const Trend& trend) {
+void put_history(JsonWriter& json, const Trend& trend) {
   json.key("history").begin_array();
   for (const Sample& sample : trend.samples()) {
     json.begin_object().key("at_ms").value(sample.at_ms);
-    put_thousandths(json.key("publish_per_second"), out, sample.publish);
-    put_thousandths(json.key("deliver_per_second"), out, sample.deliver);
-    put_thousandths(json.key("finish_per_second"), out, sample.finish);
-    put_thousandths(json.key("publish_bytes_per_second"), out, sample.publish_bytes);
+    json.key("publish_per_second").thousandths(sample.publish);
+    json.key("deliver_per_second").thousandths(sample.deliver);
+    json.key("finish_per_second").thousandths(sample.finish);
+    json.key("publish_bytes_per_second").thousandths(sample.publish_bytes);
     json.key("depth").value(sample.levels.depth).key("in_flight").value(sample.levels.in_flight);
-    put_thousandths(json.key("disk_used_percent"), out, sample.levels.disk_used);
+    json.key("disk_used_percent").thousandths(sample.levels.disk_used);
     json.key("waiting").value(sample.levels.waiting).key("deferred").value(sample.levels.deferred);
     if (sample.partial) json.key("missing_waiting").value(sample.levels.missing_waiting);
     json.key("waiting_letters").value(sample.levels.waiting_letters);
@@ -208,26 +208,26 @@ std::string snapshot_json(const View& view, Form form) {
   for (const std::string& error : view.errors) json.value(error);
   json.end_array();
   put_cluster(json, view);
-  put_summary(json, out, view);
+  put_summary(json, view);
   put_brokers(json, view, form);
   json.key("catalog").value(view.stamp);
   if (form != Form::without_topics) {
     const std::string suffix = dead_letter_suffix(view);
     json.key("topics").begin_array();
     for (const Topic& topic : view.topics)
-      if (!topic.owners.empty()) put_topic(json, out, topic, view.objects, suffix);
+      if (!topic.owners.empty()) put_topic(json, topic, view.objects, suffix);
     json.end_array().key("missing_topics").begin_array();
     for (const Topic& topic : view.topics)
-      if (topic.owners.empty()) put_topic(json, out, topic, view.objects, suffix);
+      if (topic.owners.empty()) put_topic(json, topic, view.objects, suffix);
     json.end_array();
   }
-  put_storage(json, out, view);
+  put_storage(json, view);
   put_json(json.key("conditions"), view.site.conditions);
   put_json(json.key("current_operation"), view.site.current_operation);
   put_json(json.key("operation_history"), view.site.operation_history);
   put_json(json.key("events"), view.site.events);
   put_anomalies(json, view);
-  put_history(json, out, view.trend);
+  put_history(json, view.trend);
   const auto& managed = view.managed;
   json.key("management").begin_object().key("enabled").value(managed.has_value());
   json.key("registry_available").value(managed && managed->registry_trouble.empty());

@@ -1,32 +1,12 @@
 #include "core/console/topics_json.h"
 
-#include <fmt/format.h>
-
 #include "core/nsq/dead_letter_name.h"
 #include "core/wire/tables.h"
 
 namespace rq::console {
 namespace {
 
-// A value for which the writer has no call: it stands where a null was.
-void put_plain(JsonWriter& json, std::string& out, std::string_view number) {
-  json.null();
-  out.resize(out.size() - 4);
-  out += number;
-}
-
-void put_rate(JsonWriter& json, std::string& out, const std::optional<std::uint64_t>& rate) {
-  if (rate) {
-    put_thousandths(json, out, *rate);
-  } else {
-    json.null();
-  }
-}
-
-void put_signed(JsonWriter& json, std::string& out, std::int64_t thousandths) {
-  const std::uint64_t size = thousandths < 0 ? -static_cast<std::uint64_t>(thousandths) : static_cast<std::uint64_t>(thousandths);
-  put_plain(json, out, fmt::format("{}{}.{:03}", thousandths < 0 ? "-" : "", size / 1'000, size % 1'000));
-}
+void put_rate(JsonWriter& json, const std::optional<std::uint64_t>& rate) { rate ? json.thousandths(*rate) : json.null(); }
 
 void put_names(JsonWriter& json, const std::vector<std::string_view>& names) {
   json.begin_array();
@@ -64,8 +44,7 @@ std::optional<std::uint64_t> seconds_until_empty(const Channel& channel) {
   return static_cast<std::uint64_t>(static_cast<double>(channel.depth) * 1'000 / static_cast<double>(pace));
 }
 
-void put_channel(JsonWriter& json, std::string& out, const Channel& channel, const manage::Resource* object,
-                 std::string_view letters) {
+void put_channel(JsonWriter& json, const Channel& channel, const manage::Resource* object, std::string_view letters) {
   json.begin_object().key("name").value(channel.name);
   put_names(json.key("owners"), channel.owners);
   json.key("depth").value(channel.depth).key("in_flight").value(channel.in_flight).key("deferred").value(channel.deferred);
@@ -77,12 +56,12 @@ void put_channel(JsonWriter& json, std::string& out, const Channel& channel, con
   const auto rate = [&](std::uint64_t ChannelRates::*which) {
     return channel.rates ? std::optional((*channel.rates).*which) : std::nullopt;
   };
-  put_rate(json.key("finished_per_second"), out, rate(&ChannelRates::finished));
-  put_rate(json.key("requeued_per_second"), out, rate(&ChannelRates::requeued));
-  put_rate(json.key("timed_out_per_second"), out, rate(&ChannelRates::timed_out));
+  put_rate(json.key("finished_per_second"), rate(&ChannelRates::finished));
+  put_rate(json.key("requeued_per_second"), rate(&ChannelRates::requeued));
+  put_rate(json.key("timed_out_per_second"), rate(&ChannelRates::timed_out));
   json.key("depth_change_per_second");
   if (channel.rates) {
-    put_signed(json, out, channel.rates->depth);
+    json.thousandths(channel.rates->depth);
   } else {
     json.null();
   }
@@ -97,11 +76,7 @@ void put_channel(JsonWriter& json, std::string& out, const Channel& channel, con
 
 }  // namespace
 
-void put_thousandths(JsonWriter& json, std::string& out, std::uint64_t thousandths) {
-  put_plain(json, out, fmt::format("{}.{:03}", thousandths / 1'000, thousandths % 1'000));
-}
-
-void put_topic(JsonWriter& json, std::string& out, const Topic& topic, const manage::Listed& objects, std::string_view suffix) {
+void put_topic(JsonWriter& json, const Topic& topic, const manage::Listed& objects, std::string_view suffix) {
   json.begin_object().key("name").value(topic.name);
   put_names(json.key("owners"), topic.owners);
   json.key("paused").value(topic.paused);
@@ -109,7 +84,7 @@ void put_topic(JsonWriter& json, std::string& out, const Topic& topic, const man
   json.key("ttl_discarded_messages").value(topic.ttl_discarded).key("stored_messages").value(topic.stored);
   json.key("segment_count").value(topic.segments).key("segment_bytes").value(topic.segment_bytes).key("channels").begin_array();
   for (const Channel& channel : topic.channels)
-    put_channel(json, out, channel, find_object(objects, topic.name, channel.name),
+    put_channel(json, channel, find_object(objects, topic.name, channel.name),
                 nsq::dead_letter_target(topic.name, channel.name, suffix));
   json.end_array();
   put_managed(json, find_object(objects, topic.name));
@@ -117,7 +92,7 @@ void put_topic(JsonWriter& json, std::string& out, const Topic& topic, const man
   json.key("deferred").value(topic.deferred).key("published_count").value(topic.published);
   json.key("unrouted").value(topic.unrouted).key("policies_differ").value(topic.policies_differ);
   if (topic.name.ends_with(suffix)) json.key("holds_dead_letters").value(true);
-  put_rate(json.key("published_per_second"), out, topic.publish_rate);
+  put_rate(json.key("published_per_second"), topic.publish_rate);
   json.key("oldest_unfinished_at_ms").or_null(topic.oldest_ms);
   if (topic.declared) {
     json.key("fullest_owner").value(topic.fullest).key("declared");

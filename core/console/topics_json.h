@@ -9,10 +9,8 @@
 
 namespace rq::console {
 
-// `out` is what `json` writes to.
-void put_thousandths(JsonWriter& json, std::string& out, std::uint64_t thousandths);
 // `suffix` ends the names of dead-letter Topics.
-void put_topic(JsonWriter& json, std::string& out, const Topic& topic, const manage::Listed& objects, std::string_view suffix);
+void put_topic(JsonWriter& json, const Topic& topic, const manage::Listed& objects, std::string_view suffix);
 void put_observed(JsonWriter& json, const TopicCounts& topic);
 
 }  // namespace rq::console

@@ -404,7 +404,7 @@ ClientRow Session::row() const {
   row.hostname = hostname_;
   row.user_agent = user_agent_;
   row.remote_address = remote_;
-  row.state = state_;
+  row.state = static_cast<int>(state_);
   if (consumer_ != queue::ConsumerId::none) {
     row.ready_count = env_.engine.ready_of(consumer_);
     row.in_flight_count = env_.engine.in_flight_of(consumer_);

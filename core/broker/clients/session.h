@@ -211,7 +211,7 @@ class Session {
   io::Op write_, tls_op_, encode_, decode_;
 
   Phase phase_ = Phase::magic;
-  int state_ = 0;  // as in /stats: 0 init, 3 subscribed, 4 closing
+  enum class State : std::uint8_t { init = 0, subscribed = 3, closing = 4 } state_ = State::init;  // /stats shows the number.
   nsq::CommandParser parser_;
   Transport transport_;
   Upgrade upgrade_ = Upgrade::none;

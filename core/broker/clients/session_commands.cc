@@ -83,7 +83,7 @@ void Session::run_line(Now now) {
 
 void Session::run_control_line(Kind kind, Now now) {
   const nsq::Command& command = parser_.command();
-  if (state_ != 0) {
+  if (state_ != State::init) {
     fail(fmt::format("E_INVALID cannot {} in current state", command.name), now);
     return;
   }
@@ -98,7 +98,7 @@ void Session::run_control_line(Kind kind, Now now) {
 
 void Session::run_subscribe(Now now) {
   const nsq::Command& command = parser_.command();
-  if (state_ != 0) return fail("E_INVALID cannot SUB in current state", now);
+  if (state_ != State::init) return fail("E_INVALID cannot SUB in current state", now);
   if (!heartbeats_on()) return fail("E_INVALID cannot SUB with heartbeats disabled", now);
   if (command.param_count < 2) return fail("E_INVALID SUB insufficient number of parameters", now);
   const std::string_view topic = command.params[0];
@@ -134,7 +134,7 @@ void Session::on_subscribed(const queue::SubscribeDone& done, Now now) {
     env_.engine.unsubscribe(done.consumer, now);
   } else if (done.outcome.ok()) {
     consumer_ = done.consumer;
-    state_ = 3;
+    state_ = State::subscribed;
     answer.ok = true;
     update_writable();
     if (!writable_) env_.engine.set_writable(consumer_, false);
@@ -161,8 +161,8 @@ void Session::on_subscribed(const queue::SubscribeDone& done, Now now) {
 
 void Session::run_ready(Now now) {
   const nsq::Command& command = parser_.command();
-  if (state_ == 4) return complete(now);
-  if (state_ != 3) return fail("E_INVALID cannot RDY in current state", now);
+  if (state_ == State::closing) return complete(now);
+  if (state_ != State::subscribed) return fail("E_INVALID cannot RDY in current state", now);
   std::uint64_t count = 1;
   if (command.param_count > 0) {
     const auto parsed = nsq::parse_number(command.params[0]);
@@ -179,7 +179,7 @@ void Session::run_ready(Now now) {
 
 bool Session::consumer_command(std::uint32_t params, Now now) {
   const nsq::Command& command = parser_.command();
-  if (state_ != 3 && state_ != 4) {
+  if (state_ != State::subscribed && state_ != State::closing) {
     fail(fmt::format("E_INVALID cannot {} in current state", command.name), now);
     return false;
   }
@@ -257,9 +257,9 @@ void Session::on_command_done(const queue::CommandDone& done) {
 }
 
 void Session::run_close_wait(Now now) {
-  if (state_ != 3) return fail("E_INVALID cannot CLS in current state", now);
+  if (state_ != State::subscribed) return fail("E_INVALID cannot CLS in current state", now);
   env_.engine.set_ready(consumer_, 0);
-  state_ = 4;
+  state_ = State::closing;
   respond(nsq::FrameType::response, nsq::kCloseWait);
   complete(now);
 }

@@ -114,7 +114,7 @@ std::vector<Step> end_drained_starts(const Observation& seen, std::string_view l
 std::optional<Condition> scaling_down(const Observation& seen, const Leaver& leaver, bool alone) {
   if (leaver.state != Leaver::State::none)
     return Condition{api::kScalingDown, true, std::string(alone ? api::kOnlyScaleDown : api::kBesideOtherWork),
-                     fmt::format("{} is removed once it is empty. {}", leaver.name, leaver.way_back)};
+                     api::leaving_message(leaver.name, leaver.way_back)};
   if (!shows_condition(seen.queue, api::kScalingDown)) return std::nullopt;
   return Condition{api::kScalingDown, false, "NoBrokerLeaving", ""};
 }
