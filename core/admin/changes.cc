@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "core/http/query.h"
+
 namespace rq::admin {
 
 std::string target_of(std::string_view path, Parameters parameters) {
@@ -9,7 +11,7 @@ std::string target_of(std::string_view path, Parameters parameters) {
   for (const auto& [name, value] : parameters) {
     if (value.empty()) continue;
     out.append(out.size() == path.size() ? "?" : "&").append(name).append("=");
-    for (const char c : value) out += c == '#' ? std::string("%23") : std::string(1, c);
+    out += http::percent_encode(value);
   }
   return out;
 }

@@ -7,18 +7,9 @@
 
 #include "core/base/check.h"
 #include "core/console/found.h"
+#include "core/http/query.h"
 
 namespace rq::console {
-namespace {
-
-// Of names, the only character with a meaning in an address is the one before "ephemeral".
-std::string escaped(std::string_view name) {
-  std::string out(name);
-  if (const std::size_t at = out.find('#'); at != std::string::npos) out.replace(at, 1, "%23");
-  return out;
-}
-
-}  // namespace
 
 Inquiries::Inquiries(io::Host& host, std::uint64_t grace_seconds)
     : host_(host),
@@ -38,12 +29,12 @@ bool Inquiries::ask(std::uint64_t id, std::string_view topic, std::string_view c
   inquiry.channel = channel;
   inquiry.at_ms = now.wall.ms();
   inquiry.grace_seconds = grace_seconds_;
-  const admin::Request request{
-      .tag = id,
-      .target = fmt::format("/stats?format=json&include_mem=false&topic={}&channel={}", escaped(topic), escaped(channel)),
-      .response_bytes_max = kStatsBytesMax,
-      .connect_ns = kConnectNs,
-      .timeout_ns = kRequestNs};
+  const admin::Request request{.tag = id,
+                               .target = fmt::format("/stats?format=json&include_mem=false&topic={}&channel={}",
+                                                     http::percent_encode(topic), http::percent_encode(channel)),
+                               .response_bytes_max = kStatsBytesMax,
+                               .connect_ns = kConnectNs,
+                               .timeout_ns = kRequestNs};
   send(inquiry, request, places);
   return true;
 }
@@ -54,7 +45,7 @@ bool Inquiries::find(std::uint64_t id, std::string_view topic, std::string_view 
   inquiry.id = id;
   inquiry.finds_among = std::max<std::uint64_t>({site.desired_brokers, site.places.size(), 1});  // A Pod may be missing.
   const admin::Request request{.tag = id,
-                               .target = fmt::format("/v1/find?topic={}&id={}", escaped(topic), message_id),
+                               .target = fmt::format("/v1/find?topic={}&id={}", http::percent_encode(topic), message_id),
                                .token = std::move(token),
                                .response_bytes_max = kStatsBytesMax,
                                .connect_ns = kConnectNs,

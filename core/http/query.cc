@@ -1,8 +1,23 @@
 #include "core/http/query.h"
 
+#include <fmt/format.h>
+
 #include "core/base/text.h"
 
 namespace rq::http {
+
+std::string percent_encode(std::string_view text, bool space_is_plus) {
+  std::string out;
+  for (const char c : text) {
+    const bool is_letter = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
+    if (is_letter || (c >= '0' && c <= '9') || c == '-' || c == '.' || c == '_' || c == '~') {
+      out += c;
+    } else {
+      out += c == ' ' && space_is_plus ? "+" : fmt::format("%{:02X}", static_cast<unsigned char>(c));
+    }
+  }
+  return out;
+}
 
 std::optional<std::string> percent_decode(std::string_view text, bool plus_is_space) {
   std::string out;

@@ -12,6 +12,8 @@ namespace rq::http {
 
 // "%41" -> "A", and with `plus_is_space` "+" -> " ". Nothing for "%zz" or a cut escape.
 std::optional<std::string> percent_decode(std::string_view text, bool plus_is_space);
+// The reverse. It keeps only what RFC 3986 leaves unreserved, and with `space_is_plus` it equals Go's url.QueryEscape.
+std::string percent_encode(std::string_view text, bool space_is_plus = false);
 
 class Query {
  public:

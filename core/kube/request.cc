@@ -2,28 +2,13 @@
 
 #include <utility>
 
+#include "core/http/query.h"
+
 namespace rq::kube {
 namespace {
 
-// What RFC 3986 leaves unreserved stays as it is.
-void put_escaped(std::string& out, std::string_view text) {
-  constexpr std::string_view kHex = "0123456789ABCDEF";
-  for (const char c : text) {
-    const bool plain = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-                       std::string_view("-._~").find(c) != std::string_view::npos;
-    const auto byte = static_cast<unsigned char>(c);
-    if (plain) {
-      out += c;
-    } else {
-      out.append({'%', kHex[byte >> 4], kHex[byte & 15]});
-    }
-  }
-}
-
 void put_segment(std::string& out, std::string_view text) {
-  if (text.empty()) return;
-  out += '/';
-  put_escaped(out, text);
+  if (!text.empty()) out.append("/").append(http::percent_encode(text));
 }
 
 // As the server has it for every name in a path.
@@ -35,8 +20,7 @@ class QueryText {
   void add(std::string_view key, std::string_view value) {
     if (value.empty()) return;
     out_ += std::exchange(separator_, '&');
-    out_.append(key).append("=");
-    put_escaped(out_, value);
+    out_.append(key).append("=").append(http::percent_encode(value));
   }
 
  private:

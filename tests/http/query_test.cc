@@ -21,6 +21,14 @@ TEST(Query, EscapesAndPlusAreDecodedInKeysAndValues) {
   EXPECT_EQ(*query->find("n"), "1 2+");
 }
 
+TEST(Query, EveryByteComesBackFromItsEncoding) {
+  EXPECT_EQ(percent_encode("a.Z_9-~#e +/\xff"), "a.Z_9-~%23e%20%2B%2F%FF");
+  EXPECT_EQ(percent_encode("a +", true), "a+%2B");
+  std::string all;
+  for (int byte = 0; byte < 256; ++byte) all += static_cast<char>(byte);
+  for (const bool plus : {false, true}) EXPECT_EQ(percent_decode(percent_encode(all, plus), plus), all);
+}
+
 TEST(Query, BadEscapesAndSemicolonsMakeItUnusable) {
   for (const char* text : {"a=%zz", "a=%4", "a=%", "a;b", "a=1&b;=2", "%g1=a"}) EXPECT_FALSE(Query::parse(text)) << text;
   for (const char* text : {"", "&&", "a==b", "a=%00"}) EXPECT_TRUE(Query::parse(text)) << text;

@@ -15,33 +15,13 @@ namespace {
 
 constexpr std::int64_t kConnectMsMax = 2'000;
 
-// As in Go's url.QueryEscape.
-std::string query_escaped(std::string_view text) {
-  static constexpr char kHex[] = "0123456789ABCDEF";
-  std::string out;
-  for (const char c : text) {
-    const auto byte = static_cast<unsigned char>(c);
-    const bool plain = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' || c == '_' ||
-                       c == '.' || c == '~';
-    if (plain) {
-      out += c;
-    } else if (c == ' ') {
-      out += '+';
-    } else {
-      out += '%';
-      out += kHex[byte >> 4];
-      out += kHex[byte & 15];
-    }
-  }
-  return out;
-}
-
 }  // namespace
 
 std::string auth_parameters(const AuthQuestion& question) {
-  const std::string secret = query_escaped(question.secret);
-  return fmt::format("common_name={}&remote_ip={}&secret={}&tls={}&auth_secret={}", query_escaped(question.common_name),
-                     query_escaped(question.remote_ip), secret, question.tls, secret);
+  const std::string secret = http::percent_encode(question.secret, true);
+  return fmt::format("common_name={}&remote_ip={}&secret={}&tls={}&auth_secret={}",
+                     http::percent_encode(question.common_name, true), http::percent_encode(question.remote_ip, true), secret,
+                     question.tls, secret);
 }
 
 AuthQuery::AuthQuery(io::Host& host, const Config& config, ChunkPool& pool, AuthQuestion question)

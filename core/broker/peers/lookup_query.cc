@@ -5,19 +5,10 @@
 #include <utility>
 
 #include "core/base/json_reader.h"
+#include "core/http/query.h"
 #include "core/nsq/names.h"
 
 namespace rq::broker {
-namespace {
-
-// A Topic's name in a query: of its characters only '#' means something there.
-std::string escaped(std::string_view name) {
-  const std::size_t hash = name.find('#');
-  if (hash == std::string_view::npos) return std::string(name);
-  return std::string(name.substr(0, hash)).append("%23").append(name.substr(hash + 1));
-}
-
-}  // namespace
 
 LookupQuery::LookupQuery(io::Host& host, ChunkPool& pool, std::string address, std::string topic)
     : Fetch(host, pool, kAnswerBytesMax), server_(std::move(address)), topic_(std::move(topic)) {}
@@ -26,7 +17,7 @@ void LookupQuery::settle(Now now) {
   if (!over_ && !running()) {
     std::string request = fmt::format(
         "GET /channels?topic={} HTTP/1.1\r\nHost: {}\r\nAccept: application/vnd.nsq; version=1.0\r\nConnection: close\r\n\r\n",
-        escaped(topic_), server_);
+        http::percent_encode(topic_), server_);
     start({server_, false, std::move(request), kConnectNs, kLimitNs}, now);
   }
   Fetch::settle(now);

@@ -14,7 +14,6 @@ constexpr std::uint32_t kAnswerBytesMax = 256 << 20;  // some 500,000 Channels, 
 
 }  // namespace
 
-// Values are checked names, numbers and ids, of which only the # of #ephemeral needs an escape.
 BrokerCalls::BrokerCalls(io::Host& host, kube::Client& api, const Command& command)
     : api_(api), command_(command), direct_(host, {.in_flight_max = kAtOnceMax}) {}
 
