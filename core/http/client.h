@@ -54,6 +54,7 @@ struct Origin {
 struct CallLimits {
   static constexpr std::int64_t kNone = INT64_MAX;
   std::int64_t connect_ns = kNone;  // until a connection stands: its turn, the look-up of the name, TCP and TLS
+  std::int64_t tcp_ns = kNone;      // of that, the look-up of the name and TCP alone
   std::int64_t head_ns = kNone;     // from the end of the request to the head of the answer
   std::int64_t silence_ns = kNone;  // in which the server takes nothing of the request, or gives nothing of the body
   std::int64_t all_ns = kNone;      // from start() to the end of the answer
@@ -73,6 +74,7 @@ struct Call {
   // The body of the answer is gathered and comes with `end`; a longer one is a failure. 0: it comes in parts.
   std::uint32_t gather_bytes_max = 0;
   bool repeatable = false;  // it does no harm when the server gets it twice
+  bool closes = false;      // The request says "Connection: close", and the connection is not kept.
   CallLimits limits{};
 };
 

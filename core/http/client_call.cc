@@ -32,6 +32,7 @@ ClientCall::ClientCall(CallId id, ClientPool& pool, Call&& call, std::size_t hea
       head_bytes_max_(head_bytes_max),
       gather_bytes_max_(call.gather_bytes_max),
       repeatable_(call.repeatable),
+      closes_(call.closes),
       to_head_(call.method == "HEAD"),
       chunked_(call.streamed && !call.body_bytes),
       events_(events),
@@ -62,6 +63,7 @@ void ClientCall::write_head(const Call& call) {
   } else if (call.streamed || means_body || !call.body.empty()) {
     write_header(out, "Content-Length", std::to_string(call.streamed ? body_left_ : call.body.size()));
   }
+  if (closes_) write_header(out, "Connection", "close");
   out += "\r\n";
   pieces_.push_back(Slice::copy_of(bytes_of(out)));
 }

@@ -46,6 +46,8 @@ class ClientCall final : public DeadlineNode, private BodySink {
   // --- the connection
   void reached(CallFailure::Stage stage) { link_ = stage; }  // connecting, securing, or sending: it is open
   Instant connect_deadline() const { return connect_at_; }
+  Instant tcp_deadline(Instant now) const { return std::min(connect_at_, now + limits_.tcp_ns); }
+  bool closes() const { return closes_; }
   bool can_be_sent_again() const;
   void start_again(Now now);
   bool again() const { return again_; }  // it wants a new connection
@@ -81,7 +83,7 @@ class ClientCall final : public DeadlineNode, private BodySink {
   const CallLimits limits_;
   const std::size_t head_bytes_max_;
   const std::uint32_t gather_bytes_max_;
-  const bool repeatable_, to_head_, chunked_;
+  const bool repeatable_, closes_, to_head_, chunked_;
   std::deque<CallEvent>& events_;
 
   std::vector<Slice> pieces_;  // of the request, from its head on unless dropped_

@@ -34,7 +34,8 @@ void ClientConnection::settle() {
       connect_op_ = true;
       if (pool_.origin.proxy.kind != ForwardProxy::Kind::none)
         tunnel_ = std::make_unique<ProxyHandshake>(pool_.origin.proxy, pool_.origin.address);
-      return host_.net.connect(op_, tunnel_ ? pool_.origin.proxy.address : pool_.origin.address, call_->connect_deadline());
+      return host_.net.connect(op_, tunnel_ ? pool_.origin.proxy.address : pool_.origin.address,
+                               call_->tcp_deadline(host_.clock.now()));
     case Step::tunnelling:
       return continue_tunnel();
     case Step::securing: {
@@ -131,7 +132,8 @@ void ClientConnection::on_read(io::ReadOp& op) {
 
 // The answer has ended, one way or the other.
 void ClientConnection::finish(bool clean) {
-  const bool keep = clean && call_->complete() && call_->head().keep_alive && call_->sent_all() && !op_.in_flight;
+  const bool keep =
+      clean && call_->complete() && call_->head().keep_alive && !call_->closes() && call_->sent_all() && !op_.in_flight;
   detach();
   used_ = true;
   if (!keep) close();

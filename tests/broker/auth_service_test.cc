@@ -22,8 +22,7 @@ class Auth : public testing::Test {
   }
   MachineProcess<AuthService>& service() {
     if (!process)
-      process.emplace(world, disk,
-                      [this](io::Host& host, ChunkPool& pool) { return std::make_unique<AuthService>(host, config, pool); });
+      process.emplace(world, disk, [this](io::Host& host, ChunkPool&) { return std::make_unique<AuthService>(host, config); });
     return *process;
   }
   void send(std::uint32_t slot, const std::string& secret) {

@@ -24,8 +24,9 @@ std::string auth_parameters(const AuthQuestion& question) {
                      question.tls, secret);
 }
 
-AuthQuery::AuthQuery(io::Host& host, const Config& config, ChunkPool& pool, AuthQuestion question)
-    : Fetch(host, pool, config.limits.auth_response_bytes),
+AuthQuery::AuthQuery(io::Host& host, const Config& config, AuthQuestion question)
+    : host_(host),
+      client_(host, {}),
       config_(config),
       question_(std::move(question)),
       first_(host.random.below(config.security.auth_http_addresses.size())) {}
@@ -42,22 +43,31 @@ void AuthQuery::next_address(Now now) {
   const auto limit_ms = static_cast<std::int64_t>(config_.limits.auth_timeout_ms);
   const http::Url& url = server->url;
   const char joint = url.target.find('?') == std::string::npos ? '?' : '&';
-  const bool own = !server->authorization.empty();
-  std::string request = fmt::format(
-      "GET {}{}{} HTTP/1.1\r\nHost: {}\r\nUser-Agent: nsqd v1.3.0\r\nAccept: application/vnd.nsq; version=1.0\r\n{}{}{}"
-      "Connection: close\r\n\r\n",
-      url.target, joint, auth_parameters(question_), url.authority, own ? "Authorization: " : "", server->authorization,
-      own ? "\r\n" : "");
-  start({url.address(), url.https, std::move(request), std::min(limit_ms, kConnectMsMax) * kMillisecond, limit_ms * kMillisecond},
-        now);
+  address_ = url.address();
+  http::Call call{
+      .origin = {address_, url.https},
+      .target = url.target + joint + auth_parameters(question_),
+      .gather_bytes_max = static_cast<std::uint32_t>(std::min<std::uint64_t>(config_.limits.auth_response_bytes, UINT32_MAX)),
+      .closes = true,
+      .limits = {.tcp_ns = std::min(limit_ms, kConnectMsMax) * kMillisecond, .all_ns = limit_ms * kMillisecond}};
+  call.headers.add("Host", url.authority);
+  call.headers.add("User-Agent", "nsqd v1.3.0");
+  call.headers.add("Accept", "application/vnd.nsq; version=1.0");
+  if (!server->authorization.empty()) call.headers.add("Authorization", server->authorization);
+  client_.start(std::move(call), now);
 }
 
 void AuthQuery::settle(Now now) {
-  if (!over_ && !running() && idle()) next_address(now);
-  Fetch::settle(now);
+  while (const auto event = client_.next()) {
+    if (event->what == http::CallEvent::What::failed) on_failure(event->failure.reason);
+    if (event->what == http::CallEvent::What::end)
+      on_response(client_.head(event->id).status, text_of(client_.body(event->id).bytes()));
+  }
+  if (!over_ && client_.calls() == 0) next_address(now);
+  client_.settle(now);
 }
 
-void AuthQuery::on_answer(int status, const std::string& body) {
+void AuthQuery::on_response(int status, std::string_view body) {
   if (status == 401 || status == 403) {
     verdict_ = AuthVerdict::denied;
     over_ = true;
@@ -72,12 +82,7 @@ void AuthQuery::on_answer(int status, const std::string& body) {
 }
 
 void AuthQuery::on_failure(std::string_view why) {
-  host_.log.log(io::Level::warn, "auth_server_failed", fmt::format("address=\"{}\" reason=\"{}\"", address(), why));
-}
-
-void AuthQuery::cancel() {
-  over_ = true;
-  stop();
+  host_.log.log(io::Level::warn, "auth_server_failed", fmt::format("address=\"{}\" reason=\"{}\"", address_, why));
 }
 
 }  // namespace rq::broker

@@ -13,7 +13,7 @@
 
 #include "core/broker/peers/auth_grants.h"
 #include "core/config/config.h"
-#include "core/http/fetch.h"
+#include "core/http/client.h"
 #include "core/http/url.h"
 
 namespace rq::broker {
@@ -36,26 +36,30 @@ enum class AuthVerdict : std::uint8_t {
 // servers of existing RustQueue installations read.
 std::string auth_parameters(const AuthQuestion& question);
 
-class AuthQuery final : public http::Fetch {
+class AuthQuery {
  public:
-  AuthQuery(io::Host& host, const Config& config, ChunkPool& pool, AuthQuestion question);
+  AuthQuery(io::Host& host, const Config& config, AuthQuestion question);
 
   void settle(Now now);  // starts what can be started
-  void cancel();
+  void expire(Now now) { client_.expire(now); }
+  Instant next_deadline() const { return client_.next_deadline(); }
 
-  bool over() const { return over_ && idle(); }
+  bool over() const { return over_ && client_.at_rest(); }
   AuthVerdict verdict() const { return verdict_; }
   const AuthGrants::Ref& grants() const { return grants_; }
   const AuthQuestion& question() const { return question_; }
 
  private:
   void next_address(Now now);
-  void on_answer(int status, const std::string& body) override;
-  void on_failure(std::string_view why) override;  // of this address
+  void on_response(int status, std::string_view body);
+  void on_failure(std::string_view why);  // of this address
 
+  io::Host& host_;
+  http::Client client_;
   const Config& config_;
   AuthQuestion question_;
   std::size_t first_ = 0, tried_ = 0;  // addresses
+  std::string address_;                // of the latest request
   bool over_ = false;
   AuthVerdict verdict_ = AuthVerdict::failed;
   AuthGrants::Ref grants_;

@@ -30,8 +30,8 @@ void AuthLease::reset() {
   grants_ = AuthGrants::Ref();
 }
 
-AuthService::AuthService(io::Host& host, const Config& config, ChunkPool& pool)
-    : host_(host), config_(config), pool_(pool), memory_(config.limits.auth_memory_bytes) {}
+AuthService::AuthService(io::Host& host, const Config& config)
+    : host_(host), config_(config), memory_(config.limits.auth_memory_bytes) {}
 
 AuthService::~AuthService() = default;
 
@@ -138,7 +138,7 @@ void AuthService::start_waiting(Now now) {
                                                                          kSecretsCharged * next.question.secret.size()));
     if ((running_.empty() || running_bytes_ + charge <= config_.limits.auth_memory_bytes / 2) && reserve(charge)) {
       running_bytes_ += charge;
-      running_.push_back({charge, next.key, std::make_unique<AuthQuery>(host_, config_, pool_, std::move(next.question))});
+      running_.push_back({charge, next.key, std::make_unique<AuthQuery>(host_, config_, std::move(next.question))});
       continue;
     }
     RQ_SOMETIMES(true, "broker.auth_memory_short");

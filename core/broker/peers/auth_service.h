@@ -64,7 +64,7 @@ class AuthService {
   static constexpr std::uint64_t kSecretsCharged = 6;  // if that is more: the request has it twice, percent-encoded
   static constexpr std::int64_t kWaitNs = 30 * kSecond;
 
-  AuthService(io::Host& host, const Config& config, ChunkPool& pool);
+  AuthService(io::Host& host, const Config& config);
   ~AuthService();
 
   bool enabled() const { return config_.security.requires_auth(); }
@@ -123,7 +123,6 @@ class AuthService {
 
   io::Host& host_;
   const Config& config_;
-  ChunkPool& pool_;
   ByteBudget memory_;
   std::map<Key, Cached> cache_;
   std::map<std::uint64_t, Key> oldest_;  // by order

@@ -5,7 +5,10 @@
 namespace rq::broker {
 
 void LookupCheck::settle(Now now, queue::Engine& engine, std::span<const std::unique_ptr<LookupPeer>> peers) {
-  for (const auto& query : queries_) peers.empty() ? query->end() : query->settle(now);
+  for (const auto& query : queries_) {
+    if (peers.empty()) query->end();
+    query->settle(now);
+  }
   if (!std::ranges::all_of(queries_, &LookupQuery::over)) return;
   if (!queries_.empty()) take_answers(engine);
   const auto can_answer = [](const auto& peer) { return peer->registered() && !peer->http_address().empty(); };
@@ -14,8 +17,7 @@ void LookupCheck::settle(Now now, queue::Engine& engine, std::span<const std::un
   topic_ = engine.next_unconfirmed_topic(topic_);
   if (topic_.empty()) return;
   for (const auto& peer : peers)
-    if (can_answer(peer))
-      queries_.emplace_back(std::make_unique<LookupQuery>(host_, pool_, peer->http_address(), topic_))->settle(now);
+    if (can_answer(peer)) queries_.emplace_back(std::make_unique<LookupQuery>(host_, peer->http_address(), topic_))->settle(now);
 }
 
 bool LookupCheck::begin_pass(Now now, const queue::Engine& engine) {

@@ -20,7 +20,7 @@ class LookupCheck {
  public:
   static constexpr std::int64_t kLookNs = kSecond, kRetryNs = 15 * kSecond;
 
-  LookupCheck(io::Host& host, ChunkPool& pool) : host_(host), pool_(pool) {}
+  explicit LookupCheck(io::Host& host) : host_(host) {}
 
   void settle(Now now, queue::Engine& engine, std::span<const std::unique_ptr<LookupPeer>> peers);
   void expire(Now now);
@@ -31,7 +31,6 @@ class LookupCheck {
   void take_answers(queue::Engine& engine);
 
   io::Host& host_;
-  ChunkPool& pool_;
   std::string topic_;  // The pass has reached it. It is empty between passes.
   std::vector<std::unique_ptr<LookupQuery>> queries_;
   bool connected_ = false;

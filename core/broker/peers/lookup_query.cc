@@ -10,24 +10,31 @@
 
 namespace rq::broker {
 
-LookupQuery::LookupQuery(io::Host& host, ChunkPool& pool, std::string address, std::string topic)
-    : Fetch(host, pool, kAnswerBytesMax), server_(std::move(address)), topic_(std::move(topic)) {}
+LookupQuery::LookupQuery(io::Host& host, std::string address, std::string topic)
+    : host_(host), client_(host, {}), server_(std::move(address)), topic_(std::move(topic)) {}
 
 void LookupQuery::settle(Now now) {
-  if (!over_ && !running()) {
-    std::string request = fmt::format(
-        "GET /channels?topic={} HTTP/1.1\r\nHost: {}\r\nAccept: application/vnd.nsq; version=1.0\r\nConnection: close\r\n\r\n",
-        http::percent_encode(topic_), server_);
-    start({server_, false, std::move(request), kConnectNs, kLimitNs}, now);
+  if (const auto event = client_.next()) {
+    if (event->what == http::CallEvent::What::failed) on_failure(event->failure.reason);
+    if (event->what == http::CallEvent::What::end) on_response(client_.head(event->id).status, client_.body(event->id).bytes());
+  } else if (!over_ && client_.calls() == 0) {
+    http::Call call{.origin = {server_},
+                    .target = "/channels?topic=" + http::percent_encode(topic_),
+                    .gather_bytes_max = kAnswerBytesMax,
+                    .closes = true,
+                    .limits = {.tcp_ns = kConnectNs, .all_ns = kLimitNs}};
+    call.headers.add("Host", server_);
+    call.headers.add("Accept", "application/vnd.nsq; version=1.0");
+    client_.start(std::move(call), now);
   }
-  Fetch::settle(now);
+  client_.settle(now);
 }
 
-void LookupQuery::on_answer(int status, const std::string& body) {
+void LookupQuery::on_response(int status, ConstBuf body) {
   if (status != 200) return on_failure(fmt::format("status {}", status));
   JsonObject document;
   document.add("channels", channels_);
-  if (const JsonDefect defect = read_json(bytes_of(body), document)) {
+  if (const JsonDefect defect = read_json(body, document)) {
     channels_.clear();
     return on_failure(*defect);
   }
@@ -43,7 +50,7 @@ void LookupQuery::on_failure(std::string_view why) {
 
 void LookupQuery::end() {
   over_ = true;
-  stop();
+  client_.close_all();
 }
 
 }  // namespace rq::broker

@@ -9,21 +9,23 @@
 #include <string_view>
 #include <vector>
 
-#include "core/http/fetch.h"
+#include "core/http/client.h"
 
 namespace rq::broker {
 
-class LookupQuery final : public http::Fetch {
+class LookupQuery {
  public:
   static constexpr std::int64_t kConnectNs = 2 * kSecond, kLimitNs = 5 * kSecond;
-  static constexpr std::size_t kAnswerBytesMax = 1 << 20;
+  static constexpr std::uint32_t kAnswerBytesMax = 1 << 20;
 
   // `address`: "host:port"; `topic`: a valid name.
-  LookupQuery(io::Host& host, ChunkPool& pool, std::string address, std::string topic);
+  LookupQuery(io::Host& host, std::string address, std::string topic);
 
   void settle(Now now);
-  void end();
-  bool over() const { return over_ && idle(); }
+  void expire(Now now) { client_.expire(now); }
+  Instant next_deadline() const { return client_.next_deadline(); }
+  void end();  // It still needs settle() until it is over.
+  bool over() const { return over_ && client_.at_rest(); }
   bool answered() const { return answered_; }
 
   const std::string& server() const { return server_; }
@@ -32,9 +34,11 @@ class LookupQuery final : public http::Fetch {
   const std::vector<std::string>& channels() const { return channels_; }
 
  private:
-  void on_answer(int status, const std::string& body) override;
-  void on_failure(std::string_view why) override;
+  void on_response(int status, ConstBuf body);
+  void on_failure(std::string_view why);
 
+  io::Host& host_;
+  http::Client client_;
   std::string server_, topic_;
   bool over_ = false, answered_ = false;
   std::vector<std::string> channels_;

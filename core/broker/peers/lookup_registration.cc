@@ -154,15 +154,16 @@ void LookupRegistration::settle(Now now, queue::Engine& engine) {
 void LookupRegistration::ask_for_channels(Now now) {
   for (const auto& peer : peers_)
     while (peer->can_be_asked() && queries_.size() < kQueriesMax)
-      queries_.push_back(std::make_unique<LookupQuery>(host_, pool_, peer->http_address(), peer->take_question()));
+      queries_.push_back(std::make_unique<LookupQuery>(host_, peer->http_address(), peer->take_question()));
   for (const auto& peer : peers_)
     while (peer->retries.next_at() <= now.mono && queries_.size() < kQueriesMax)
-      queries_.push_back(std::make_unique<LookupQuery>(host_, pool_, peer->http_address(), peer->retries.take(now.mono)));
+      queries_.push_back(std::make_unique<LookupQuery>(host_, peer->http_address(), peer->retries.take(now.mono)));
   for (const auto& query : queries_) query->settle(now);
 }
 
 void LookupRegistration::take_channels(Now now, queue::Engine& engine) {
   for (const auto& query : queries_) {
+    query->settle(now);
     if (!query->over() || !begun_) continue;
     const auto opening = opening_.find(query->topic());
     if (opening != opening_.end() && opening->second.questions > 0) --opening->second.questions;

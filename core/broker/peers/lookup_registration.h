@@ -73,7 +73,7 @@ class LookupRegistration {
   std::vector<std::unique_ptr<LookupPeer>> peers_, leaving_;
   std::vector<std::unique_ptr<LookupQuery>> queries_;
   std::set<std::pair<std::string, std::string>> deleted_;  // Topic and Channel, while any question is open (I4)
-  LookupCheck check_{host_, pool_};
+  LookupCheck check_{host_};
   std::string identity_;
   bool begun_ = false;
   LookupNames names_;

@@ -12,8 +12,8 @@
 
 namespace rq::broker {
 
-OwnerFollower::OwnerFollower(io::Host& host, const Config& config, ChunkPool& pool, queue::Engine& engine)
-    : Fetch(host, pool, wire::kRegistryBytesMax), engine_(engine) {
+OwnerFollower::OwnerFollower(io::Host& host, const Config& config, queue::Engine& engine)
+    : host_(host), client_(host, {}), engine_(engine) {
   for (const std::string& text : config.node.discovery_urls) urls_.push_back(parse_discovery_url(text).value());
   read_op_.done = [](io::Op&) noexcept {};  // settle() comes next and looks
 }
@@ -22,7 +22,7 @@ void OwnerFollower::begin() { active_ = !urls_.empty(); }
 
 void OwnerFollower::end() {
   active_ = false;
-  stop();
+  client_.close_all();
 }
 
 void OwnerFollower::on_volume(bool disk_short, bool emptying, Now now) {
@@ -31,15 +31,18 @@ void OwnerFollower::on_volume(bool disk_short, bool emptying, Now now) {
 }
 
 void OwnerFollower::settle(Now now) {
-  if (!active_) return;
-  if (reading_ && !read_op_.in_flight) take(*std::exchange(reading_, std::nullopt), now);
-  if (!running() && idle() && !reading_ && now.mono >= next_at_) ask(now);
-  Fetch::settle(now);
+  while (const auto event = client_.next()) {
+    if (event->what == http::CallEvent::What::failed) on_failure(event->failure.reason);
+    if (event->what == http::CallEvent::What::end) on_response(client_.head(event->id).status, client_.body(event->id));
+  }
+  if (active_ && reading_ && !read_op_.in_flight) take(*std::exchange(reading_, std::nullopt), now);
+  if (active_ && client_.calls() == 0 && !reading_ && now.mono >= next_at_) ask(now);
+  client_.settle(now);
 }
 
 Instant OwnerFollower::next_deadline() const {
   if (!active_) return Instant::never();
-  return running() || !idle() || reading_ ? Fetch::next_deadline() : next_at_;
+  return client_.calls() > 0 || reading_ ? client_.next_deadline() : next_at_;
 }
 
 void OwnerFollower::ask(Now now) {
@@ -51,17 +54,21 @@ void OwnerFollower::ask(Now now) {
   asked_at_ = now.mono;
   next_at_ = now.mono + kPeriodNs;
   const http::Url& url = urls_[url_];
-  std::string request = fmt::format("GET {}/v1/owners?revision={} HTTP/1.1\r\nHost: {}\r\nConnection: close\r\n\r\n", url.target,
-                                    revision_, url.authority);
-  start({url.address(), url.https, std::move(request), kConnectNs, kLimitNs}, now);
+  http::Call call{.origin = {url.address(), url.https},
+                  .target = fmt::format("{}/v1/owners?revision={}", url.target, revision_),
+                  .gather_bytes_max = wire::kRegistryBytesMax,
+                  .closes = true,
+                  .limits = {.tcp_ns = kConnectNs, .all_ns = kLimitNs}};
+  call.headers.add("Host", url.authority);
+  client_.start(std::move(call), now);
 }
 
-void OwnerFollower::on_answer(int status, const std::string& body) {
+void OwnerFollower::on_response(int status, Slice body) {
   failures_ = 0;
   if (status == 404) return report("it has no route /v1/owners (HTTP 404): it is not rustqueue-discovery, or an older one");
   if (status == 507) return report("its list of Topics and Channels is longer than 16 MiB (HTTP 507)");
   if (status != 200) return report(fmt::format("HTTP {}", status));
-  reading_.emplace(Reading{}).text = body;
+  reading_.emplace(Reading{}).text = std::move(body);
   host_.offload.run(read_op_, &OwnerFollower::read, &*reading_);
 }
 
@@ -72,7 +79,7 @@ void OwnerFollower::on_failure(std::string_view why) {
 
 void OwnerFollower::read(void* job) noexcept {
   Reading& reading = *static_cast<Reading*>(job);
-  auto owners = wire::read_owners(bytes_of(reading.text));
+  auto owners = wire::read_owners(reading.text.bytes());
   if (!owners) {
     reading.defect = owners.error();
     return;

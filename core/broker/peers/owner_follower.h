@@ -13,20 +13,20 @@
 #include <vector>
 
 #include "core/config/config.h"
-#include "core/http/fetch.h"
+#include "core/http/client.h"
 #include "core/http/url.h"
 #include "core/queue/api/engine.h"
 
 namespace rq::broker {
 
-class OwnerFollower final : private http::Fetch {
+class OwnerFollower {
  public:
   static constexpr std::int64_t kPeriodNs = 2 * kSecond, kConnectNs = kSecond, kLimitNs = 4 * kSecond;
   // The missing Broker may be waiting for this one's Node, as in a surge upgrade. A drain therefore waits for a complete answer
   // only as long as a restart may take, and then needs the space like a full disk.
   static constexpr std::int64_t kDrainPatienceNs = 300 * kSecond;
 
-  OwnerFollower(io::Host& host, const Config& config, ChunkPool& pool, queue::Engine& engine);
+  OwnerFollower(io::Host& host, const Config& config, queue::Engine& engine);
 
   void begin();
   void end();
@@ -37,14 +37,15 @@ class OwnerFollower final : private http::Fetch {
   std::optional<Instant> known_until() const { return known_until_; }
   // No address has answered the latest requests. Two spare ones let a restart of discovery pass unreported.
   bool unanswered() const { return failures_ >= urls_.size() + 2; }
-  using Fetch::expire;
+  void expire(Now now) { client_.expire(now); }
   void settle(Now now);
   Instant next_deadline() const;
 
  private:
   // An answer on its way through a worker: a long list takes milliseconds to parse.
   struct Reading {
-    std::string text, defect;
+    Slice text;
+    std::string defect;
     std::uint64_t revision = 0, age_ms = 0;
     bool complete = false;
     std::optional<std::vector<queue::ListedTopic>> topics;
@@ -52,11 +53,13 @@ class OwnerFollower final : private http::Fetch {
   static void read(void* reading) noexcept;
 
   void ask(Now now);
-  void on_answer(int status, const std::string& body) override;
-  void on_failure(std::string_view why) override;
+  void on_response(int status, Slice body);
+  void on_failure(std::string_view why);
   void take(Reading reading, Now now);
   void report(std::string trouble);
 
+  io::Host& host_;
+  http::Client client_;
   queue::Engine& engine_;
   std::vector<http::Url> urls_;
   std::size_t url_ = 0;
