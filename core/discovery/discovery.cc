@@ -21,6 +21,7 @@ Discovery::Discovery(io::Host& host, Options options)
   if (options_.registry_token_file) {
     tokens_.emplace_back(*options_.registry_token_file);
     for (const std::string& path : options_.fallback_token_files) tokens_.emplace_back(path);
+    previous_tokens_.resize(tokens_.size());
   }
   if (options_.external) external_.emplace(host, *options_.external);
   io::bind<&Discovery::on_token_step>(token_step_, this);
@@ -121,7 +122,7 @@ void Discovery::begin_polls() {
   Poller::Round round{.fresh = source_.fresh()};
   if (tokens_.empty()) return poller_.begin(source_.endpoints(), std::move(round));
   const io::TokenFile& current = tokens_.front();
-  previous_token_.observe(current, polls_began_);
+  for (std::size_t i = 0; i < tokens_.size(); ++i) previous_tokens_[i].observe(tokens_[i], polls_began_);
   const bool lost = !current.token();
   if (lost != token_lost_) {
     token_lost_ = lost;
@@ -135,7 +136,8 @@ void Discovery::begin_polls() {
   if (lost) return;
   for (const io::TokenFile& file : tokens_)
     if (file.token()) round.tokens.push_back(*file.token());
-  if (!previous_token_.token().empty()) round.tokens.emplace_back(previous_token_.token());
+  for (const io::PreviousTokens& of_file : previous_tokens_)
+    for (const io::PreviousTokens::Replaced& previous : of_file.all()) round.tokens.push_back(previous.token);
   poller_.begin(source_.endpoints(), std::move(round));
 }
 

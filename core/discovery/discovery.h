@@ -90,9 +90,9 @@ class Discovery final : public io::Program {
   Source source_;
   Poller poller_;
   Owners owners_;
-  std::deque<io::TokenFile> tokens_;  // the registry token, then the fallbacks
-  std::size_t reading_ = 0;           // which of them
-  io::PreviousToken previous_token_;
+  std::deque<io::TokenFile> tokens_;                 // the registry token, then the fallbacks
+  std::size_t reading_ = 0;                          // which of them
+  std::vector<io::PreviousTokens> previous_tokens_;  // of each of those files
   io::Op token_step_;
   bool token_lost_ = false;  // at the last reading
   Step step_ = Step::waiting;

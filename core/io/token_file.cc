@@ -48,12 +48,11 @@ bool TokenFile::poll(DiskCall call) {
   return true;
 }
 
-void PreviousToken::observe(const TokenFile& file, Instant now) {
-  if (file.token() && *file.token() != current_) {
-    previous_ = std::exchange(current_, *file.token());
-    until_ = now + kOverlapNs;
-  }
-  if (now >= until_) previous_.clear();
+void PreviousTokens::observe(const TokenFile& file, Instant now) {
+  if (file.token() && *file.token() != current_)
+    replaced_.insert(replaced_.begin(), {std::exchange(current_, *file.token()), now + kOverlapNs});
+  std::erase_if(replaced_, [&](const Replaced& one) { return one.token.empty() || one.token == current_ || now >= one.until; });
+  if (replaced_.size() > kTokensMax) replaced_.pop_back();
 }
 
 }  // namespace rq::io

@@ -9,6 +9,7 @@
 #include <string>
 #include <string_view>
 #include <tl/expected.hpp>
+#include <vector>
 
 #include "core/base/time.h"
 #include "core/io/file_read.h"
@@ -46,18 +47,23 @@ class TokenFile {
   Change change_ = Change::none;
 };
 
-// The token that a file held before its current one. Pods receive a changed Secret at different times, so both sides of the
-// registry token keep using the previous one for kOverlapNs.
-class PreviousToken {
+// The tokens that a file held before its current one. Pods receive a changed Secret at different times, and may skip a version
+// of it, so both sides of the registry token keep using each replaced one for kOverlapNs.
+class PreviousTokens {
  public:
   static constexpr std::int64_t kOverlapNs = 300 * kSecond;
+  static constexpr std::size_t kTokensMax = 4;
 
-  void observe(const TokenFile& file, Instant now);     // after each reading
-  std::string_view token() const { return previous_; }  // empty: there is none
+  struct Replaced {
+    std::string token;
+    Instant until;
+  };
+  void observe(const TokenFile& file, Instant now);               // after each reading
+  const std::vector<Replaced>& all() const { return replaced_; }  // the latest first
 
  private:
-  std::string current_, previous_;
-  Instant until_{};
+  std::string current_;
+  std::vector<Replaced> replaced_;
 };
 
 }  // namespace rq::io

@@ -94,9 +94,22 @@ TEST(HttpToken, OnlyThePreviousRegistryTokenOutlivesARotation) {
   EXPECT_EQ(status("GET", "/v1/registry", "console"), 401);
   EXPECT_EQ(status("POST", "/topic/create?topic=t", "admin"), 401);
   EXPECT_EQ(status("POST", "/pub?topic=t", "publish"), 401);
-  g.h.world().run_for(io::PreviousToken::kOverlapNs);
+  g.h.world().run_for(io::PreviousTokens::kOverlapNs);
   EXPECT_EQ(status("GET", "/v1/registry", "registry"), 401);
   EXPECT_EQ(status("GET", "/v1/registry", ""), 401);
+}
+
+TEST(HttpToken, ASecondRotationDoesNotCutTheOverlapOfTheFirstShort) {
+  Guarded g;
+  for (const char* token : {"second", "third"}) {
+    g.h.disk().put("tokens/registry", token);
+    g.h.world().run_for(100 * kSecond);
+  }
+  const auto status = [&](const char* token) { return g.h.http("GET", "/v1/registry", "", bearer(token)).status; };
+  EXPECT_EQ(status("registry"), 200);
+  g.h.world().run_for(110 * kSecond);
+  EXPECT_EQ(status("registry"), 401);
+  EXPECT_EQ(status("second"), 200);
 }
 
 // The operator holds a rollout for as long as a Broker reports such a use.

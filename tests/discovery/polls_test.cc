@@ -177,7 +177,9 @@ TEST_F(Polls, ThePreviousTokenIsTriedForFiveMinutes) {
   disk.put("token", "second\n");
   told[0].topics.emplace_back("u");
   ++told[0].revision;
-  world.run_for(io::PreviousToken::kOverlapNs);
+  world.run_for(10 * kSecond);
+  disk.put("token", "third\n");
+  world.run_for(io::PreviousTokens::kOverlapNs - 10 * kSecond);
   EXPECT_EQ(discovery().poller().failures(), 0u);
   EXPECT_EQ(owners("u"), 1u);
   world.run_for(10 * kSecond);

@@ -111,8 +111,8 @@ TokenClasses::Verdict TokenClasses::check(TokenClass wanted, std::string_view pr
     if (verdict == Verdict::unavailable) return verdict;
     matched = matched || verdict == Verdict::ok;
   }
-  const std::string_view previous = previous_registry_.token();
-  if (!matched && !previous.empty() && io::same_token(previous, presented)) {
+  for (const io::PreviousTokens::Replaced& previous : previous_registry_.all()) {
+    if (matched || !io::same_token(previous.token, presented)) continue;
     matched = true;
     previous_in_use_until_ = now + kInUseNs;
   }

@@ -61,7 +61,7 @@ class TokenClasses {
   const bool has_users_;
   io::Op op_;
   std::array<Source, kSources> sources_;
-  io::PreviousToken previous_registry_;
+  io::PreviousTokens previous_registry_;
   Instant round_began_{}, previous_in_use_until_{};
   std::size_t at_ = 0;
   bool begun_ = false, reading_ = false;
