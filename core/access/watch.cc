@@ -81,6 +81,7 @@ wire::AccessState Watch::state(bool has_clients) const {
     if (!series.counts() || out.refused_in_a_row > 0 || (out.partly_refused > 0 && !outage)) return;
     out.refused_in_a_row = outage ? series.refusals : 0;
     out.partly_refused = outage ? 0 : series.refusals;
+    out.clients_at_fault = series.blame == Blame::client;
     out.refusal = fmt::format("{}{}", series.cause, remark);
     // After a cure, no client may come for a while.
     if (const std::int64_t age_ns = ticked_at_ - series.latest; age_ns >= kStaleNs)

@@ -258,6 +258,7 @@ bool Broker::has_client(std::string_view client_id) const {
 }
 std::uint64_t Broker::websocket_connections() const { return impl_->feeds.connections(); }
 bool Broker::disk_pressure() const { return impl_->gates.disk_pressure; }
+wire::AccessState Broker::access_state() const { return impl_->api.access_state(); }
 std::uint64_t Broker::publish_bytes_in_flight() const { return impl_->node_budget.used_by_publishes(); }
 std::uint64_t Broker::receive_bytes_held() const { return impl_->pool.outstanding() * impl_->pool.chunk_bytes(); }
 std::uint16_t Broker::tcp_port() const { return impl_->listener.port(); }

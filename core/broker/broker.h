@@ -21,6 +21,7 @@
 #include "core/config/config.h"
 #include "core/http/server.h"
 #include "core/io/program.h"
+#include "core/wire/access_state.h"
 
 namespace rq::broker {
 
@@ -66,6 +67,7 @@ class Broker final : public io::Program, public ServerView {
   bool has_client(std::string_view client_id) const;
   std::uint64_t websocket_connections() const;
   bool disk_pressure() const;
+  wire::AccessState access_state() const;
   std::uint64_t publish_bytes_in_flight() const;
   std::uint64_t receive_bytes_held() const;  // of chunks of the pool, whoever keeps them: what was received and is not let go yet
   std::uint16_t tcp_port() const;            // the actual one, for tests that listen on port 0

@@ -252,7 +252,8 @@ void Snapshot::judge() {
   std::vector<diagnosis::BrokerReport> reports;
   for (const auto& [name, broker] : brokers_)
     reports.push_back({name, broker.answers ? &broker.head->health : nullptr, broker.error,
-                       broker.catalog ? broker.catalog->collected_at_ms : 0});
+                       broker.catalog ? broker.catalog->collected_at_ms : 0, 0,
+                       kube::text_at(broker.place.about, {"node_name"})});
   const diagnosis::Options options{.grace_seconds = grace_seconds_,
                                    .kubernetes = !site_.listed,
                                    .flags = ctl_flags(site_),

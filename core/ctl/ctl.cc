@@ -8,8 +8,8 @@
 #include "core/api/names.h"
 #include "core/base/utc.h"
 #include "core/ctl/change/change.h"
-#include "core/ctl/change/progress.h"
 #include "core/ctl/common/json_text.h"
+#include "core/ctl/common/table.h"
 #include "core/ctl/summary.h"
 
 namespace rq::ctl {
@@ -110,6 +110,8 @@ void Ctl::take(kube::Event event, Now now) {
     case Step::status:
       queue_ = std::move(event.object);
       return on_status(now);
+    case Step::observed_secret:
+      return on_observed_secret(kube::version_of(event.object), now);
   }
 }
 
@@ -120,10 +122,14 @@ void Ctl::take_failure(const kube::Failure& failure, Now now) {
   // A server that is new every now and then does not end what is waited for.
   const bool passing = failure.kind == Kind::unreachable || failure.kind == Kind::unavailable || failure.kind == Kind::throttled;
   std::string why = fmt::format("the API server {}: {}", api_.config().server.text(), failure.text());
-  if (passing && step_ == Step::status && now.mono < wait_until_) {
+  if (passing && (step_ == Step::status || step_ == Step::observed_secret) && now.mono < wait_until_) {
     complain_once(why);
     return look_again(now);
   }
+  if (step_ == Step::observed_secret && missing) return on_observed_secret({}, now);
+  // Who may not read the Secrets has only the status to go by.
+  if (step_ == Step::observed_secret && failure.kind == Kind::denied)
+    return tell_progress(progress_of(queue_, command_.action, command_.argument, generation_), now);
   // A Task that has begun goes on with the Brokers that it knows. Only `topics --watch` cannot.
   if (task_ && (passing || command_.action != Action::topics)) {
     session_.find_brokers_at = now.mono + kLookNs;
@@ -199,9 +205,29 @@ void Ctl::on_patched(Now now) {
   end(0);
 }
 
+// A changed Secret has no generation, so a verdict of `rollout status` counts only if the status is about the present Secrets.
 void Ctl::on_status(Now now) {
-  using State = Progress::State;
   const Progress progress = progress_of(queue_, command_.action, command_.argument, generation_);
+  const bool is_verdict = progress.state == Progress::State::done || progress.state == Progress::State::failed;
+  uncompared_ = observed_secrets(queue_, generation_);
+  if (command_.action != Action::rollout_status || !is_verdict || uncompared_.empty()) return tell_progress(progress, now);
+  compare_next_secret(now);
+}
+
+void Ctl::compare_next_secret(Now now) {
+  ask(Step::observed_secret, {.verb = Verb::get, .resource = api::kSecrets, .name = uncompared_.begin()->first}, now);
+}
+
+void Ctl::on_observed_secret(std::string_view version, Now now) {
+  const auto observed = uncompared_.extract(uncompared_.begin());
+  if (observed.mapped() != version)
+    return tell_progress({.text = "waiting for the operator to observe the change of Secret " + printable(observed.key())}, now);
+  if (!uncompared_.empty()) return compare_next_secret(now);
+  tell_progress(awaiting_users(queue_, progress_of(queue_, command_.action, command_.argument, generation_)), now);
+}
+
+void Ctl::tell_progress(const Progress& progress, Now now) {
+  using State = Progress::State;
   if (progress.text != std::exchange(told_, progress.text))
     command_.format == Format::json ? terminal_.complain(progress.text) : terminal_.say(progress.text);
   if (progress.state != State::stuck) {

@@ -15,6 +15,8 @@
 #include <string_view>
 #include <vector>
 
+#include "core/api/conditions.h"
+#include "core/ctl/change/progress.h"
 #include "core/ctl/common/broker_calls.h"
 #include "core/ctl/common/command.h"
 #include "core/ctl/common/task.h"
@@ -49,7 +51,7 @@ class Ctl final : public io::Program {
   static constexpr std::int64_t kStuckNs = 30 * kSecond;    // then it is taken for a failure
   static constexpr std::int64_t kProgressNs = 2 * kSecond;  // between two lines of progress
 
-  enum class Step : std::uint8_t { queue, others, secret, pods, proxies, patch, status };
+  enum class Step : std::uint8_t { queue, others, secret, pods, proxies, patch, status, observed_secret };
 
   void ask(Step step, kube::Request request, Now now);
   void get_queue(Step step, Now now);
@@ -65,6 +67,9 @@ class Ctl final : public io::Program {
   void send_patch(kube::Json patch, Now now);
   void on_patched(Now now);
   void on_status(Now now);
+  void compare_next_secret(Now now);
+  void on_observed_secret(std::string_view version, Now now);  // empty: it does not exist
+  void tell_progress(const Progress& progress, Now now);
   void look_again(Now now);
 
   // The question before a maintenance gives up a history (ctl_confirm.cc).
@@ -103,7 +108,8 @@ class Ctl final : public io::Program {
   std::int64_t generation_ = 0;
   Instant wait_until_ = Instant::never(), look_at_ = Instant::never();
   std::optional<Instant> stuck_since_;
-  std::string told_;  // the latest line
+  api::SecretVersions uncompared_;  // Secrets whose version in the status has yet to be compared with their own
+  std::string told_;                // the latest line
 };
 
 }  // namespace rq::ctl

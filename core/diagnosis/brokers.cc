@@ -61,7 +61,10 @@ std::optional<Finding> Diagnoser::judge_discovery() const {
 
 std::optional<Finding> Diagnoser::judge_broker(const BrokerReport& broker) const {
   const std::string show_pods = options_.kubernetes ? "brokers" : "";
-  if (broker.health == nullptr) return about(broker, kCritical, "broker_unreachable", quoting({}, broker.error), show_pods);
+  if (broker.health == nullptr) {
+    const Text place = broker.node.empty() ? Text{} : say("it does not answer on Node {}", "它在节点 {} 上没有应答", broker.node);
+    return about(broker, kCritical, "broker_unreachable", quoting(place, broker.error), show_pods);
+  }
   const wire::Health& health = *broker.health;
   if (!health.storage_healthy)
     return about(broker, kCritical, "storage_unhealthy",
@@ -73,8 +76,9 @@ std::optional<Finding> Diagnoser::judge_broker(const BrokerReport& broker) const
                  options_.kubernetes ? "rollout status" : undrain);
   if (health.draining && broker.name == options_.leaving)
     return about(broker, kWarning, "broker_draining",
-                 say("a scale-down removes it once it is empty; to keep it, label its Node again or raise maxBrokers",
-                     "缩容会在它排空后将其移除；如需保留它，请重新为其节点添加标签或调高 `maxBrokers`"),
+                 say("a scale-down removes it once it is empty; to keep it, label its Node again or raise maxBrokers or "
+                     "queue.replicas",
+                     "缩容会在它排空后将其移除；如需保留它，请重新为其节点添加标签，或调高 `maxBrokers` 或 `queue.replicas`"),
                  "status");
   if (health.draining)
     return about(broker, kWarning, "broker_draining",

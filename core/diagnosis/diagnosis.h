@@ -25,6 +25,7 @@ struct BrokerReport {
   std::string_view error{};
   std::uint64_t counted_at_ms = 0;  // when it counted its Topics, by its own clock
   std::uint64_t node_id = 0;        // by which proxies know it
+  std::string_view node{};          // the Kubernetes Node of its Pod, if it has one
 };
 
 struct ProxyReport {

@@ -26,7 +26,9 @@ void Examination::add(const std::string& broker, ConstBuf observation) {
   before = std::move(now);
 }
 
-void Examination::add_failure(const std::string& broker, std::string why) { readings_[broker] = {.error = std::move(why)}; }
+void Examination::add_failure(const std::string& broker, std::string why, std::string node) {
+  readings_[broker] = {.error = std::move(why), .node = std::move(node)};
+}
 
 std::vector<Finding> Examination::findings(const Options& options) const {
   std::vector<BrokerReport> brokers;
@@ -36,7 +38,7 @@ std::vector<Finding> Examination::findings(const Options& options) const {
       brokers.push_back({name, &*reading.health, {}, reading.health->collected_at_ms, reading.node_id});
       parts.push_back({name, &reading.topics});
     } else {
-      brokers.push_back({name, nullptr, reading.error});
+      brokers.push_back({.name = name, .error = reading.error, .node = reading.node});
     }
   }
   return diagnose(brokers, wire::merge_by_topic(parts), options, proxies_);

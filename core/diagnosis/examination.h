@@ -18,14 +18,14 @@ class Examination {
   static constexpr std::uint32_t kDocumentBytesMax = 256 << 20;
 
   void add(const std::string& broker, ConstBuf observation);  // An invalid document counts as a failure.
-  void add_failure(const std::string& broker, std::string why);
+  void add_failure(const std::string& broker, std::string why, std::string node = {});
   void add_proxy(ProxyReport report) { proxies_.push_back(std::move(report)); }
   std::vector<Finding> findings(const Options& options) const;  // from the latest reading of each Broker
 
  private:
   struct Reading {
     std::optional<wire::Health> health{};
-    std::string error{};
+    std::string error{}, node{};
     std::vector<wire::TopicCounts> topics{};
     std::uint64_t node_id = 0;
   };

@@ -39,6 +39,7 @@ void Controller::stop() {
   if (request_ != kube::RequestId::none) client_.cancel(std::exchange(request_, kube::RequestId::none));
   interview_.stop();
   history_.clear();
+  down_.clear();
   stage_ = Stage::resting;
   next_at_ = Instant::never();
   woken_ = fresh_ = ready_ = false;

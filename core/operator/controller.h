@@ -49,8 +49,9 @@ class Controller {
   std::optional<bool> external_ready() const { return external_ready_; }  // nothing: external access is off
   const std::string& stall() const { return stall_; }  // the reason of the condition Stalled; empty: it is false
   bool ready() const { return ready_; }
-  const std::vector<Pod>& brokers() const { return asked_pods_; }  // of the latest pass
-  bool gone() const { return gone_; }                              // the RustQueue is
+  const std::vector<Pod>& brokers() const { return asked_pods_; }    // of the latest pass
+  const std::map<std::string, bool>& down() const { return down_; }  // as in Plan
+  bool gone() const { return gone_; }                                // the RustQueue is
 
  private:
   enum class Stage : std::uint8_t { resting, reading, asking, stepping, telling };
@@ -126,6 +127,7 @@ class Controller {
   std::size_t next_step_ = 0, next_event_ = 0;
   bool told_ = false, failing_ = false, fresh_ = false, woken_ = false, gone_ = false, ready_ = false;
   Instant next_at_{}, ended_at_{};
+  std::map<std::string, bool> down_;
   bool doubts_volumes_ = false;
   std::optional<bool> external_ready_;
   std::string phase_, stall_, trouble_;  // trouble_: the one that was logged last

@@ -185,6 +185,7 @@ void Controller::end(Now now) {
     ready_ = api::parse_phase(phase_) == api::Phase::ready &&
              kube::number_at(*status, {"readyBrokers"}) == kube::number_at(*status, {"desiredBrokers"});
   }
+  if (plan_.down) down_ = *plan_.down;
   stage_ = Stage::resting;
   fresh_ = false;
   object_ = nullptr;

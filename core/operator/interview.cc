@@ -6,8 +6,10 @@
 namespace rq::op {
 namespace {
 
+bool rejects_token(const admin::Reply& reply) { return reply.status == 401 || reply.status == 403; }
+
 std::string failure_of(const admin::Reply& reply) {
-  if (reply.status == 401 || reply.status == 403) return fmt::format("it rejected the token (HTTP {})", reply.status);
+  if (rejects_token(reply)) return fmt::format("it rejected the token (HTTP {})", reply.status);
   return reply.failure();
 }
 
@@ -82,6 +84,7 @@ void Interview::take(const admin::Reply& reply) {
     if (auto registry = wire::read_registry(reply.body.bytes()); registry && reply.done()) answer.registry = std::move(*registry);
   } else if (!reply.done()) {
     answer.trouble = failure_of(reply);
+    answer.rejects_token |= rejects_token(reply);
   } else if (reply.tag == kDrain) {
     answer.drain = wire::read_drain(body, letters_suffix_);
     if (!answer.drain) answer.trouble = "its drain status response is invalid";
@@ -98,6 +101,8 @@ void Interview::take(const admin::Reply& reply) {
     answer.topics_crc32c = process.topics_crc32c;
     answer.topics_error = process.topics_error;
     answer.previous_token_in_use = process.previous_token_in_use;
+    answer.admits_nobody = process.admits_nobody;
+    answer.certificate_lacks = process.certificate_lacks;
   } else {
     answer.trouble = "its capabilities response is invalid";
   }

@@ -144,6 +144,12 @@ std::string Operator::metrics(Now now) const {
   for (const auto& [name, controller] : controllers_)
     if (const auto ready = controller->external_ready(); ready && !controller->phase().empty())
       text.sample("rustqueue_operator_queue_external_ready", label(name), *ready ? "1" : "0");
+  // A Pod without an address is no target of Prometheus, so no scrape of its own shows that.
+  text.family("rustqueue_operator_broker_down", "gauge", "1 while a Broker that has run does not answer.");
+  for (const auto& [name, controller] : controllers_)
+    for (const auto& [broker, down] : controller->down())
+      text.sample("rustqueue_operator_broker_down", fmt::format("{},broker=\"{}\"", label(name), metrics_label(broker)),
+                  down ? "1" : "0");
   // A Broker exits within 250 ms of a storage fault, so no scrape of its own shows that.
   constexpr std::int64_t kFailedNs = 900 * kSecond;
   text.family("rustqueue_operator_broker_failed", "gauge", "1 for 15 minutes after a Broker has exited with an error.");

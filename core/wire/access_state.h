@@ -21,6 +21,7 @@ struct AccessState {
   std::uint64_t partly_refused = 0;    // clients in a row, if other clients are served or the fault may be their own
   std::string refusal{};               // the cause of the latest of those
   std::uint64_t refusals_total = 0;    // since the start
+  bool clients_at_fault = false;       // Those refusals are for what the clients have sent, such as their credentials.
 
   bool certificate_expired(std::int64_t now_seconds) const {
     return certificate_expires_at && *certificate_expires_at <= now_seconds;

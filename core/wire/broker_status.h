@@ -33,6 +33,8 @@ struct ProcessState {
   std::optional<std::int64_t> topics_crc32c{};  // of the topics file in force, if one is configured; a missing one is empty
   std::string topics_error{};                   // why the current content of that file is ignored
   std::optional<std::int64_t> users_crc32c{};   // of the users file in force
+  bool admits_nobody = false;                   // for another cause than the clients' credentials
+  std::string certificate_lacks{};              // as in AccessState
 };
 
 // The response to GET /v1/capabilities. The registry has it too, without `process`.

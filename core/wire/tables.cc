@@ -201,6 +201,8 @@ constexpr Field<ProcessState> kProcessStateFields[] = {
     field<&ProcessState::topics_crc32c>("topics_crc32c", kIfSet),
     field<&ProcessState::topics_error>("topics_error", kIfSet),
     field<&ProcessState::users_crc32c>("users_crc32c", kIfSet),
+    field<&ProcessState::admits_nobody>("admits_nobody", kIfSet),
+    field<&ProcessState::certificate_lacks>("certificate_lacks", kIfSet),
 };
 Fields<ProcessState> fields_of(const ProcessState&) { return kProcessStateFields; }
 
@@ -221,6 +223,7 @@ constexpr Field<AccessState> kAccessStateFields[] = {
     field<&AccessState::partly_refused>("partly_refused", kIfSet),
     field<&AccessState::refusal>("refusal", kIfSet),
     field<&AccessState::refusals_total>("refusals_total", kIfSet),
+    field<&AccessState::clients_at_fault>("clients_at_fault", kIfSet),
 };
 Fields<AccessState> fields_of(const AccessState&) { return kAccessStateFields; }
 

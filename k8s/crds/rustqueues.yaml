@@ -31,6 +31,10 @@ spec:
           type: date
           jsonPath: ".metadata.creationTimestamp"
           description: Since when it exists.
+        - name: Message
+          type: string
+          jsonPath: ".status.message"
+          description: "The phase for people, with what to do about it."
       subresources:
         status: {}
       schema:
@@ -323,7 +327,7 @@ spec:
                       default: false
                 proxyTlsSecretName:
                   type: string
-                  description: "A Secret with the proxy's own tls.crt and tls.key, and the Brokers' CA in ca.crt. With it, the proxy can move producers that use TLS."
+                  description: "A Secret with the proxy's own tls.crt and tls.key. With it, the proxy can move producers that use TLS. It trusts the Brokers by an optional ca.crt there, and by the system's store."
                   nullable: true
                 usersSecretName:
                   type: string
@@ -427,6 +431,13 @@ spec:
                       default: {}
                       additionalProperties:
                         type: string
+                    lookupNodePort:
+                      type: integer
+                      format: int32
+                      description: "The node port of NAME-ext-lookup; 0 lets Kubernetes choose one."
+                      minimum: 0
+                      maximum: 65535
+                      default: 0
                     sourceRanges:
                       type: array
                       description: "Networks that may connect, such as 203.0.113.0/24. They need networkPolicy.enabled and externalTrafficPolicy Local."
@@ -4181,7 +4192,7 @@ spec:
                       nullable: true
                     currentBroker:
                       type: string
-                      description: "The Broker that is being drained, replaced or maintained."
+                      description: "The Broker that is being drained, replaced or maintained, or the first one that is being added."
                       nullable: true
                   required:
                     - id
@@ -4234,7 +4245,7 @@ spec:
                         nullable: true
                       currentBroker:
                         type: string
-                        description: "The Broker that is being drained, replaced or maintained."
+                        description: "The Broker that is being drained, replaced or maintained, or the first one that is being added."
                         nullable: true
                     required:
                       - id

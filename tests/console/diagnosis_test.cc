@@ -362,6 +362,11 @@ TEST(Diagnosis, ADiscoveryThatAnswersNoBrokerIsAnOutage) {
   EXPECT_EQ(first(&well, &draining), "warning discovery_unreachable");
 }
 
+TEST(SilentBroker, ItsFindingNamesItsNode) {
+  const diagnosis::BrokerReport report{.name = "q-1", .error = "timed out", .node = "worker-2"};
+  EXPECT_EQ(diagnosis::diagnose({&report, 1}, {}, {}).at(0).detail, "it does not answer on Node worker-2: timed out");
+}
+
 TEST(Diagnosis, NoCauseOfABrokerHidesAnother) {
   for (unsigned causes = 0; causes < 32; ++causes) {
     wire::Health ill;

@@ -62,6 +62,56 @@ TEST_F(Waits, TheStatusFailsIfARolloutHasLeftABrokerOpen) {
   EXPECT_NE(status.err.find("manual action is needed"), std::string::npos) << status.err;
 }
 
+class SecretWaits : public Waits {
+ protected:
+  // Ready, about the Secret as it is now.
+  std::string observed(const std::string& more = "") {
+    const kube::Json secret = api.store().get(place("secrets", "users")).body;
+    return phase("Ready") + R"(,"conditions":[{"type":"Ready","status":"True"},)" + more +
+           R"({"type":"SecretsObserved","status":"True","message":"users=)" + std::string(kube::version_of(secret)) + "\"}]";
+  }
+  void SetUp() override {
+    put_secret("users", {{"users.toml", "old"}});
+    later(0, observed());
+    world.run_for(kSecond);
+    put_secret("users", {{"users.toml", "new"}});
+  }
+};
+
+TEST_F(SecretWaits, TheStatusWaitsForAChangedSecretAndForItsUsers) {
+  later(5, observed(R"({"type":"UsersApplied","status":"False","message":"rustqueue-1 has another users file"},)"));
+  later(60, observed(R"({"type":"UsersApplied","status":"True"},)"));
+  const Result done = run("rollout status");
+  EXPECT_EQ(done.status, 0) << done.err;
+  EXPECT_EQ(done.out,
+            "waiting for the operator to observe the change of Secret users\n"
+            "waiting for the users file: rustqueue-1 has another users file\n"
+            "Ready, 2 of 3 Brokers ready\n"
+            "done\n");
+}
+
+TEST_F(SecretWaits, WhoMayNotReadTheSecretGoesByTheStatus) {
+  put("roles", "reader", R"({"rules":[{"apiGroups":["*"],"resources":["rustqueues"],"verbs":["get"]}]})");
+  put("rolebindings", "reader",
+      R"({"roleRef":{"apiGroup":"rbac.authorization.k8s.io","kind":"Role","name":"reader"},
+          "subjects":[{"kind":"User","name":"jane"}]})");
+  kube.headers.add("Impersonate-User", "jane");
+  const Result done = run("rollout status --timeout 10s");
+  EXPECT_EQ(done.status, 0) << done.err;
+  EXPECT_EQ(done.out + done.err, "Ready, 2 of 3 Brokers ready\ndone\n");
+}
+
+TEST_F(SecretWaits, ACertificateWithoutTheNamesFailsTheStatus) {
+  later(5, observed(R"({"type":"Degraded","status":"True","reason":"CertificateLacksName","message":"add the name"},)"));
+  EXPECT_EQ(run("rollout status").err, "Error: manual action is needed: Ready, 2 of 3 Brokers ready; add the name\n");
+}
+
+TEST_F(Waits, TheStatusFailsForABrokerThatStaysSilentOutsideARollout) {
+  later(1, phase("Preflight", "rustqueue-1 is not responding") + R"(,"conditions":[{"type":"Stalled","status":"True"}])");
+  const Result status = run("rollout status --timeout 5m");
+  EXPECT_NE(status.err.find("manual action is needed"), std::string::npos) << status.err;
+}
+
 TEST_F(Waits, AFailedRolloutIsAFailure) {
   later(5, phase("RolloutFailed", "the deadline passed"));
   const Result failed = run("rollout retry --wait 10m");

@@ -134,6 +134,33 @@ TEST_F(Outside, a_failing_pass_narrows_and_closes_and_opens_nothing) {
   EXPECT_EQ(status("phase") + " " + condition("ExternalAccessReady"), "ReconcileError Disabled");
 }
 
+TEST_F(Outside, a_class_that_a_controller_has_added_stays_in_every_apply) {
+  install(R"(,"maxBrokers":1,"proxyService":{"type":"LoadBalancer"})");
+  // After a narrowing, the operator is the only owner of that field.
+  change(R"({"proxyService":{"loadBalancerClass":"added"}})");
+  ASSERT_TRUE(shows("Service", "q-external", R"("loadBalancerClass":"added")"));
+  change(R"({"proxyService":{"loadBalancerClass":null,"sourceRanges":["203.0.113.0/25"]}})");
+  ASSERT_TRUE(shows("Service", "q-external", "203.0.113.0/25"));
+  EXPECT_NE(text("Service", "q-external").find(R"("loadBalancerClass":"added")"), std::string::npos);
+  change(R"({"proxyService":{"type":"NodePort"}})");
+  ASSERT_TRUE(shows("Service", "q-external", "NodePort"));
+  EXPECT_EQ(text("Service", "q-external").find("loadBalancerClass"), std::string::npos);
+}
+
+TEST_F(Outside, ranges_are_written_without_host_bits) {
+  install(R"(,"maxBrokers":1,"networkPolicy":{"extraFrom":[{"ipBlock":{"cidr":"10.1.2.3/8","except":["10.9.9.9/16"]}}]},
+             "proxyService":{"type":"LoadBalancer","sourceRanges":["203.0.113.135/25","2001:db8::7/32","2001:db8::/48"]})");
+  EXPECT_TRUE(shows("Service", "q-external", R"(["203.0.113.128/25","2001:db8:0:0:0:0:0:0/32","2001:db8::/48"])"));
+  EXPECT_TRUE(shows("NetworkPolicy", "q-internal", R"("cidr":"10.0.0.0/8","except":["10.9.0.0/16"])"));
+}
+
+TEST_F(Outside, the_node_port_of_the_lookup_can_be_pinned) {
+  install(R"(,"followOwners":true,"maxBrokers":1,"externalAccess":{"type":"NodePort","lookupNodePort":30162})");
+  change(kRanges);
+  EXPECT_TRUE(shows("Service", "q-ext-lookup", R"("nodePort":30162)"));
+  EXPECT_EQ(text("Service", "q-ext-0").find("30162"), std::string::npos);
+}
+
 TEST_F(Outside, a_refused_Service_or_a_missing_balancer_shows_only_in_the_condition) {
   install(R"(,"followOwners":true,"maxBrokers":1,"externalAccess":{"type":"NodePort","loadBalancerClass":"a"})");
   change(kRanges);

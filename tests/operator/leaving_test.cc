@@ -302,7 +302,7 @@ TEST_F(Leaving, its_PVC_is_no_orphan_until_a_reinstall_leaves_it_behind_with_a_w
   create(R"({"image":"rq:1","maxBrokers":2})");
   ASSERT_TRUE(settles()) << story();
   EXPECT_EQ(condition("OrphanedPVCs"), "MayHoldMessages");
-  for (const char* part : {"data-q-2, which may hold messages", "spec.maxBrokers to at least 3"})
+  for (const char* part : {"data-q-2, which may hold messages", "spec.maxBrokers (or the chart's queue.replicas) to at least 3"})
     EXPECT_NE(condition("OrphanedPVCs", "message").find(part), std::string::npos) << condition("OrphanedPVCs", "message");
   EXPECT_TRUE(says("data-q-2", 1)) << story();
   EXPECT_EQ(condition("Stalled", "status"), "False");
@@ -417,7 +417,8 @@ TEST_F(Leaving, dead_letters_are_called_so_and_name_the_redrive) {
   publish("q-2", "orders.mail.dead");
   change(R"({"maxBrokers":2})");
   ASSERT_TRUE(stalls("DeadLettersRemain", 30)) << story();
-  for (const char* part : {"orders.mail.dead: 1 (dead letters)", "dead-letters redrive", "raise spec.maxBrokers to 3"})
+  for (const char* part : {"orders.mail.dead: 1 (dead letters)", "dead-letters redrive",
+                           "raise spec.maxBrokers (or the chart's queue.replicas) to 3"})
     EXPECT_NE(condition("Stalled", "message").find(part), std::string::npos) << condition("Stalled", "message");
 }
 

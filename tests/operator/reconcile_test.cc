@@ -292,7 +292,7 @@ TEST(Reconcile, the_operation_fails_with_a_rollout_whose_Broker_never_starts) {
   scene.make_unready(2, "CrashLoopBackOff", false);
   scene.brokers.at(2).stuck = true;
   scene.pass();
-  ASSERT_EQ(scene.phase(), "Preflight");
+  ASSERT_EQ(scene.phase(), "Rolling");
   scene.wall.ns += 600 * kSecond;
   scene.pass();
   EXPECT_EQ(scene.phase(), "RolloutFailed");

@@ -154,7 +154,7 @@ TEST(Reconcile, a_Pod_that_cannot_start_is_replaced_first_once_its_template_is_a
     scene.pass();
     EXPECT_TRUE(scene.done.empty()) << scene.done.front();
   }
-  EXPECT_EQ(scene.phase(), "Preflight");
+  EXPECT_EQ(scene.phase(), "Rolling");
   scene.wall.ns += 600 * kSecond;
   scene.pass();
   EXPECT_EQ(scene.phase(), "RolloutFailed");

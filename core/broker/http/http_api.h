@@ -81,6 +81,7 @@ class HttpApi {
   void settle(Now now);
   Instant next_deadline() const;
   std::uint64_t budget_used() const;  // of the node's, for bodies that come and publishes that the engine has
+  wire::AccessState access_state() const;
 
   // The engine's answers to waiters of WaiterKind::http.
   void on_done(const queue::PublishDone& done);
@@ -143,7 +144,6 @@ class HttpApi {
   std::optional<http::Response> check_user(Exchange& exchange, const AuthGrants& grants);
   void check_user_again(Exchange& exchange);
   void act_users(Exchange& exchange);
-  wire::AccessState access_state() const;
 
   // http_actions.cc: what each route does
   void act(Exchange& exchange);

@@ -117,6 +117,8 @@ std::string capabilities_json(const NodeView& node, bool previous_token_in_use) 
   capabilities.process->topics_crc32c = node.topics_crc32c;
   capabilities.process->topics_error = node.topics_error;
   capabilities.process->users_crc32c = node.access.users_crc32c;
+  capabilities.process->admits_nobody = node.access.refused_in_a_row > 0 && !node.access.clients_at_fault;
+  capabilities.process->certificate_lacks = node.access.certificate_lacks;
   return wire::json_of(capabilities);
 }
 

@@ -88,7 +88,8 @@ tl::expected<Change, std::string> maintenance(const Command& command, const Json
     return tl::unexpected(fmt::format("{} is not in maintenance, but {} is", command.argument, held));
   if (command.argument == api::leaving_broker_of(queue) && held != command.argument)
     return tl::unexpected(fmt::format(
-        "{} is being emptied by a scale-down, not by a maintenance; to keep it, label its Node again or raise maxBrokers",
+        "{} is being emptied by a scale-down, not by a maintenance; to keep it, label its Node again or raise maxBrokers "
+        "or queue.replicas",
         command.argument));
   const auto brokers = static_cast<std::uint64_t>(kube::number_at(queue, {"status", "desiredBrokers"}).value_or(0));
   const auto ordinal = command.argument.starts_with(command.name + "-")

@@ -2,8 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-
 #include "core/api/names.h"
 #include "core/api/phase.h"
 #include "core/api/scale_down.h"
@@ -12,15 +10,10 @@
 namespace rq::ctl {
 namespace {
 
+using api::find_condition;
 using api::Phase;
 using kube::Json;
 using State = Progress::State;
-
-const Json* condition(const Json& queue, std::string_view type) {
-  const auto& all = kube::list_at(queue, {"status", "conditions"});
-  const auto found = std::ranges::find_if(all, [&](const Json& each) { return kube::text_at(each, {"type"}) == type; });
-  return found == all.end() ? nullptr : &*found;
-}
 
 bool holds(const Json* condition, std::int64_t generation) {
   return condition != nullptr && kube::text_at(*condition, {"status"}) == "True" &&
@@ -29,8 +22,14 @@ bool holds(const Json* condition, std::int64_t generation) {
 
 // A scale-down may wait for weeks after the rollout is complete.
 bool waits_only_for_scale_down(const Json& queue, std::int64_t generation) {
-  const Json* leaving = condition(queue, api::kScalingDown);
+  const Json* leaving = find_condition(queue, api::kScalingDown);
   return holds(leaving, generation) && kube::text_at(*leaving, {"reason"}) == api::kOnlyScaleDown;
+}
+
+// A rollout is under way, and fails by itself when its time is over.
+bool is_timed(const Json& queue) {
+  const auto phase = api::operation_phase_of(queue);
+  return phase && api::is_timed(*phase) && kube::text_at(queue, {"status", "currentOperation", "kind"}).starts_with("Roll");
 }
 
 bool is_done(const Json& queue, Action action, std::string_view argument, std::int64_t generation) {
@@ -44,12 +43,12 @@ bool is_done(const Json& queue, Action action, std::string_view argument, std::i
       return phase != Phase::maintenance && phase != Phase::maintenance_blocked && phase != Phase::reconcile_error;
     case Action::storage:
       return kube::text_at(queue, {"status", "desiredStorageSize"}) == argument && phase != Phase::storage_resizing &&
-             holds(condition(queue, "StorageReady"), generation);
+             holds(find_condition(queue, "StorageReady"), generation);
     case Action::rollout_pause:
       return phase == Phase::rollout_paused || phase == Phase::ready || waits_only_for_scale_down(queue, generation);
     default:
       // After `rollout status`, a script may destroy the Node of the Broker that has left.
-      return (phase == Phase::ready && holds(condition(queue, "Ready"), generation)) ||
+      return (phase == Phase::ready && holds(find_condition(queue, "Ready"), generation)) ||
              ((action != Action::rollout_status || argument == "rollout") && waits_only_for_scale_down(queue, generation));
   }
 }
@@ -77,17 +76,34 @@ Progress progress_of(const Json& queue, Action action, std::string_view argument
   const bool maintains = action == Action::maintenance_begin || action == Action::maintenance_end;
   if (phase == Phase::maintenance && !maintains) out.text += " (other operations wait for `maintenance BROKER disable`)";
   // A script must not take a rollout of credentials for a success while a Broker admits everyone.
-  const Json* stalled = condition(queue, "Stalled");
+  const Json* stalled = find_condition(queue, "Stalled");
   if (action == Action::rollout_status && holds(stalled, generation) && kube::text_at(*stalled, {"reason"}) == "BrokerOpen") {
     out.state = State::stuck;
   } else if (is_done(queue, action, argument, generation)) {
-    out.state = State::done;
+    const Json* degraded = find_condition(queue, api::kDegraded);
+    const bool lacks_names = action == Action::rollout_status && holds(degraded, generation) &&
+                             kube::text_at(*degraded, {"reason"}) == api::kCertificateLacksName;
+    out.state = lacks_names ? State::failed : State::done;
+    if (lacks_names) out.text += "; " + printable(kube::text_at(*degraded, {"message"}));
   } else if (phase && api::outlook_of(*phase) == api::Outlook::blocked) {
     out.state = State::failed;
-  } else if (phase && api::is_degraded(*phase)) {
+  } else if (phase &&
+             (api::is_degraded(*phase) || (phase == Phase::preflight && holds(stalled, generation) && !is_timed(queue)))) {
     out.state = State::stuck;
   }
   return out;
+}
+
+api::SecretVersions observed_secrets(const Json& queue, std::int64_t generation) {
+  const Json* observed = find_condition(queue, api::kSecretsObserved);
+  return holds(observed, generation) ? api::read_versions(kube::text_at(*observed, {"message"})) : api::SecretVersions();
+}
+
+Progress awaiting_users(const Json& queue, Progress progress) {
+  const Json* applied = find_condition(queue, api::kUsersApplied);
+  if (progress.state != State::done || api::phase_of(queue) != Phase::ready || applied == nullptr || holds(applied, 0))
+    return progress;
+  return {State::going, "waiting for the users file: " + printable(kube::text_at(*applied, {"message"}))};
 }
 
 }  // namespace rq::ctl

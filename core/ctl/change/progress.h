@@ -5,6 +5,7 @@
 #include <string>
 #include <string_view>
 
+#include "core/api/conditions.h"
 #include "core/ctl/common/command.h"
 #include "core/kube/json.h"
 
@@ -23,5 +24,10 @@ struct Progress {
 
 // Of `action` with `argument`. What the operator wrote before it saw `generation` of the object does not count.
 Progress progress_of(const kube::Json& queue, Action action, std::string_view argument, std::int64_t generation);
+
+// The versions of the Secrets that the status describes. It has none if an older operator has written it.
+api::SecretVersions observed_secrets(const kube::Json& queue, std::int64_t generation);
+// A rollout is not `done` while a Broker has yet to get the users file, which no Broker is replaced for.
+Progress awaiting_users(const kube::Json& queue, Progress progress);
 
 }  // namespace rq::ctl

@@ -54,7 +54,8 @@ void Doctor::on_answer(Answer answer, Now now) {
     exposure_.add(answer.broker, answer.document);
     examination_.add(answer.broker, bytes_of(compact(answer.document)));
   } else {
-    examination_.add_failure(answer.broker, answer.failure);
+    const auto pod = std::ranges::find(session_.brokers, answer.broker, &Broker::name);
+    examination_.add_failure(answer.broker, answer.failure, pod == session_.brokers.end() ? "" : pod->node);
   }
   if (--unanswered_ > 0) return;
   if (readings_ == 2) return read_proxies(now);

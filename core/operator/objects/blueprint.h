@@ -37,6 +37,7 @@ struct Blueprint {
   std::string revision, inputs;
   std::int64_t brokers = 0;             // replicas
   std::string claim_size, claim_class;  // of a new Broker's volume; no class: the default one
+  bool proxy_has_ca = false;            // in its own Secret
   Topology topology;                    // where the Kodo cutover stands
 };
 

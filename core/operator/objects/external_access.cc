@@ -154,6 +154,7 @@ std::vector<Object> ExternalAccess::services() const {
                         labels_of(from_.queue, kDiscovery), external.lookup_annotations));
   // Under Local, a Node without discovery drops a lookup. Only ranges need the caller's address.
   if (external.type == "NodePort" && external.ranges.empty()) out.back()["spec"].as_object()["externalTrafficPolicy"] = "Cluster";
+  if (external.lookup_node_port != 0) out.back()["spec"].at("ports").at(0).as_object()["nodePort"] = external.lookup_node_port;
   for (const Broker& broker : brokers_) {
     if (!broker.exposed) continue;
     Object selector = labels_of(from_.queue, kBroker), annotations;

@@ -96,14 +96,15 @@ Object proxy_container(const Blueprint& from) {
 }
 
 // Variables and not flags, which released proxies would refuse. The proxy reloads the files, so a renewal changes no template.
-void mount_proxy_certificate(std::string_view secret, Object& container, Object& pod) {
+void mount_proxy_certificate(const Blueprint& from, Object& container, Object& pod) {
+  const std::string& secret = from.spec.proxy_tls_secret;
   pod["volumes"].emplace_array().push_back(Object{{"name", "client-tls"}, {"secret", Object{{"secretName", to_json(secret)}}}});
   container["volumeMounts"].emplace_array().push_back(
       Object{{"name", "client-tls"}, {"mountPath", "/run/tls/rustqueue"}, {"readOnly", true}});
   Array& env = container["env"].as_array();
   env.push_back(variable("RUSTQUEUE_PROXY_TLS_CERT_FILE", "/run/tls/rustqueue/tls.crt"));
   env.push_back(variable("RUSTQUEUE_PROXY_TLS_KEY_FILE", "/run/tls/rustqueue/tls.key"));
-  env.push_back(variable("RUSTQUEUE_PROXY_BROKER_CA_FILE", "/run/tls/rustqueue/ca.crt"));
+  if (from.proxy_has_ca) env.push_back(variable("RUSTQUEUE_PROXY_BROKER_CA_FILE", "/run/tls/rustqueue/ca.crt"));
 }
 
 }  // namespace
@@ -132,7 +133,7 @@ Object proxy_set(const Blueprint& from) {
   Object pod{{"terminationGracePeriodSeconds", 45}, {"automountServiceAccountToken", false}};
   if (!from.spec.proxy_nodes.empty()) pod["nodeSelector"] = from.spec.proxy_nodes;
   Object container = proxy_container(from);
-  if (!from.spec.proxy_tls_secret.empty()) mount_proxy_certificate(from.spec.proxy_tls_secret, container, pod);
+  if (!from.spec.proxy_tls_secret.empty()) mount_proxy_certificate(from, container, pod);
   Object out = head_of(from, "apps/v1", "DaemonSet", proxy_name(from.queue), kProxy);
   out["spec"] = Object{
       {"updateStrategy", Object{{"type", "RollingUpdate"}, {"rollingUpdate", Object{{"maxUnavailable", 0}, {"maxSurge", 1}}}}},

@@ -46,6 +46,9 @@ inline constexpr std::string_view kLeavingKey = "leaving-broker";  // there too:
 inline constexpr std::string_view kGateway = "kodo-gateway", kRuntime = "runtime", kProbe = "capability-preflight";
 inline constexpr std::string_view kExternal = "external-access";
 
+// For advice. A user of the chart may have set either.
+inline constexpr std::string_view kCountSetting = "spec.maxBrokers (or the chart's queue.replicas)";
+
 inline std::string config_name(std::string_view queue) { return fmt::format("{}-config", queue); }
 inline std::string brokers_name(std::string_view queue) { return fmt::format("{}-brokers", queue); }
 inline std::string discovery_name(std::string_view queue) { return fmt::format("{}-discovery", queue); }

@@ -1,42 +1,12 @@
 #include "core/operator/objects/narrowing.h"
 
 #include <algorithm>
-#include <charconv>
 #include <utility>
 
-#include "core/base/text.h"
+#include "core/operator/objects/networks.h"
 
 namespace rq::op {
 namespace {
-
-// Of "10.1" or "2001:db8", as the digits 0 and 1.
-std::optional<std::string> bits_of_groups(std::string_view text, bool six) {
-  std::string out;
-  for (bool more = !text.empty(); more;) {
-    const std::string_view group = text.substr(0, text.find(six ? ':' : '.'));
-    std::uint16_t value = 0;
-    const auto [end, error] = std::from_chars(group.data(), group.data() + group.size(), value, six ? 16 : 10);
-    if (error != std::errc() || end != group.data() + group.size() || (!six && value > 255)) return std::nullopt;
-    out += fmt::format("{:0{}b}", value, six ? 16 : 8);
-    more = group.size() < text.size();
-    if (more) text.remove_prefix(group.size() + 1);
-  }
-  return out;
-}
-
-// The family and the fixed bits of a CIDR, so a network begins with each one that contains it. Empty: it is invalid.
-std::string prefix_of(const kube::Json& range) {
-  const std::string_view text = kube::text_at(range, {}), address = text.substr(0, text.find('/'));
-  if (address == text) return {};
-  const bool six = address.find(':') != address.npos;
-  const std::size_t width = six ? 128 : 32, gap = address.find("::");
-  const auto size = parse_decimal(text.substr(address.size() + 1));
-  auto head = bits_of_groups(address.substr(0, gap), six);
-  const auto tail = bits_of_groups(gap == address.npos ? "" : address.substr(gap + 2), six);
-  if (!size || *size > width || !head || !tail || head->size() + tail->size() > width) return {};
-  if (gap != address.npos) head->resize(width - tail->size(), '0');
-  return head->size() + tail->size() == width ? (six ? "6" : "4") + (*head + *tail).substr(0, *size) : "";
-}
 
 bool is_within(const kube::Json& range, const Array& networks) {
   return networks.empty() || std::ranges::any_of(networks, [own = prefix_of(range)](const kube::Json& network) {

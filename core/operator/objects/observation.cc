@@ -131,7 +131,13 @@ Pod pod_of(const Json& object) {
   out.secured_mark = string_at(object, {"metadata", "annotations", kSecuredAnnotation});
   out.guards_node = kube::find(object, {"metadata", "annotations", kGuardAnnotation}) != nullptr;
   out.tolerations = kube::list_at(object, {"spec", "tolerations"});
-  out.unready_since = wall_time_at(object, {"metadata", "creationTimestamp"});
+  out.unready_since = out.created_at = wall_time_at(object, {"metadata", "creationTimestamp"});
+  out.ends_at = wall_time_at(object, {"metadata", "deletionTimestamp"});
+  out.unstarted = std::ranges::none_of(kube::list_at(object, {"status", "containerStatuses"}), [&](const Json& container) {
+    return is_own_container(object, container) &&
+           (kube::find(container, {"state", "waiting"}) == nullptr || kube::number_at(container, {"restartCount"}) > 0 ||
+            kube::find(container, {"lastState", "terminated"}) != nullptr);
+  });
   for (const Json& condition : kube::list_at(object, {"status", "conditions"})) {
     if (kube::text_at(condition, {"type"}) != "Ready") continue;
     out.ready = kube::text_at(condition, {"status"}) == "True";
@@ -169,6 +175,7 @@ Claim claim_of(const Json& object) {
   out.capacity = kube::storage_bytes(kube::text_at(object, {"status", "capacity", "storage"})).value_or(0);
   if (const Json* given = kube::find(object, {"metadata", "annotations"}); given != nullptr && given->is_object())
     out.annotations = given->get_object();
+  out.created_at = wall_time_at(object, {"metadata", "creationTimestamp"});
   out.volume = string_at(object, {"spec", "volumeName"});
   out.terminating = kube::find(object, {"metadata", "deletionTimestamp"}) != nullptr;
   for (const Json& condition : kube::list_at(object, {"status", "conditions"})) {

@@ -35,9 +35,11 @@ struct Pod {
   bool guards_node = false;          // It has Karpenter's annotation, with any value.
   std::string topics_mark{};         // its annotation rustqueue.io/topics
   std::string host_ip{};
-  std::optional<WallTime> failed_at{};  // Its container last ended then, with the status 1.
-  std::string users_mark{};             // its annotation rustqueue.io/users
-  std::string secured_mark{};           // its annotation rustqueue.io/secured-configuration
+  std::optional<WallTime> failed_at{};              // Its container last ended then, with the status 1.
+  std::string users_mark{};                         // its annotation rustqueue.io/users
+  std::string secured_mark{};                       // its annotation rustqueue.io/secured-configuration
+  std::optional<WallTime> created_at{}, ends_at{};  // `ends_at`: the end of its grace period, once it is terminating
+  bool unstarted = false;                           // Its container has never been started.
 };
 Pod pod_of(const Json& object);
 std::string secret_of_pod(const Json& object);
@@ -56,6 +58,7 @@ struct Claim {
   bool terminating = false;             // Somebody deleted it. It goes, with its data, when its Pod ends.
   bool foreign = false;                 // Its labels name another application.
   boost::json::object annotations{};
+  std::optional<WallTime> created_at{};
   bool has_volume() const { return capacity > 0 || !volume.empty(); }
 };
 Claim claim_of(const Json& object);
@@ -71,6 +74,9 @@ struct Answer {
   std::optional<std::int64_t> config_crc32c{}, topics_crc32c{}, users_crc32c{};
   std::string topics_error{};
   bool previous_token_in_use = false;
+  bool rejects_token = false;  // That is its `trouble`. It does so until a kubelet has brought it a changed Secret.
+  bool admits_nobody = false;
+  std::string certificate_lacks{};
   std::optional<wire::Registry> registry{};  // only for a hand-over
   std::optional<wire::Readiness> health{};   // asked only while its Pod is not ready
   // These two come from earlier passes (broker_history.h).

@@ -2,6 +2,8 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -45,6 +47,8 @@ struct Plan {
   bool look_first = false;
   // Objects that it would write and that the watches do not show. Nothing of this is done; they are read, and it plans again.
   std::vector<std::pair<kube::Resource, std::string>> unseen{};
+  // For each Broker that has ever run, whether it is down. Nothing: the pass has ended before it has judged that.
+  std::optional<std::map<std::string, bool>> down{};
 };
 
 Step apply_step(const kube::Resource& resource, Object wanted);

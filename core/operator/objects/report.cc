@@ -5,6 +5,7 @@
 #include <map>
 #include <utility>
 
+#include "core/api/conditions.h"
 #include "core/base/bytes.h"
 #include "core/base/crc32c.h"
 #include "core/base/utc.h"
@@ -35,6 +36,18 @@ Object condition_of(const Json& was, const Condition& condition, std::int64_t ge
           {"lastTransitionTime", to_json(since)}, {"observedGeneration", generation}};
 }
 
+// A Broker can be lost while reconciliation is paused, so this one is also judged without a new phase.
+std::optional<Condition> degraded_condition(const Json& was, const Report& report) {
+  const auto phase = report.phase ? report.phase : api::parse_phase(kube::text_at(was, {"phase"}));
+  if (!phase) return std::nullopt;
+  const std::optional<Stall>& cause = report.degradation;
+  const bool by_phase = api::is_degraded(*phase);
+  if (cause && !by_phase) return Condition{api::kDegraded, true, cause->reason, cause->message};
+  const std::string message = report.phase ? report.message : member_text(was, "message");
+  return Condition{api::kDegraded, by_phase, std::string(api::phase_name(*phase)),
+                   cause ? fmt::format("{}; {}", message, cause->message) : message};
+}
+
 // The conditions of this pass over those of before, sorted by their type.
 Array conditions_of(const Json& was, const Report& report, std::int64_t generation, const std::string& time) {
   std::vector<Condition> now = report.conditions;
@@ -45,12 +58,12 @@ Array conditions_of(const Json& was, const Report& report, std::int64_t generati
                stalled = api::is_stalled(*report.phase);
     now.push_back({"Ready", all, name, report.message});
     now.push_back({"Progressing", progressing || (ready && !all), name, report.message});
-    now.push_back({"Degraded", api::is_degraded(*report.phase), name, report.message});
     const Stall stall =
         stalled ? Stall{name, report.message} : report.stall.value_or(Stall{"None", "no manual action is needed"});
     now.push_back({"Stalled", stalled || report.stall, stall.reason, stall.message});
     now.push_back({"ReconciliationPaused", false, "NotRequested", ""});
   }
+  if (auto degraded = degraded_condition(was, report)) now.push_back(std::move(*degraded));
   std::map<std::string, Json> by_type;
   for (const Json& old : kube::list_at(was, {"conditions"})) by_type[member_text(old, "type")] = old;
   for (const Condition& condition : now) by_type[std::string(condition.type)] = condition_of(was, condition, generation, time);

@@ -34,7 +34,7 @@ struct Condition {
   bool unknown = false;  // whether it holds
 };
 
-// Why a person has to act, where the phase alone does not say so.
+// Why a person has to act, or what is wrong, where the phase alone does not say so.
 struct Stall {
   std::string reason, message;
 };
@@ -44,7 +44,7 @@ struct Report {
   std::string message{};
   std::optional<std::int64_t> desired{}, ready{}, level{};
   std::vector<Condition> conditions{};  // beside those that follow from the phase
-  std::optional<Stall> stall{};
+  std::optional<Stall> stall{}, degradation{};
   std::optional<Operation> operation{};
   std::optional<std::vector<std::string>> orphans{};
   std::optional<std::optional<std::string>> restart_baseline{};  // of the Kodo cutover; an empty inner value removes it

@@ -206,6 +206,17 @@ std::vector<Step> remove_old_probes(const Blueprint& blueprint, const Observatio
   return out;
 }
 
+std::string silence_of(const Observation& seen, const Pod& pod) {
+  if (seen.lost_nodes.contains(pod.node))
+    return fmt::format("{} is not responding: its Node {} is gone or not ready", pod.name, pod.node);
+  const Answer* answer = seen.answer(pod);
+  const bool explains = answer != nullptr && answer->health && !answer->health->reason.empty();
+  const std::string why = explains || pod.ip.empty() || is_stuck(seen, pod) ? trouble_of(seen, pod)
+                          : answer == nullptr                               ? "it has not been queried"
+                                                                            : answer->trouble;
+  return fmt::format("{} is not responding: {}", pod.name, why);
+}
+
 BrokersVerdict judge_brokers(const Blueprint& blueprint, const Observation& seen, std::string_view skipped) {
   BrokersVerdict out;
   Spec asked = blueprint.spec;
@@ -221,11 +232,7 @@ BrokersVerdict judge_brokers(const Blueprint& blueprint, const Observation& seen
     const Answer* answer = seen.answer(pod);
     if (answer == nullptr || !answer->trouble.empty()) {
       out.unreachable.push_back(&pod);
-      const bool explains = answer != nullptr && answer->health && !answer->health->reason.empty();
-      const std::string why = explains || pod.ip.empty() || is_stuck(seen, pod) ? trouble_of(seen, pod)
-                              : answer == nullptr                               ? "it has not been queried"
-                                                                                : answer->trouble;
-      end(Gate::pending, fmt::format("{} is not responding: {}", pod.name, why));
+      end(Gate::pending, silence_of(seen, pod));
       continue;
     }
     const std::int64_t level = std::max(blueprint.spec.feature_level, answer->level);

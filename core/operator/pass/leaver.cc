@@ -18,13 +18,14 @@ bool has_stand_in(const Observation& seen, const Spec& spec, const Placement& pl
   if (lone && !requested_maintenance(spec).empty()) return false;
   const auto serves = [&](const Pod& pod) { return pod.name != leaving && pod.ready && !is_out_of_service(seen, pod); };
   if (std::ranges::any_of(seen.brokers, serves)) return true;
+  const bool rolls = kube::text_at(seen.queue, {"status", "currentOperation", "kind"}).starts_with("Roll");
   const auto stays_away = [&](const Pod& pod) {
     const Answer* answer = seen.answer(pod);
     // A container that has ever restarted a few times looks stuck as soon as a drain makes it unready.
-    const bool stuck = pod.stuck && !is_out_of_service(seen, pod);
+    const bool stuck = (rolls ? pod.stuck : is_stuck(seen, pod)) && !is_out_of_service(seen, pod);
     return pod.name != leaving && (stuck || placement.is_lost(pod) || (answer != nullptr && answer->ailing));
   };
-  // A container that is never created shows only by the failure of its rollout.
+  // In a rollout, a container that is never created shows only by its failure.
   if (api::operation_phase_of(seen.queue) == OperationPhase::failed) return false;
   return lone && spec.rollout.restarts_lone && seen.refusal.empty() && std::ranges::none_of(seen.brokers, stays_away);
 }
@@ -63,7 +64,7 @@ Leaver leaver_of(const Observation& seen, const Spec& spec, const Placement& pla
           .pod = pod,
           .removable = is_removable(seen, facts.current, name),
           .way_back = spec.max_brokers < facts.current
-                          ? fmt::format("To keep it, raise spec.maxBrokers to {}", facts.current)
+                          ? fmt::format("To keep it, raise {} to {}", kCountSetting, facts.current)
                           : fmt::format("To keep it, give {} Nodes the label {} again", facts.current, spec.node_selector)};
 }
 
@@ -83,7 +84,7 @@ std::string why_spared(const Observation& seen, const Placement& placement, cons
   if (pod.node.empty()) return "it has no Node";
   if (placement.claim_hazard(pod)) return "its PVC is being deleted";
   if (!placement.restart_obstacle(pod).empty())
-    return fmt::format("it would get no Node back. Set spec.maxBrokers to at most {}, then label and uncordon Node {}",
+    return fmt::format("it would get no Node back. Set {} to at most {}, then label and uncordon Node {}", kCountSetting,
                        rules.staying(), pod.node);
   return rules.paused ? "the rollout is paused" : "";
 }

@@ -37,6 +37,8 @@ class Pass {
   bool is_own_drain_unknown() const;
   Plan stop(Phase phase, std::string message);  // and keeps discovery and proxy as they should be
   Plan stop_at_preflight(const Verdict& verdict);
+  void await_replacement(Operation& operation, std::string& message) const;
+  void close_ended_operation();
   Plan stop_at_brokers(const BrokersVerdict& brokers);
   Plan stop_at_volumes();
 
@@ -108,6 +110,7 @@ class Pass {
   Operation rollout_operation() const;
   Operation preflight_operation() const;
   bool is_outdated() const;  // some Broker is
+  bool is_rollout_due() const;
   bool is_about_to_complete() const;
   bool has_timed_out(const std::string& operation) const;
   bool has_failed(const std::string& operation) const;
@@ -134,6 +137,7 @@ class Pass {
   std::optional<CutoverWait> cutover_;  // set when this pass has advanced the Kodo cutover
   bool held_ = false;                   // the cutover lets no Broker be disrupted
   bool waits_for_front_ = false;        // The Brokers are ready, but discovery or the proxy is stuck.
+  bool awaits_replacement_ = false;     // The only Broker that does not answer is the one that the rollout has replaced.
   Leaver leaver_;
   Choice choice_;
   std::optional<Step> disruption_;  // at the end of all steps

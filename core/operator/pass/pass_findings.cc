@@ -14,6 +14,8 @@ namespace rq::op {
 namespace {
 
 constexpr std::size_t kNamedMax = 5;  // Pods in a message
+constexpr const char* kTaintAdvice =
+    ". Once the Node is off, the taint node.kubernetes.io/out-of-service=nodeshutdown:NoExecute frees the Pod and the volume";
 
 // Without the name that the Pod would have had, which is another one each time.
 std::string_view cause_of(std::string_view refusal) {
@@ -30,9 +32,9 @@ Condition Pass::availability() const {
     if (pod.ready) continue;
     if (placement_->is_lost(pod)) {
       unready.push_back(fmt::format(
-          "{}: its Node {}{}is gone or not ready: bring it back, or move its volume to another Node. As a last resort, "
+          "{}: its Node {}{}is gone or not ready: bring it back, or move its volume to another Node{}. As a last resort, "
           "delete PVC data-{} and the Pod, which loses the messages on it",
-          pod.name, pod.node, pod.node.empty() ? "" : " ", pod.name));
+          pod.name, pod.node, pod.node.empty() ? "" : " ", pod.node.empty() ? "" : kTaintAdvice, pod.name));
     } else {
       unready.push_back(fmt::format("{}: {}", pod.name, trouble_of(seen_, pod)));
     }
@@ -82,13 +84,19 @@ bool Pass::is_outdated() const {
   return std::ranges::any_of(seen_.brokers, [&](const Pod& pod) { return rules.is_outdated(pod); });
 }
 
+// A revision is outstanding, or the rollout of one has not ended well.
+bool Pass::is_rollout_due() const {
+  const bool is_open = kube::text_at(seen_.queue, {"status", "currentOperation", "kind"}).starts_with("Roll") &&
+                       api::operation_phase_of(seen_.queue) != OperationPhase::completed;
+  return is_open || is_outdated() || has_failed(rollout_operation().id) ||
+         kube::text_at(*set_, {"spec", "template", "metadata", "annotations", kRevisionAnnotation}) != blueprint_.revision;
+}
+
 // Every Broker is on the revision and says that it is ready. Only a kubelet has yet to notice.
 bool Pass::is_about_to_complete() const {
   const std::string leaving = rollout_rules().leaving;
   return !is_outdated() && is_exact_set(seen_.brokers, current_) && std::ranges::all_of(seen_.brokers, [&](const Pod& pod) {
-    const Answer* answer = seen_.answer(pod);
-    return pod.ready || pod.name == leaving ||
-           (!pod.sidecar_stuck && answer != nullptr && answer->health && answer->health->reason.empty());
+    return pod.ready || pod.name == leaving || says_it_is_ready(seen_, pod);
   });
 }
 

@@ -20,7 +20,8 @@ void Pass::scale_up() {
                                 .phase = OperationPhase::waiting_for_ready,
                                 .target = target,
                                 .revision = blueprint_.revision,
-                                .message = report_.message};
+                                .message = report_.message,
+                                .broker = broker_name(blueprint_.queue, static_cast<std::uint32_t>(current_))};
 }
 
 // A Broker whose Node is gone is no reason to keep new Nodes without one.

@@ -18,10 +18,10 @@ std::string_view stored(const Json& queue, std::string_view condition, std::stri
   return {};
 }
 
-// The reason of the condition Ready is the phase, so its last transition is when the phase began.
-std::int64_t time_in_phase_ns(const Observation& seen, Phase phase) {
-  const auto since = parse_rfc3339(stored(seen.queue, "Ready", "lastTransitionTime"));
-  return since && stored(seen.queue, "Ready", "reason") == api::phase_name(phase) ? seen.wall.ns - *since * kSecond : 0;
+// The reason of `condition` is the phase, so its last transition is when the phase began.
+std::int64_t time_in_phase_ns(const Observation& seen, Phase phase, std::string_view condition = "Ready") {
+  const auto since = parse_rfc3339(stored(seen.queue, condition, "lastTransitionTime"));
+  return since && stored(seen.queue, condition, "reason") == api::phase_name(phase) ? seen.wall.ns - *since * kSecond : 0;
 }
 
 }  // namespace
@@ -83,16 +83,18 @@ std::optional<Stall> Pass::lasting_wait() const {
   const auto waits_long = [this](const Pod* pod) {
     return pod != nullptr && pod->unready_since && seen_.wall.ns - pod->unready_since->ns >= kPatienceNs;
   };
+  // A scale-down by the count of Nodes may come from the loss of one, and then nobody wants it to go on.
+  std::string advice = fmt::format("Uncordon a Node, or give one the label {}", blueprint_.spec.node_selector);
+  if (blueprint_.spec.max_brokers > desired_)
+    advice += fmt::format(". Only if you want fewer Brokers, first set {} to {}", kCountSetting, desired_);
   if (const Pod* displaced = placement_->displaced(); waits_long(displaced))
     return Stall{"BrokerUnavailable",
-                 fmt::format("{} has no Node and delivers nothing, while a leaving Broker runs on one that it could use. Set "
-                             "spec.maxBrokers to {}, then uncordon a Node or give one the label {}",
-                             displaced->name, desired_, blueprint_.spec.node_selector)};
+                 fmt::format("{} has no Node and delivers nothing, while a leaving Broker runs on one that it could use. {}",
+                             displaced->name, advice)};
   if (const Pod* rival = placement_->rival(); waits_long(rival))
     return Stall{"LeavingBrokerNeedsNode",
-                 fmt::format("{} has no Node and would take that of another Broker, so evictions and rollouts wait. Set "
-                             "spec.maxBrokers to {}, then uncordon a Node or give one the label {}",
-                             rival->name, desired_, blueprint_.spec.node_selector)};
+                 fmt::format("{} has no Node and would take that of another Broker, so evictions and rollouts wait. {}",
+                             rival->name, advice)};
   const std::string maintained = maintained_broker();
   for (const Pod& pod : seen_.brokers) {
     const Answer* answer = seen_.answer(pod);
@@ -107,18 +109,22 @@ std::optional<Stall> Pass::lasting_wait() const {
     if (pod.name != maintained && placement_->is_stranded(pod) && !placement_->is_lost(pod) && pod.name == leaver_.name)
       return Stall{"BrokerUnavailable",
                    fmt::format("{} cannot start and deliver its messages until the Node of its volume is schedulable and has the "
-                               "label {}. The scale-down then goes on if spec.maxBrokers is {}",
-                               pod.name, blueprint_.spec.node_selector, desired_)};
+                               "label {}. The scale-down then goes on if {} is {}",
+                               pod.name, blueprint_.spec.node_selector, kCountSetting, desired_)};
     const bool lasts = is_broken(seen_, pod) || placement_->is_lost(pod) || (answer != nullptr && answer->ailing);
     if (lasts && !pod.ready && pod.name != maintained && waits_long(&pod))
       return Stall{"BrokerUnavailable", availability().message};
   }
   const Phase phase = *report_.phase;
   if (waits_for_front_ && time_in_phase_ns(seen_, phase) >= kPatienceNs) return Stall{"NoProgress", report_.message};
+  const std::int64_t timeout_ns = blueprint_.spec.rollout.timeout_seconds * kSecond;
+  if (awaits_replacement_ && time_in_phase_ns(seen_, Phase::preflight, "Upgradeable") >= timeout_ns)
+    return Stall{"NoProgress", report_.message};
   const bool has_no_deadline = phase == Phase::preflight || phase == Phase::scaling || phase == Phase::storage_resizing ||
+                               (phase == Phase::rolling && !report_.operation) ||
                                (phase == Phase::draining && choice_.outcome == Outcome::waiting);
   if (!has_no_deadline && phase != Phase::reconcile_error) return std::nullopt;
-  const std::int64_t limit_ns = has_no_deadline ? blueprint_.spec.rollout.timeout_seconds * kSecond : kPatienceNs;
+  const std::int64_t limit_ns = has_no_deadline ? timeout_ns : kPatienceNs;
   return time_in_phase_ns(seen_, phase) >= limit_ns ? std::optional(Stall{"NoProgress", report_.message}) : std::nullopt;
 }
 

@@ -10,6 +10,7 @@
 #include "core/operator/objects/live.h"
 #include "core/operator/objects/pod_settings.h"
 #include "core/operator/objects/validation.h"
+#include "core/operator/pass/degradation.h"
 #include "core/operator/pass/front_rollout.h"
 #include "core/operator/pass/node_guard.h"
 #include "core/operator/pass/pass.h"
@@ -24,6 +25,13 @@ namespace {
 std::string_view rival_in(const Placement& placement) {
   const Pod* rival = placement.rival();
   return rival == nullptr ? std::string_view() : rival->name;
+}
+
+// A controller may add its class when a Service is created. Kubernetes refuses an apply that would remove it.
+void keep_balancer_class(const Json& live, Object& wanted) {
+  const Json* given = kube::find(live, {"spec", "loadBalancerClass"});
+  Json& spec = wanted.at("spec");
+  if (given != nullptr && kube::text_at(spec, {"type"}) == "LoadBalancer") spec.as_object().emplace("loadBalancerClass", *given);
 }
 
 std::optional<Condition> definitions_condition(const Observation& seen) {
@@ -43,10 +51,11 @@ std::optional<Condition> definitions_condition(const Observation& seen) {
 void Pass::add(std::vector<Step> steps) { std::ranges::move(steps, std::back_inserter(plan_.steps)); }
 
 void Pass::apply(const kube::Resource& resource, Object wanted) {
-  sign(wanted);
-  const std::string_view name = from_json(wanted.at("metadata").at("name").get_string());
+  const std::string name(from_json(wanted.at("metadata").at("name").get_string()));
   const Json* live = seen_.object(resource, name);
-  const ObjectKey key{resource.plural, std::string(name)};
+  if (live != nullptr && resource == kServices) keep_balancer_class(*live, wanted);
+  sign(wanted);
+  const ObjectKey key{resource.plural, name};
   if (live == nullptr && !seen_.looked_up.contains(key)) plan_.unseen.emplace_back(resource, key.second);
   if (live != nullptr && !is_own(*live, blueprint_.queue)) foreign_.push_back(fmt::format("{}/{}", key.first, name));
   if (live != nullptr && seen_.admitted != nullptr)
@@ -274,6 +283,9 @@ Plan Pass::conclude() {
   if (auto leaving = scaling_down(seen_, leaver_, only_scale_down_remains()); leaving && report_.phase)
     report_.conditions.push_back(std::move(*leaving));
   if (report_.phase == Phase::draining && !is_outdated()) note_spared();
+  if (report_.phase) report_.conditions.push_back(secrets_observed(seen_));
+  report_.degradation = degradation_of(seen_, *placement_, current_, maintained_broker());
+  plan_.down = down_brokers(seen_, *placement_, current_);
   note_refusals();
   note_stalls();
   warn_of_memory();

@@ -120,9 +120,8 @@ std::optional<Hazard> Placement::node_hazard(const Pod& pod) const {
     if (is_eligible(node) && has_volume(desired_) && reaches(desired_, node, false))
       return Hazard{
           Hazard::kNode,
-          message +
-              fmt::format(". To scale down, lower spec.maxBrokers, and unlabel Node {} of the highest Broker once that has gone",
-                          name)};
+          message + fmt::format(". To scale down, lower {}, and unlabel Node {} of the highest Broker once that has gone",
+                                kCountSetting, name)};
   return Hazard{Hazard::kNode, std::move(message)};
 }
 

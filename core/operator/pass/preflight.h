@@ -34,6 +34,7 @@ struct BrokersVerdict : Verdict {
   std::vector<const Pod*> unreachable;  // Pods that did not answer
 };
 BrokersVerdict judge_brokers(const Blueprint& blueprint, const Observation& seen, std::string_view skipped);
+std::string silence_of(const Observation& seen, const Pod& pod);  // for people: that it has not answered, and why
 
 struct VolumesVerdict : Verdict {
   std::vector<std::string> orphans;  // claims of Brokers beyond the target

@@ -9,7 +9,9 @@
 #include "core/operator/objects/config_text.h"
 #include "core/operator/objects/fingerprint.h"
 #include "core/operator/objects/live.h"
+#include "core/operator/objects/networks.h"
 #include "core/operator/objects/validation.h"
+#include "core/operator/pass/degradation.h"
 #include "core/operator/pass/pass.h"
 #include "core/operator/pass/secrets.h"
 
@@ -39,6 +41,7 @@ Pass::Pass(const Observation& seen)
   blueprint_.name_space = kube::text_at(seen.queue, {"metadata", "namespace"});
   blueprint_.uid = kube::uid_of(seen.queue);
   blueprint_.spec = read_spec(seen.queue);
+  clear_host_bits(blueprint_.spec);
   blueprint_.image = blueprint_.spec.target_image();
   blueprint_.topics = topics_.emplace(seen, blueprint_.spec).text();
   floor_ = level_.emplace(seen, set_, blueprint_.spec.feature_level).floor();
@@ -66,6 +69,7 @@ Plan Pass::run() {
   const auto secrets = look_at_secrets(seen_, blueprint_.spec);
   if (!secrets) return fail(secrets.error());
   if (secrets->step) return {.steps = {*secrets->step}, .status = {}, .events = {}, .again_ns = 0};
+  blueprint_.proxy_has_ca = secrets->proxy_has_ca;
   complete_blueprint(secrets->revision);
   if (!keep_topology()) return stop_at_decommission();
 
@@ -109,7 +113,7 @@ std::string Pass::defect_of_queue() const {
   if (!seen_.whole_cluster && spec.min_brokers != spec.max_brokers)
     return fmt::format(
         "spec.minBrokers is {} and spec.maxBrokers {}: they must be equal, since this operator cannot count Nodes: "
-        "it runs with --cluster-read=false",
+        "it runs with --cluster-read=false. The chart's queue.replicas sets both",
         spec.min_brokers, spec.max_brokers);
   return seen_.claims.empty() && seen_.unlabelled_claims.empty() ? defect_of_reserve(spec) : std::string();
 }
@@ -161,6 +165,7 @@ Plan Pass::fail(const std::string& why, std::string_view stall) {
   foreign_.clear();
   needs_fresh_ = false;
   choice_ = {};
+  awaits_replacement_ = false;
   judge_leaver();
   if (!stall.empty()) report_.stall = Stall{std::string(stall), why};
   put_back_all_but({}, leaver_.kept_drained());
@@ -196,7 +201,8 @@ Plan Pass::pause() {
 bool Pass::is_own_drain_unknown() const {
   const std::string_view name = kube::text_at(seen_.queue, {"status", "currentOperation", "currentBroker"});
   const auto pod = std::ranges::find(seen_.brokers, name, &Pod::name);
-  if (name == maintained_broker()) return false;
+  const bool adds = kube::text_at(seen_.queue, {"status", "currentOperation", "kind"}) == "ScaleUp";
+  if (adds || name == maintained_broker()) return false;
   if (pod == seen_.brokers.end() || is_stuck(seen_, *pod) || seen_.lost_nodes.contains(pod->node)) return false;
   const Answer* answer = seen_.answer(*pod);
   return answer == nullptr || !answer->drain;
@@ -229,7 +235,12 @@ Plan Pass::stop_at_brokers(const BrokersVerdict& brokers) {
     scale_down();
     judge_leaver();
   }
-  if (!report_.phase) return stop_at_preflight(brokers);
+  if (!report_.phase) {
+    const std::string replaced = replaced_broker(seen_);
+    awaits_replacement_ = brokers.gate == Verdict::Gate::pending && !replaced.empty() &&
+                          std::ranges::all_of(brokers.unreachable, [&](const Pod* pod) { return pod->name == replaced; });
+    return stop_at_preflight(brokers);
+  }
   report_.conditions.push_back(availability());
   return stop(*report_.phase, report_.message);
 }
@@ -243,9 +254,17 @@ Plan Pass::stop_at_preflight(const Verdict& verdict) {
   report_.conditions.push_back(availability());
   std::string message = verdict.message;
   if (const std::string claim = claim_without_class(seen_); !claim.empty()) message += "; " + claim;
-  if (current_ > 0 && maintained_broker().empty()) {
+  const bool may_roll = current_ > 0 && maintained_broker().empty();
+  if (may_roll && !blocked && !is_rollout_due()) {
+    close_ended_operation();
+  } else if (may_roll) {
     Operation operation = preflight_operation();
     operation.phase = blocked ? OperationPhase::blocked : OperationPhase::preflight;
+    operation.broker = replaced_broker(seen_);
+    if (awaits_replacement_) {
+      phase = Phase::rolling;
+      await_replacement(operation, message);
+    }
     operation.message = message;
     // An image that never serves fails in its time as well; a Broker whose Node is gone waits for the Node.
     const bool stuck = std::ranges::any_of(seen_.brokers, [&](const Pod& pod) {
@@ -265,6 +284,22 @@ Plan Pass::stop_at_preflight(const Verdict& verdict) {
     report_.operation = std::move(operation);
   }
   return stop(phase, std::move(message));
+}
+
+void Pass::await_replacement(Operation& operation, std::string& message) const {
+  operation.phase = OperationPhase::waiting_for_ready;
+  for (std::uint32_t ordinal = 0; ordinal < current_; ++ordinal)
+    if (broker_name(blueprint_.queue, ordinal) == operation.broker && starts_as_planned(seen_, *placement_, ordinal))
+      message = fmt::format("waiting for {} to start again", operation.broker);
+}
+
+// The record of a maintenance that is over must not count for the next one, which could then skip its wait and its drain.
+void Pass::close_ended_operation() {
+  const std::string_view kind = kube::text_at(seen_.queue, {"status", "currentOperation", "kind"});
+  if (kind != "Maintenance" && (kind != "ScaleDown" || current_ > desired_)) return;
+  report_.operation = rollout_operation();
+  report_.operation->phase = OperationPhase::completed;
+  report_.operation->message = "all Brokers are on the desired revision";
 }
 
 Plan Pass::stop_at_volumes() {
@@ -338,8 +373,14 @@ void Pass::roll_out() {
   if (choice_.act) replace(*choice_.target);
   operation.phase = phase_of(choice_.outcome);
   operation.message = choice_.message;
-  if (choice_.target != nullptr) operation.broker = choice_.target->name;
-  report_.operation = std::move(operation);
+  operation.broker = choice_.target != nullptr ? choice_.target->name : done ? std::string() : replaced_broker(seen_);
+  // A Broker that is only on its way out or back reopens no rollout, or the silence in between would count as a part of it.
+  const bool ails = std::ranges::any_of(seen_.brokers, [&](const Pod& pod) {
+    return !pod.ready && !pod.terminating && pod.name != leaver_.name && !says_it_is_ready(seen_, pod);
+  });
+  const bool rests = api::operation_phase_of(seen_.queue) == OperationPhase::completed &&
+                     kube::text_at(seen_.queue, {"status", "currentOperation", "id"}) == operation.id;
+  if (done || ails || !rests || is_outdated()) report_.operation = std::move(operation);
   switch (choice_.outcome) {
     case Outcome::completed:
       report_.phase = current_ < desired_ ? Phase::scaling : current_ > desired_ ? Phase::draining : Phase::ready;

@@ -68,9 +68,9 @@ std::string doubt_about(const Observation& seen, const std::vector<std::string>&
   }
   if (doubtful.empty()) return {};
   return fmt::format(
-      "no Broker reads {}, which may hold messages. To deliver them, raise spec.maxBrokers to at least {} and label as many "
+      "no Broker reads {}, which may hold messages. To deliver them, raise {} to at least {} and label as many "
       "Nodes. If there are none, annotate the PVC with {}=true",
-      fmt::join(doubtful, ", "), needed, kEmptiedAnnotation);
+      fmt::join(doubtful, ", "), kCountSetting, needed, kEmptiedAnnotation);
 }
 
 Condition orphans_condition(const Observation& seen, const std::vector<std::string>& orphans) {

@@ -171,6 +171,11 @@ bool is_broken(const Observation& seen, const Pod& pod) {
          !seen.lost_nodes.contains(pod.node);
 }
 
+bool says_it_is_ready(const Observation& seen, const Pod& pod) {
+  const Answer* answer = seen.answer(pod);
+  return !pod.sidecar_stuck && answer != nullptr && answer->health && answer->health->reason.empty();
+}
+
 bool cannot_deliver(const Observation& seen, const Pod& pod) {
   const Answer* answer = seen.answer(pod);
   return answer != nullptr && answer->health && !answer->health->delivers;

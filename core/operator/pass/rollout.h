@@ -61,6 +61,8 @@ bool is_exact_set(const std::vector<Pod>& brokers, std::int64_t n);
 bool is_stuck(const Observation& seen, const Pod& pod);
 // It does not serve, and will not by itself.
 bool is_broken(const Observation& seen, const Pod& pod);
+// Only a kubelet has yet to notice that.
+bool says_it_is_ready(const Observation& seen, const Pod& pod);
 // It runs without the Console's fences, so it delivers nothing and changes no Topic or Channel.
 bool cannot_deliver(const Observation& seen, const Pod& pod);
 // It is drained or frozen, whatever its Pod's readiness says so far.

@@ -5,6 +5,7 @@
 #include <span>
 #include <utility>
 
+#include "core/api/conditions.h"
 #include "core/base/base64.h"
 #include "core/base/check.h"
 #include "core/base/fingerprint.h"
@@ -100,13 +101,13 @@ std::string revision_of(const Json& secret, const Spec& spec, std::span<const st
 }
 
 // The proxy runs on every Node, and a kubelet may read the whole of any Secret that one of its Pods mounts. So even the CA comes
-// from the proxy's own Secret.
+// from the proxy's own Secret, if from any.
 std::string defect_of_proxy_secret(const Observation& seen, const std::string& name, const Json& of_brokers) {
   if (name.empty()) return {};
   const Json* secret = seen.object(kSecrets, name);
   const std::string subject = fmt::format("Secret {} of spec.proxyTlsSecretName", name);
   if (secret == nullptr) return subject + " does not exist";
-  for (const char* key : {"tls.crt", "tls.key", "ca.crt"})
+  for (const char* key : {"tls.crt", "tls.key"})
     if (token_of(*secret, key).empty()) return subject + " has no " + key;
   if (token_of(*secret, "tls.key") != token_of(of_brokers, "tls.key")) return {};
   return subject + " has the Brokers' private key: the proxy needs its own, because it runs on every Node";
@@ -119,6 +120,13 @@ std::vector<std::string> named_secrets(const Json& queue) {
   for (const char* field : {"clientTlsSecretName", "proxyTlsSecretName", "usersSecretName"})
     out.emplace_back(kube::text_at(queue, {"spec", field}));
   return out;
+}
+
+Condition secrets_observed(const Observation& seen) {
+  api::SecretVersions versions;
+  for (const std::string& name : named_secrets(seen.queue))
+    if (const Json* secret = seen.object(kSecrets, name)) versions[name] = kube::version_of(*secret);
+  return {api::kSecretsObserved, true, "Versions", api::versions_text(versions)};
 }
 
 tl::expected<Tokens, std::string> read_tokens(const Json& secret) {
@@ -194,6 +202,8 @@ tl::expected<Secrets, std::string> look_at_secrets(const Observation& seen, cons
   if (std::string defect = defect_of_proxy_secret(seen, spec.proxy_tls_secret, *tls); !defect.empty())
     return tl::unexpected(std::move(defect));
   out.revision += ":" + revision_of(*tls, spec, kTlsKeys);
+  if (const Json* of_proxy = seen.object(kSecrets, spec.proxy_tls_secret))
+    out.proxy_has_ca = !token_of(*of_proxy, "ca.crt").empty();
   return out;
 }
 

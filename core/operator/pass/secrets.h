@@ -10,6 +10,7 @@
 #include "core/operator/objects/blueprint.h"
 #include "core/operator/objects/observation.h"
 #include "core/operator/objects/plan.h"
+#include "core/operator/objects/report.h"
 #include "core/operator/schema/spec.h"
 
 namespace rq::op {
@@ -17,8 +18,10 @@ namespace rq::op {
 struct Secrets {
   std::string revision;      // of all that is mounted
   std::optional<Step> step;  // has to be done first: the Secret is missing, or lacks a token
+  bool proxy_has_ca = false;
 };
 std::vector<std::string> named_secrets(const Json& queue);  // A name is empty if its field is not set.
+Condition secrets_observed(const Observation& seen);
 // The failure says which Secret has what wrong.
 tl::expected<Secrets, std::string> look_at_secrets(const Observation& seen, const Spec& spec);
 

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/api/conditions.h"
 #include "core/base/base64.h"
 #include "core/base/check.h"
 #include "core/base/crc32c.h"
@@ -13,7 +14,8 @@
 namespace rq::op {
 namespace {
 
-constexpr std::string_view kUsersApplied = "UsersApplied", kUsersUnguarded = "UsersUnguarded";
+using api::kUsersApplied;
+constexpr std::string_view kUsersUnguarded = "UsersUnguarded";
 
 }  // namespace
 

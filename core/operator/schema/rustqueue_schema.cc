@@ -187,8 +187,8 @@ constexpr Field kSpec[] = {
      .members = parts::kClientTls},
     {.name = "proxyTlsSecretName",
      .type = Type::text,
-     .about = "A Secret with the proxy's own tls.crt and tls.key, and the Brokers' CA in ca.crt. With it, the proxy can move "
-              "producers that use TLS.",
+     .about = "A Secret with the proxy's own tls.crt and tls.key. With it, the proxy can move producers that use TLS. "
+              "It trusts the Brokers by an optional ca.crt there, and by the system's store.",
      .limits = {.nullable = true}},
     {.name = "usersSecretName",
      .type = Type::text,
@@ -298,6 +298,7 @@ constexpr Column kColumns[] = {
     {"Desired", "integer", ".status.desiredBrokers", "Brokers that there should be."},
     {"Ready", "integer", ".status.readyBrokers", "Brokers that are ready."},
     {"Age", "date", ".metadata.creationTimestamp", "Since when it exists."},
+    {"Message", "string", ".status.message", "The phase for people, with what to do about it."},
 };
 
 }  // namespace

@@ -225,6 +225,11 @@ inline constexpr Field kExternalAccess[] = {
      .about = "Annotations of the Brokers' Services. {ordinal} in a value is replaced.",
      .preset = "{}"},
     {.name = "lookupAnnotations", .type = Type::map, .about = "Annotations of the Service NAME-ext-lookup.", .preset = "{}"},
+    {.name = "lookupNodePort",
+     .type = Type::int32,
+     .about = "The node port of NAME-ext-lookup; 0 lets Kubernetes choose one.",
+     .preset = "0",
+     .limits = {.least = 0, .most = 65535}},
     {.name = "sourceRanges",
      .type = Type::list,
      .about =

@@ -48,7 +48,7 @@ inline constexpr Field kOperation[] = {
     {.name = "previousImage", .type = Type::text, .about = "What Brokers ran before.", .limits = {.nullable = true}},
     {.name = "currentBroker",
      .type = Type::text,
-     .about = "The Broker that is being drained, replaced or maintained.",
+     .about = "The Broker that is being drained, replaced or maintained, or the first one that is being added.",
      .limits = {.nullable = true}},
 };
 inline constexpr Field kStatus[] = {

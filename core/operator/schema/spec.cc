@@ -104,7 +104,8 @@ void read_network(Spec& out, const Members& from) {
                   .annotations = external["annotations"].object(),
                   .lookup_annotations = external["lookupAnnotations"].object(),
                   .ranges = external["sourceRanges"].list(),
-                  .balancer_class = external["loadBalancerClass"].text()};
+                  .balancer_class = external["loadBalancerClass"].text(),
+                  .lookup_node_port = external["lookupNodePort"].number()};
   out.has_policies = policy["enabled"].flag();
   out.more_peers = policy["extraFrom"].list();
   out.family_policy = from["ipFamilyPolicy"].text();

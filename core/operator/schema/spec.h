@@ -67,6 +67,7 @@ struct Spec {
     boost::json::object annotations, lookup_annotations;
     boost::json::array ranges;
     std::string balancer_class;
+    std::int64_t lookup_node_port = 0;  // 0: Kubernetes chooses it
   } external;
 
   bool has_policies = true;
