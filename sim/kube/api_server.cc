@@ -84,6 +84,12 @@ class ApiServer::Shard final : public io::Shard {
 
   bool chance(std::uint32_t rate) { return rate > 0 && owner_.random_.chance(rate); }
 
+  bool loses(std::uint32_t rate, http::ExchangeId id) {
+    if (!chance(rate)) return false;
+    if (owner_.on_loss) owner_.on_loss(server_.request(id).header("User-Agent"));
+    return true;
+  }
+
   void take(const http::Arrived& arrived, Now now) {
     using What = http::Arrived::What;
     if (arrived.what == What::head) server_.take_body(arrived.id, kBodyBytesMax);
@@ -97,10 +103,10 @@ class ApiServer::Shard final : public io::Shard {
   void serve(http::ExchangeId id, Now now) {
     const ApiFaults& rates = owner_.faults;
     ++owner_.requests_;
-    if (chance(rates.lose_request)) return server_.cut(id);
+    if (loses(rates.lose_request, id)) return server_.cut(id);
     http::Response response;
-    const bool failing = chance(rates.fail);
-    if (chance(rates.throttle)) {
+    const bool failing = loses(rates.fail, id);
+    if (loses(rates.throttle, id)) {
       response = response_of(refusal(429, "TooManyRequests", "Too many requests, please try again later."));
       response.headers.add("Retry-After", "1");
     } else if (failing && chance(512)) {
@@ -111,7 +117,7 @@ class ApiServer::Shard final : public io::Shard {
       response = response_of(failing ? refusal(504, "Timeout", "Timeout: request did not complete within the allotted timeout")
                                      : outcome);
     }
-    const Fate fate = chance(rates.lose_answer) ? Fate::lost : chance(rates.cut_answer) ? Fate::cut : Fate::whole;
+    const Fate fate = loses(rates.lose_answer, id) ? Fate::lost : loses(rates.cut_answer, id) ? Fate::cut : Fate::whole;
     if (server_.request(id).method != "GET" && chance(rates.overtaken))
       return late_.push_back({Instant::never(), id, std::move(response), fate, owner_.store_.version()});
     if (!chance(rates.late)) return give(id, std::move(response), fate);
@@ -165,7 +171,7 @@ class ApiServer::Shard final : public io::Shard {
     if (request.method == "GET" && !place.name.empty())
       return asked->parameter("resourceVersion") == "0" ? store.get_at(store.version() - stale_by(), place) : store.get(place);
     if (request.method == "GET") {
-      const bool forgets = chance(owner_.faults.forget);
+      const bool forgets = loses(owner_.faults.forget, id);
       if (asked->parameter("watch") != "true") return list(store, *asked, forgets, stale_by());
       watches_.emplace_back(id, std::move(*asked), store, forgets, now, owner_.bookmark_ns);
       server_.begin_answer(id, json_head(200), std::nullopt);
@@ -190,7 +196,7 @@ class ApiServer::Shard final : public io::Shard {
     if (watch.notices(owner_.store_)) watch.wait(now.mono + draw(owner_.faults.lag_ns_max));
     while (auto text = watch.next(owner_.store_, now)) {
       server_.send(watch.id, bytes_of(*text));
-      if (chance(owner_.faults.end_watch)) {
+      if (loses(owner_.faults.end_watch, watch.id)) {
         server_.cut(watch.id);
         return false;
       }

@@ -44,6 +44,8 @@ class ApiServer {
 
   // Just before a request is answered: who asks (its User-Agent), how, for what, and with which body.
   std::function<void(std::string_view agent, std::string_view method, const ApiRequest& asked, const kube::Json& body)> on_ask;
+  // When a fault takes a request, its answer or a watch from the client with this User-Agent.
+  std::function<void(std::string_view agent)> on_loss;
   ApiFaults faults;
   // That requests have to show; empty: none. Who shows it may do everything, and say by Impersonate-User whose rights he wants.
   // The token of a ServiceAccount is its name (rights.h). Requests that are passed on to Pods are everybody's.

@@ -6,7 +6,7 @@
 //     for as long. That includes a Broker that is full, in maintenance or leaving, and a consumer outside the cluster.
 //
 // These are all the outages beyond the troubled part itself. docs/operations/kubernetes.md lists the same under "Faults".
-//  - A publish that meets a Broker's crash, or the onset of another fault, fails.
+//  - A publish that meets a Broker's crash, or the onset of another fault, fails. A hang sets in when it holds a write.
 //  - A proxy that is replaced ends its connections.
 //  - A Broker delivers nothing during its turn in a rollout.
 //  - A drain outlasts its reason while the control plane is down.

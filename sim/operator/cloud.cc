@@ -52,6 +52,7 @@ class Cloud final : public Part {
   void close_for_a_while(Random& draws) {
     if (std::exchange(closed_, true)) return;
     const std::uint64_t how = draws.below(3);
+    const std::string certificate(kube::text_at(*site_.queue(), {"spec", "clientTlsSecretName"}));
     site_.patch(how == 0 ? R"({"externalAccess":{"type":"NodePort"}})" : R"({"externalAccess":{"enabled":false}})");
     if (how == 0) refuse_for(kWhileNs + 20 * kSecond);
     if (how == 1) {
@@ -59,9 +60,10 @@ class Cloud final : public Part {
       site_.trouble(troubled::kSpec, kWhileNs);
     }
     site_.disturb(kWhileNs + kSecond);
-    site_.world().at(kWhileNs, [this] {
+    site_.world().at(kWhileNs, [this, certificate] {
       closed_ = false;
-      site_.patch(R"({"clientTlsSecretName":null})");
+      site_.patch(certificate.empty() ? R"({"clientTlsSecretName":null})"
+                                      : fmt::format(R"({{"clientTlsSecretName":"{}"}})", certificate));
       open();
     });
   }

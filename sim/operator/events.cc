@@ -50,8 +50,7 @@ bool change_spec(Site& site, Random& draws) {
       site.gigabytes += static_cast<std::int64_t>(draws.below(3));
       return ask_for_size(site);
     case 13:
-      return site.patch(
-          fmt::format(R"({{"maxBrokers":{}}})", draws.between(static_cast<std::uint64_t>(site.plan().min_brokers), 5)));
+      return site.limit_brokers(static_cast<std::int64_t>(draws.between(static_cast<std::uint64_t>(site.plan().min_brokers), 5)));
     case 14:
       return site.patch(fmt::format(R"({{"rollout":{{"requireCanaryApproval":true,"restartNonce":"{}"}}}})", number));
     default:
@@ -85,8 +84,9 @@ bool touch_child(Site& site, Random& draws) {
   return site.k8s().store().version() != before;
 }
 
-// As the manual says for local volumes, a scale-down takes the label from the Node of the highest ordinal.
+// Where Nodes are counted, a scale-down takes the label from the Node of the highest ordinal.
 bool scale(Site& site, Random& draws) {
+  if (site.plan().fixed != 0) return site.limit_brokers(std::max<std::int64_t>(site.wanted() + (draws.chance(400) ? 1 : -1), 1));
   const auto spare = std::ranges::find_if(site.nodes(), [&](const std::string& node) { return !site.eligible(node); });
   if (spare != site.nodes().end() && draws.chance(400)) return site.label_node(*spare, true);
   const auto pods = site.pods("broker");

@@ -18,59 +18,13 @@ namespace {
 
 using cluster::Held;
 
-// The certificates of the Brokers and of the proxies. A Secret holds the number of an entry in `issued_`, and each Pod has the
-// entry that its mounted file names.
-class TlsSecrets {
- public:
-  explicit TlsSecrets(Site& site) : site_(site) {}
-
-  void install() {
-    for (const char* secret : {"broker-tls", "proxy-tls"}) {
-      site_.create(
-          "Secret",
-          fmt::format(R"({{"metadata":{{"name":"{0}"}},"stringData":{{"tls.crt":"0","tls.key":"{0}","ca.crt":"ca"}}}})", secret));
-    }
-    site_.patch(R"({"clientTlsSecretName":"broker-tls","proxyTlsSecretName":"proxy-tls"})");
-    site_.on_start.emplace_back([this](const std::string&, ProgramProcess& process) { load(process.process()); });
-    reload();
-  }
-
-  void replace(std::string_view component, const TlsFiles& files) {
-    issued_.push_back(files);
-    site_.merge("Secret", fmt::format("{}-tls", component),
-                fmt::format(R"({{"stringData":{{"tls.crt":"{}"}}}})", issued_.size() - 1));
-    site_.disturb((site_.plan().secret_lag_s + 15) * kSecond);
-  }
-  const TlsFiles& first() const { return issued_.front(); }
-
- private:
-  void load(Process& process) {
-    constexpr std::string_view kFile = "/run/tls/rustqueue/tls.crt";
-    if (process.disk().exists(kFile)) process.tls = issued_.at(std::stoul(process.disk().content(kFile)));
-  }
-
-  void reload() {
-    for (const std::string_view component : {"broker", "proxy"})
-      for (const Object& pod : site_.pods(component))
-        if (ProgramProcess* process = site_.k8s().process(kube::name_of(*pod))) load(process->process());
-    site_.world().at(10 * kSecond, [this] { reload(); });
-  }
-
-  Site& site_;
-  std::vector<TlsFiles> issued_{TlsFiles{cluster::good_certificate()}};
-};
-
 class JointTrial final : public cluster::DiagnosisTrial {
  public:
   explicit JointTrial(Site& site)
-      : DiagnosisTrial(site.world(), static_cast<Held>(site.plan().held)),
-        site_(site),
-        runbook_(site),
-        secrets_(site),
-        shell_(site, "on-call") {}
+      : DiagnosisTrial(site.world(), static_cast<Held>(site.plan().held)), site_(site), runbook_(site), shell_(site, "on-call") {}
 
   void go() {
-    if (cluster::concerns_certificates(fault_)) secrets_.install();
+    if (cluster::concerns_certificates(fault_)) site_.tls.install();
     if (cluster::leaks_into_brokers(fault_))
       site_.patch(fmt::format(R"({{"brokerConfig":{{"limits.max_connections":{}}}}})", cluster::kLeakConnectionsMax));
     if (fault_ == Held::leak_at_proxy)
@@ -118,7 +72,7 @@ class JointTrial final : public cluster::DiagnosisTrial {
 
   void begin_fault() override {
     if (cluster::concerns_certificates(fault_)) {
-      TlsFiles files = secrets_.first();
+      TlsFiles files = site_.tls.good();
       spoil_tls(fault_, files, site_.k8s().now().wall);
       return replace_certificate(files);
     }
@@ -163,7 +117,7 @@ class JointTrial final : public cluster::DiagnosisTrial {
 
   // A new certificate of the Brokers causes a rollout.
   void replace_certificate(const TlsFiles& files) {
-    secrets_.replace(fault_ >= Held::proxy_certificate_expires ? "proxy" : "broker", files);
+    site_.tls.replace(fault_ >= Held::proxy_certificate_expires ? "proxy" : "broker", files);
     settle();
   }
 
@@ -182,7 +136,7 @@ class JointTrial final : public cluster::DiagnosisTrial {
   }
 
   void end_fault() override {
-    if (cluster::concerns_certificates(fault_)) return replace_certificate(secrets_.first());
+    if (cluster::concerns_certificates(fault_)) return replace_certificate(site_.tls.good());
     SimDisk& volume = *site_.k8s().disk("data-" + broker_);
     volume.claims_full = false;
     volume.faults.stall = 0;
@@ -202,7 +156,6 @@ class JointTrial final : public cluster::DiagnosisTrial {
 
   Site& site_;
   Runbook runbook_;
-  TlsSecrets secrets_;
   CtlShell shell_;
   const cluster::Credentials plain_{}, with_tls_{.tls = true};
   std::string broker_, proxy_;  // the Pods that the fault hits

@@ -1,5 +1,6 @@
 // A node pool's surge upgrade: it adds a labelled Node, cordons an old one, evicts its Broker within the disruption budget, and
-// deletes it. No person helps, so the seed settles only if every Broker finds a Node again.
+// deletes it. The pool also deletes a Node that has died, and only later adds another. No person helps, so the seed settles only
+// if every Broker finds a Node again. With a fixed count, U3 of controls.cc forbids to empty a Broker meanwhile.
 #include <fmt/format.h>
 
 #include "sim/operator/part.h"
@@ -22,9 +23,37 @@ class NodePool final : public Part {
       site_.disturb(21 * kSecond);
       site_.world().at(static_cast<std::int64_t>(draws.below(20'000)) * kMillisecond, [this] { drain(); });
     });
+    site_.timetable().every("dead Nodes", site_.plan().reap_ms, [this](Random& draws) { replace_dead_node(draws); });
   }
 
  private:
+  void replace_dead_node(Random& draws) {
+    const std::string node = site_.nodes()[draws.below(site_.nodes().size())];
+    const auto deleted_ns = static_cast<std::int64_t>(draws.between(1, 90)) * kSecond;
+    const auto replaced_ns = deleted_ns + static_cast<std::int64_t>(draws.between(1, 120)) * kSecond;
+    if (!leaving_.empty() || site_.nodes().size() < 2 || site_.k8s().lost(node)) return;
+    leaving_ = node;
+    traffic_.stir();
+    site_.k8s().lose_node(node, Kubelet::Loss::power);
+    site_.disturb(replaced_ns + 10 * kSecond);
+    site_.world().at(deleted_ns, [this] { delete_dead_node(); });
+    site_.world().at(replaced_ns, [this] {
+      site_.add_node(fmt::format("fresh-{}", site_.next_nonce()));
+      site_.count(site_.plan().fixed != 0 ? "dead Nodes replaced at a fixed count" : "dead Nodes replaced among counted ones");
+      leaving_.clear();
+    });
+  }
+
+  // The Node may have come back meanwhile, and then its deletion is what ends its Pods.
+  void delete_dead_node() {
+    for (const Object& pod : site_.k8s().store().all(kind_named("Pod"))) {
+      if (node_of(*pod) != leaving_) continue;
+      site_.on_crash(std::string(kube::name_of(*pod)));
+      site_.on_strike(std::string(kube::name_of(*pod)));
+    }
+    site_.remove_node(leaving_);
+  }
+
   void drain() {
     site_.merge("Node", leaving_, R"({"spec":{"unschedulable":true}})");
     bool empty = !site_.k8s().lost(leaving_);

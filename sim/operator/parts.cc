@@ -28,6 +28,7 @@ MakePart api_outage;
 MakePart reinstall;
 MakePart rest_state;
 MakePart searches;
+MakePart secret_edits;
 MakePart shrink_drill;
 MakePart slips;
 MakePart spec_topics;
@@ -62,6 +63,7 @@ Parts make_parts(Site& site, Traffic& traffic) {
            reinstall,
            rest_state,
            searches,
+           secret_edits,
            shrink_drill,
            slips,
            spec_topics,

@@ -35,6 +35,10 @@ constexpr Plan::Key kOperatorKeys[] = {
     RQ_KEY(collide_ms),
     RQ_KEY(slip_ms),
     RQ_KEY(surge_ms),
+    RQ_KEY(reap_ms),
+    RQ_KEY(fixed),
+    RQ_KEY(renew_ms),
+    RQ_KEY(users),
     RQ_KEY(quiet_topic),
     RQ_KEY(shrink),
     RQ_KEY(linger),
@@ -157,6 +161,10 @@ Plan Plan::draw(const Random& random) {
   plan.collide_ms = draws.maybe("collide_ms", 1, 5'000, 20'000);
   plan.slip_ms = draws.maybe("slip_ms", 2, 20'000, 60'000);
   plan.surge_ms = draws.maybe("surge_ms", 5, 20'000, 60'000);
+  plan.reap_ms = draws.maybe("reap_ms", 5, 20'000, 90'000);
+  plan.fixed = draws.maybe("fixed", 3, 1, 1);
+  plan.renew_ms = draws.maybe("renew_ms", 2, 30'000, 100'000);
+  plan.users = draws.maybe("users", 2, 2, 4);
   plan.http_producers = draws.one_of("http_producers", {0, 1, 1});
   plan.channels = draws.one_of("channels", {1, 2, 2});
   plan.consumers = draws.one_of("consumers", {1, 1, 2});

@@ -40,9 +40,11 @@ struct Plan : WrittenPlan<Plan> {
   std::int64_t reinstall = 0;   // 1: the settled cluster is removed, and installed again at level 1 (reinstall.cc)
   std::int64_t declared = 0;    // 1: spec.topics, with floods and rewinds (spec_topics.cc); 2: a crash follows some rewinds
   std::int64_t keep_s = 0;      // how long one of those Topics keeps finished messages
-  std::int64_t quiesce_s = 0;   // spec.rollout.quiesceTimeoutSeconds
-  std::int64_t network = 0;     // 1: every Node can mount every volume
-  std::int64_t webhook = 0;     // bits: 1 mirror, 2 pull policy and requests, 4 sidecar, 8 in workloads too, 16 sidecar last
+  std::int64_t users = 0;      // The seed ends with users and certificates, and so many edits of their Secrets (secret_edits.cc).
+  std::int64_t fixed = 0;      // 1: minBrokers and maxBrokers are always equal, as with the chart's queue.replicas
+  std::int64_t quiesce_s = 0;  // spec.rollout.quiesceTimeoutSeconds
+  std::int64_t network = 0;    // 1: every Node can mount every volume
+  std::int64_t webhook = 0;    // bits: 1 mirror, 2 pull policy and requests, 4 sidecar, 8 in workloads too, 16 sidecar last
   std::int64_t collide_ms = 0;  // For so long, other objects have two of the queue's names.
 
   // Traffic.
@@ -78,6 +80,8 @@ struct Plan : WrittenPlan<Plan> {
   std::int64_t blunder_ms = 0;    // somebody gets something wrong (blunders.h)
   std::int64_t slip_ms = 0;       // somebody deletes a PVC, or asks for an impossible size or reserve
   std::int64_t surge_ms = 0;      // a node pool replaces a Node; only with `network`
+  std::int64_t reap_ms = 0;       // a cloud deletes a dead Node, and later adds another; only with `network`
+  std::int64_t renew_ms = 0;      // the Brokers and the proxy have certificates, and one is renewed, at times without its names
   std::int64_t node_ms = 0;       // a Node dies, freezes, comes back, gets or loses its label
   std::int64_t pod_ms = 0;        // a Pod is deleted or evicted by hand
   std::int64_t child_ms = 0;      // an object of the operator is deleted or edited by hand

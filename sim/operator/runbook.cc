@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "core/api/scale_down.h"
 #include "sim/operator/events.h"
 #include "sim/operator/pod_facts.h"
 #include "sim/operator/volume_moves.h"
@@ -36,6 +37,7 @@ void reset(Site& site) {
       fmt::format(R"({{"image":"rq:2","maintenance":null,"registrySecretName":null,"maxBrokers":null,"rollout":{{"paused":false,
       "rollbackToImage":null,"requireCanaryApproval":false,"allowLoneBrokerRestart":true,"retryNonce":"{}"}}}})",
                   site.next_nonce()));
+  if (site.plan().fixed != 0) site.limit_brokers(site.plan().nodes);
   ask_for_size(site);
   if (site.plan().network == 0) site.count("manual: move a volume", part_volumes(site.k8s()));
 }
@@ -74,6 +76,14 @@ void Runbook::mend_nodes() {
   }
 }
 
+// A scale-down that began before a hung disk was noticed waits for that disk, and keeps its Broker drained meanwhile.
+void Runbook::call_off_scale_down() {
+  if (site_.wanted() >= site_.replicas()) return;
+  for (const std::string& node : site_.nodes()) site_.label_node(node, true);
+  site_.limit_brokers(site_.replicas());
+  site_.count("manual: call a scale-down off");
+}
+
 void Runbook::follow() {
   mend_nodes();
   const Object queue = site_.queue();
@@ -106,10 +116,12 @@ void Runbook::follow() {
   for (const std::string& node : site_.nodes())
     if (message.find(fmt::format("its Node {} lacks the label", node)) != message.npos && site_.label_node(node, true))
       site_.count("manual: label a Node");
+  if (!site_.lost_broker.empty() && !api::leaving_broker_of(*queue).empty()) call_off_scale_down();
   if (phase != "InsufficientNodes") return;
   const auto labelled = std::ranges::count_if(site_.nodes(), [&](const std::string& node) { return site_.eligible(node); });
   const auto spare = std::ranges::find_if(site_.nodes(), [&](const std::string& node) { return !site_.eligible(node); });
-  if (labelled < kube::number_at(*queue, {"spec", "minBrokers"}) && site_.label_node(*spare, true))
+  if (labelled < kube::number_at(*queue, {"spec", "minBrokers"}) && spare != site_.nodes().end() &&
+      site_.label_node(*spare, true))
     site_.count("manual: label a Node");
 }
 

@@ -19,6 +19,7 @@ class Runbook {
  private:
   void act(const char* name, std::string_view spec);
   void mend_nodes();
+  void call_off_scale_down();
   std::string unsettled_brokers();
   std::string unsettled_front();
 

@@ -29,6 +29,7 @@ Plan plan_of(const World& world, const RunOptions& options) {
   if (!options.plain && !options.overrides.empty() && !only_the_level) plan.planned = plan.journal = 0;
   if (!options.overrides.empty() && options.overrides != "journal=1") {
     plan.declared = plan.linger = plan.reinstall = plan.secure = plan.external = plan.tail_s = plan.stall_ms = plan.held = 0;
+    plan.reap_ms = plan.fixed = plan.renew_ms = plan.users = 0;
     if (plan.lost == 4) plan.lost = 0;
   }
   std::string error;
@@ -42,14 +43,15 @@ Plan plan_of(const World& world, const RunOptions& options) {
     plan.safety_ms = std::max<std::int64_t>(plan.safety_ms, 180'000);
     plan.spec_ms = plan.scale_ms = plan.blunder_ms = plan.node_ms = plan.pod_ms = plan.child_ms = plan.disk_ms = 0;
     plan.crash_ms = plan.sync_ms = plan.blackout_ms = plan.lost = plan.slip_ms = plan.surge_ms = plan.collide_ms = 0;
-    plan.raise_ms = plan.stall_ms = 0;
+    plan.raise_ms = plan.stall_ms = plan.reap_ms = plan.renew_ms = plan.fixed = 0;
     plan.declared = std::min<std::int64_t>(plan.declared, 1);
     plan.quiet_topic = std::min<std::int64_t>(plan.quiet_topic, 1);
   }
   if (plan.walk > 0) plan.lost = plan.bare = 0;  // either would block scale-downs for the rest of the walk
-  if (plan.walk > 0) plan.slip_ms = plan.surge_ms = 0;
+  if (plan.walk > 0) plan.slip_ms = plan.surge_ms = plan.reap_ms = 0;
   if (plan.lost != 0) plan.network = plan.slip_ms = plan.blunder_ms = plan.rotate_ms = 0;
-  if (plan.lost != 0 || (plan.linger > 0 && plan.secure > 0)) plan.held = 0;  // The trial needs a whole cluster that is open.
+  if (plan.lost != 0 || (plan.linger > 0 && plan.secure > 0)) plan.held = plan.users = 0;  // Both need a whole, open cluster.
+  if (plan.held != 0) plan.users = 0;
   if (plan.follow == 0) plan.external = 0;
   if (plan.lost == 2) plan.console = std::min<std::int64_t>(plan.console, 1);
   return plan;

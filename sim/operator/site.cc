@@ -97,6 +97,7 @@ void Site::boot() {
                                   std::min(plan_.min_brokers, plan_.nodes), plan_.timeout_s, plan_.bootstrap_s, plan_.age_s,
                                   plan_.console == 2, plan_.follow != 0));
   patch(fmt::format(R"({{"rollout":{{"quiesceTimeoutSeconds":{}}}}})", plan_.quiesce_s));
+  if (plan_.fixed != 0) limit_brokers(plan_.nodes);
   if (plan_.journal == 0) return;
   const auto raise = [this] { patch(R"({"storageFeatureLevel":3})"); };
   plan_.raise_ms == 0 ? raise() : world().at(plan_.raise_ms * kMillisecond, raise);
@@ -119,6 +120,11 @@ bool Site::merge(std::string_view kind, std::string_view name, std::string_view 
 }
 
 bool Site::patch(std::string_view spec) { return merge("RustQueue", kQueueName, fmt::format(R"({{"spec":{}}})", spec)); }
+
+bool Site::limit_brokers(std::int64_t most) {
+  if (plan_.fixed == 0) return patch(fmt::format(R"({{"maxBrokers":{}}})", most));
+  return patch(fmt::format(R"({{"minBrokers":{0},"maxBrokers":{0}}})", std::min(most, plan_.nodes)));
+}
 
 void Site::add_node(const std::string& node) {
   nodes_.push_back(node);

@@ -19,6 +19,7 @@
 #include "sim/operator/cluster_ledger.h"
 #include "sim/operator/plan.h"
 #include "sim/operator/tap.h"
+#include "sim/operator/tls_secrets.h"
 #include "sim/operator/troubles.h"
 
 namespace rq::sim::ops {
@@ -51,11 +52,13 @@ class Site {
   void create(std::string_view kind, std::string_view object);
   bool merge(std::string_view kind, std::string_view name, std::string_view patch);
   bool patch(std::string_view spec);       // of the RustQueue
+  bool limit_brokers(std::int64_t most);   // maxBrokers, and with a fixed count minBrokers too
   void add_node(const std::string& node);  // with the label
   void remove_node(const std::string& node);
   bool label_node(const std::string& node, bool eligible);
   Store::Write as_user() { return {.manager = "user", .now = k8s_.now().wall}; }
   std::int64_t next_nonce() { return ++nonces_; }
+  TlsSecrets tls{*this};
 
   // --- faults, and the injector's record of them (troubles.h)
   void crash(std::string_view pod);

@@ -23,6 +23,9 @@ class Troubles final : public Part {
     site_.on_strike = [this](const std::string& pod) { strike(pod); };
     site_.on_start.emplace_back([this](const std::string& pod, ProgramProcess&) { on_start(pod); });
     site_.on_change.emplace_back([this](const Change& change) { on_change(change); });
+    site_.k8s().server().on_loss = [this](std::string_view agent) {
+      if (agent.starts_with("operator-")) site_.trouble(troubled::kReports);
+    };
     look();
   }
 
@@ -48,7 +51,8 @@ class Troubles final : public Part {
     Instant surplus_until{}, maintained_until{}, turn_until{}, unknown_until{};
     Instant replaced{};  // when its last turn deleted its Pod
     std::string address;
-    bool faulty = false;
+    std::uint64_t stalls = 0;  // of its volume, when that was last well
+    bool met = false;          // Something has run into its fault.
   };
 
   Instant now() { return site_.world().now(); }
@@ -123,8 +127,9 @@ class Troubles final : public Part {
     const bool down = std::ranges::any_of(site_.operators(), [](const auto& one) { return !one.second->running(); });
     const bool halted = kube::find(*queue, {"metadata", "annotations", "rustqueue.io/pause-reconciliation"}) != nullptr;
     site_.set_troubled(troubled::kApi, api_fails);
-    site_.set_troubled(troubled::kControl, api_fails || down || halted || site_.was_troubled(troubled::kOperators, kLookNs) ||
-                                               site_.was_troubled(troubled::kTokens, 0));
+    const bool idle = !api.process().running() || down || halted || site_.was_troubled(troubled::kOperators, kLookNs);
+    site_.set_troubled(troubled::kReports, idle);
+    site_.set_troubled(troubled::kControl, idle || api_fails || site_.was_troubled(troubled::kTokens, 0));
     const std::string secret = site_.secret_name();
     const bool maintains_nobody = kube::flag_at(*queue, {"spec", "maintenance", "enabled"}) &&
                                   site_.k8s().find("Pod", kube::text_at(*queue, {"spec", "maintenance", "broker"})) == nullptr;
@@ -165,10 +170,12 @@ class Troubles final : public Part {
     const Object pod = site_.k8s().find("Pod", name);
     const SimDisk* volume = site_.k8s().disk("data-" + name);
     broker::Broker* broker = site_.broker(name);
-    const bool faulty =
-        has_lost_node(pod) ||
-        (volume != nullptr && volume->faults.sync_fail + volume->faults.stall + volume->faults.write_io_error > 0);
-    if (!std::exchange(state.faulty, faulty) && faulty) site_.trouble(troubled::onset(name), kOnsetNs);
+    const bool fails = has_lost_node(pod) || (volume != nullptr && volume->faults.sync_fail + volume->faults.write_io_error > 0);
+    const bool hangs = volume != nullptr && volume->faults.stall > 0, faulty = fails || hangs;
+    if (volume != nullptr && !hangs) state.stalls = volume->stalls;
+    // Nobody can know of a hang before it has held a write.
+    const bool met = fails || (hangs && volume->stalls > state.stalls);
+    if (!std::exchange(state.met, met) && met) site_.trouble(troubled::onset(name), kOnsetNs);
     const bool surplus = lasts(state.surplus_until), maintained = lasts(state.maintained_until), up = runs(pod);
     if (surplus && std::stoll(name.substr(2)) >= site_.replicas()) strike(name);  // It is removed.
     const bool in_turn = lasts(state.turn_until) && (!up || (broker != nullptr && broker->frozen()));

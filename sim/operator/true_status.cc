@@ -1,4 +1,4 @@
-// Holds the status against the simulated world. None of these may be false for kBehindNs while the control plane is untroubled:
+// Holds the status against the simulated world. None of these may be false for kBehindNs while an operator can report:
 //
 //  Y1 Ready: every Broker runs, takes publishes, and has a ready Pod. If only a scale-down remains, the other Brokers run.
 //  Y2 Closed: after the rollout of requireCredentials every Broker requires TLS, unless Stalled says that it is open. External
@@ -6,10 +6,20 @@
 //  Y3 Upgraded: after a rollout every Broker has the image and the revision, unless the message says that it keeps its own.
 //  Y4 Reachable: with ExternalAccessReady, the lookup and every Broker have a load balancer. A refused one is no ReconcileError.
 //  Y5 Emptied: a volume with that mark has no Broker and no unfinished message. The message names a retained one without it.
+//  Y6 Degraded: it is true while a Broker that has served is down outside its turn, its start and its maintenance, while one
+//     admits nobody, or lacks its name for the proxy. Without such a cause, only the phase makes it true.
+//  Y7 UsersApplied: it is true exactly while every Broker runs with the file in the Secret.
+//
+// These two hold for every status that is written:
+//
+//  Y8 No Broker is called unavailable unless the record has a fault, or a container has exited. A planned restart is neither.
+//  Y9 A silent Broker opens no rollout, unless something has changed.
 #include <fmt/format.h>
 
 #include <algorithm>
 
+#include "core/base/base64.h"
+#include "core/base/crc32c.h"
 #include "sim/operator/part.h"
 #include "sim/operator/pod_facts.h"
 
@@ -21,15 +31,71 @@ class TrueStatus final : public Part {
   using Part::Part;
 
   void begin() override {
-    const std::string untruth =
-        site_.is_observed() && !site_.was_troubled(troubled::kControl, 20 * kSecond) ? first_untruth() : "";
-    if (std::exchange(untruth_, untruth) != untruth) since_ = site_.world().now();
-    if (!untruth.empty() && site_.world().now() - since_ >= kBehindNs) site_.fail(untruth);
-    site_.world().at(2 * kSecond, [this] { begin(); });
+    site_.on_change.emplace_back([this](const Change& change) { note(change); });
+    look();
+  }
+
+  std::string defect_of(const Deed& deed, const kube::Json& queue) override {
+    if (deed.kind() != "RustQueue") return {};
+    const std::int64_t lately_ns = site_.world().now() - deed.pass.began + kBehindNs;
+    if (reason_of(deed.body, "Degraded") == "BrokerUnavailable" && !has_had_fault(lately_ns) &&
+        std::ranges::none_of(deed.pass.brokers, has_exited) && std::ranges::none_of(site_.pods("broker"), has_exited))
+      return "Y8: it calls a Broker unavailable without a fault";
+    const auto phase_in = [](const kube::Json& object) { return kube::text_at(object, {"status", "currentOperation", "phase"}); };
+    const bool opens = phase_in(queue) == "Completed" && phase_in(deed.body) == "Preflight";
+    const bool changed = site_.world().now() - changed_ < lately_ns || !has_condition(queue, "Ready");
+    return opens && !changed && !site_.was_troubled(troubled::kControl, lately_ns) ? "Y9: it opens a rollout without a change"
+                                                                                   : "";
   }
 
  private:
   static constexpr std::int64_t kBehindNs = 30 * kSecond;
+  static constexpr std::int64_t kRetryNs = 10 * kSecond;   // of a pass that has failed
+  static constexpr std::int64_t kStartNs = 120 * kSecond;  // of a Broker that is added
+
+  void look() {
+    const bool judges = site_.is_observed() && !site_.was_troubled(troubled::kReports, kRetryNs);
+    if (!site_.calm) site_.count("seconds of faults", 2);
+    if (!site_.calm && judges) site_.count("seconds of faults with the rules of the status", 2);
+    const std::string untruth = judges ? first_untruth() : "";
+    if (std::exchange(untruth_, untruth) != untruth) since_ = site_.world().now();
+    if (!untruth.empty() && site_.world().now() - since_ >= kBehindNs) site_.fail(untruth);
+    site_.world().at(2 * kSecond, [this] { look(); });
+  }
+
+  void note(const Change& change) {
+    const std::string_view kind = change.place.kind->name;
+    const Instant now = site_.world().now();
+    if (change.after == nullptr) return;
+    if (kind == "Pod" && is_ready(*change.after) && label_of(*change.after, "app.kubernetes.io/component") == "broker")
+      served_on_[change.place.name] = claim_of(change.place.name);
+    const bool edited =
+        kind == "RustQueue" && (change.before == nullptr || change.before->at("spec") != change.after->at("spec"));
+    if (edited || kind == "Secret" || kind == "ConfigMap") changed_ = now;
+    if (kind != "StatefulSet" || change.place.name != kQueueName) return;
+    const auto count = [](const Object& set) { return set == nullptr ? 0 : kube::number_at(*set, {"spec", "replicas"}).value(); };
+    for (std::int64_t i = count(change.before); i < count(change.after); ++i) added_[fmt::format("q-{}", i)] = now;
+  }
+
+  std::string claim_of(const std::string& pod) {
+    const Object claim = site_.k8s().find("PersistentVolumeClaim", "data-" + pod);
+    return claim == nullptr ? "none" : std::string(kube::uid_of(*claim));
+  }
+
+  // As with a users file that is invalid, and through the back-off after its correction.
+  static bool has_exited(const Object& pod) {
+    return !is_ready(*pod) &&
+           std::ranges::any_of(kube::list_at(*pod, {"status", "containerStatuses"}), [](const kube::Json& one) {
+             return kube::find(one, {"lastState", "terminated"}) != nullptr;
+           });
+  }
+
+  // A fault of the control plane can lose the record of a restart, and a wrong clock its time.
+  bool has_had_fault(std::int64_t within_ns) {
+    bool found = site_.plan().skew_s > 0 || site_.was_troubled(troubled::kControl, within_ns);
+    for (const auto& [pod, time] : added_) found |= site_.was_troubled(pod, within_ns);
+    return found;
+  }
 
   static std::string_view reason_of(const kube::Json& queue, std::string_view type) {
     for (const kube::Json& condition : kube::list_at(queue, {"status", "conditions"}))
@@ -42,7 +108,8 @@ class TrueStatus final : public Part {
 
   std::string first_untruth() {
     const Object queue = site_.queue();
-    for (const auto rule : {&TrueStatus::of_brokers, &TrueStatus::of_access, &TrueStatus::of_volumes})
+    for (const auto rule : {&TrueStatus::of_brokers, &TrueStatus::of_access, &TrueStatus::of_volumes, &TrueStatus::of_degradation,
+                            &TrueStatus::of_users})
       if (std::string untruth = (this->*rule)(*queue); !untruth.empty()) return untruth;
     return {};
   }
@@ -100,8 +167,62 @@ class TrueStatus final : public Part {
     return {};
   }
 
+  // Null: it does not run, or its Node is lost.
+  const broker::Broker* running(const std::string& pod) {
+    const broker::Broker* broker = site_.broker(pod);
+    return broker != nullptr && site_.k8s().lost(node_of(*site_.k8s().find("Pod", pod))) ? nullptr : broker;
+  }
+
+  bool may_be_away(const std::string& pod, const kube::Json& queue) {
+    const bool maintained = kube::flag_at(queue, {"spec", "maintenance", "enabled"}) &&
+                            kube::text_at(queue, {"spec", "maintenance", "broker"}) == pod;
+    return maintained || served_on_[pod] != claim_of(pod) || site_.world().now() - added_[pod] < kStartNs ||
+           site_.was_troubled(troubled::turn(pod), 0);
+  }
+
+  // Why the queue is certainly degraded by this Broker; empty: it need not be.
+  std::string harm_by(const std::string& pod, const kube::Json& queue) {
+    const broker::Broker* broker = running(pod);
+    if (broker == nullptr) return may_be_away(pod, queue) ? "" : "is down";
+    if (!broker->serving() || site_.was_troubled(troubled::kTokens, 0)) return {};
+    const wire::AccessState access = broker->access_state();
+    if (access.refused_in_a_row > 0 && !access.clients_at_fault) return "admits nobody";
+    const auto& certificate = site_.k8s().process(pod)->process().tls.certificate;
+    const bool lacks = certificate && !certificate->has_names && !kube::text_at(queue, {"spec", "proxyTlsSecretName"}).empty();
+    return lacks ? "lacks its name" : "";
+  }
+
+  std::string of_degradation(const kube::Json& queue) {
+    const bool degraded = has_condition(queue, "Degraded");
+    bool has_cause =
+        reason_of(queue, "Degraded") == kube::text_at(queue, {"status", "phase"}) || site_.was_troubled(troubled::kTokens, 0);
+    for (std::int64_t i = 0; i < site_.replicas(); ++i) {
+      const std::string pod = fmt::format("q-{}", i), harm = harm_by(pod, queue);
+      if (!degraded && !harm.empty()) return fmt::format("Y6: it is not Degraded, and {} {}", pod, harm);
+      has_cause |= !harm.empty() || running(pod) == nullptr || !running(pod)->serving() || site_.was_troubled(pod, 0);
+    }
+    return degraded && !has_cause ? "Y6: it is Degraded without a cause" : "";
+  }
+
+  std::string of_users(const kube::Json& queue) {
+    const Object secret = site_.k8s().find("Secret", kube::text_at(queue, {"spec", "usersSecretName"}));
+    if (secret == nullptr) return {};
+    const std::int64_t wanted = crc32c(rq::bytes_of(from_base64(kube::text_at(*secret, {"data", "users.toml"})).value()));
+    std::string lagging;
+    for (std::int64_t i = 0; i < site_.replicas(); ++i) {
+      const std::string pod = fmt::format("q-{}", i);
+      const broker::Broker* broker = running(pod);
+      if (broker == nullptr || !broker->serving() || broker->access_state().users_crc32c != wanted) lagging = pod;
+    }
+    if (has_condition(queue, "UsersApplied") == lagging.empty()) return {};
+    return lagging.empty() ? "Y7: every Broker has the users, and it denies that" : "Y7: it is UsersApplied without " + lagging;
+  }
+
   std::string untruth_;
   Instant since_{};
+  Instant changed_{};                             // the spec, a Secret or the configuration
+  std::map<std::string, Instant> added_;          // when the StatefulSet last got each Broker
+  std::map<std::string, std::string> served_on_;  // the uid of the PVC with which each Broker was last ready
 };
 
 }  // namespace

@@ -52,7 +52,7 @@ class WaitingScaleDown final : public Part {
   void audit() override {
     if (site_.plan().secure == 0 || !choose_leaving() || !begin_wait()) return;
     if (site_.plan().secure == 2) site_.label_node(std::string(node_of(*site_.k8s().find("Pod", leaving_))), false);
-    site_.create("Secret", R"({"metadata":{"name":"tls"},"stringData":{"tls.crt":"c","tls.key":"k","ca.crt":"a"}})");
+    site_.create("Secret", R"({"metadata":{"name":"tls"},"stringData":{"tls.crt":"0","tls.key":"k","ca.crt":"a"}})");
     if (site_.secret_name() == "good") site_.merge("Secret", "good", R"({"stringData":{"publish-token":"p1"}})");
     site_.patch(R"({"requireCredentials":true,"clientTlsSecretName":"tls","clientTls":{"clientAuth":"require-verify"}})");
     if (rests()) site_.wait([] { return false; }, 30 * kSecond);

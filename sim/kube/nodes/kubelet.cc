@@ -22,6 +22,8 @@ PodLife* Kubelet::life(std::string_view uid) const {
 }
 
 Instant Kubelet::look(Now now) {
+  // A cloud takes the volumes from a machine that it has deleted.
+  if (lost_ == Loss::power && objects_.find("Node", "", parts_.name) == nullptr) lives_.clear();
   if (lost_) return Instant::never();
   tell_node(now);
   Instant again = Instant::never();
