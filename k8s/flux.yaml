@@ -43,3 +43,4 @@ spec:
   values:
     queue:
       image: registry.example/rustqueue:0.14.0
+      replicas: 3

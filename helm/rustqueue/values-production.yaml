@@ -1,6 +1,6 @@
 # For three Nodes or more. In a new installation, add it after values-new.yaml.
 queue:
-  # Where a node pool or an autoscaler sets the Brokers' label, set maxBrokers to the same number. Otherwise every spare Node gets a Broker.
+  # The least that queue.replicas may be. Without that value, every labelled Node gets a Broker.
   minBrokers: 3
   brokerResources:
     cpuRequest: "1"

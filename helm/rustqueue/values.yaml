@@ -48,8 +48,8 @@ operator:
 
 rbac:
   # Lets the operator read Nodes, PersistentVolumes, StorageClasses and its CRDs. With false, the chart needs no cluster-scoped
-  # permission. queue.minBrokers and queue.maxBrokers must then be equal, the operator checks only the PVC before it deletes a
-  # Pod, and the chart cannot notice that an outdated CRD drops a value.
+  # permission. You must then set queue.replicas, or equal queue.minBrokers and queue.maxBrokers. The operator checks only the PVC
+  # before it deletes a Pod, and the chart cannot notice that an outdated CRD drops a value.
   clusterRead: true
 
 crds:
@@ -71,9 +71,12 @@ queue:
   # Always, IfNotPresent or Never.
   imagePullPolicy: IfNotPresent
 
-  # One label, key=value, of the Nodes that get a Broker.
+  # One label, key=value, of the Nodes that may run a Broker.
   eligibleNodeSelector: rustqueue.io/eligible=true
-  # The minimum number of Brokers. Between the two bounds, each labelled Node gets one Broker.
+  # The number of Brokers. It must lie within the next two values, and replaces both. Without it, each labelled Node gets a Broker,
+  # so the loss of a Node also starts a scale-down.
+  replicas: null
+  # The minimum number of Brokers.
   minBrokers: 1
   # The maximum number of Brokers.
   maxBrokers: 500
@@ -195,6 +198,8 @@ queue:
     annotations: {}
     # Annotations of NAME-ext-lookup.
     lookupAnnotations: {}
+    # The node port of NAME-ext-lookup, so that firewalls and consumers can name it. 0 lets Kubernetes choose one.
+    lookupNodePort: 0
     # Networks that may connect, such as 203.0.113.0/24. They need networkPolicy.enabled and externalTrafficPolicy: Local.
     sourceRanges: []
     # Local or Cluster. Local keeps a consumer's address, and only a Node that has the Pod takes its connections.
@@ -219,8 +224,8 @@ queue:
   registrySecretName: ""
   # The name of a Secret with tls.crt and tls.key. With it, Brokers offer TLS on the NSQ port.
   clientTlsSecretName: ""
-  # A Secret with the proxy's own tls.crt and tls.key, and the Brokers' CA in ca.crt. With it, the proxy can move producers that
-  # use TLS to another Broker.
+  # A Secret with the proxy's own tls.crt and tls.key. With it, the proxy can move producers that use TLS to another Broker. It
+  # trusts the Brokers by an optional ca.crt there and by the system's store, or by a bundle as in values-cert-manager.yaml.
   proxyTlsSecretName: ""
   # A Secret with the users file in users.toml (docs/security.md). Editing it restarts nothing. It excludes auth.addresses.
   usersSecretName: ""

@@ -103,8 +103,24 @@ TEST_F(Scraped, the_only_Broker_cannot_start) {
   k8s.crash("q-0");
   watch(4);
   outage({"broker_unreachable", "proxy_without_broker"});
-  fires({"BrokerDown q-0", "StorageErrors q-0", "BrokerMetricsMissing", "DiscoverySourceUnavailable", "ProxyWithoutDiscovery",
-         "ProxyHasNoPublishBackend"});
+  fires({"BrokerDown q-0", "BrokerUnavailable q-0", "StorageErrors q-0", "BrokerMetricsMissing", "DiscoverySourceUnavailable",
+         "ProxyWithoutDiscovery", "ProxyHasNoPublishBackend"});
+}
+
+TEST_F(Scraped, a_Broker_whose_Pod_has_no_address) {
+  begin();
+  cordon(node_of("q-1"), true);
+  remove("Pod", "q-1");
+  watch(4);
+  outage({"broker_unreachable"});
+  fires({"BrokerUnavailable q-1"});
+}
+
+TEST_F(Scraped, a_Broker_that_never_ran) {
+  begin();
+  change(R"({"minBrokers":4})");
+  watch(4);
+  fires({});
 }
 
 TEST_F(Scraped, a_full_disk) {

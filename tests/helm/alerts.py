@@ -15,6 +15,7 @@ READY, PHASE = "rustqueue_operator_queue_ready", "rustqueue_operator_queue_phase
 STALLED, NOT_DUE = "rustqueue_operator_queue_stalled", ',queue="rustqueue",reason="BacklogNotDue"'
 SYNC, AVOIDED = "rustqueue_storage_recent_sync_seconds", "rustqueue_proxy_broker_avoided"
 EXPIRY, LIFETIME, LACKS_NAME = ("rustqueue_tls_certificate_" + name for name in ("expiry_timestamp_seconds", "lifetime_seconds", "lacks_name"))
+DOWN, OF_BROKER = "rustqueue_operator_broker_down", ',queue="rustqueue",broker="rustqueue-1"'
 RETAINED = "rustqueue_channel_retained_bytes"
 USED, DROPPED, ORDERS = "rustqueue_topic_limit_used_bytes", "rustqueue_topic_limit_dropped_messages_total", ',topic="orders"'
 
@@ -78,6 +79,10 @@ TROUBLES = [
     Trouble("no operator", {series("rustqueue_operator_leader", OPERATOR, "op-0"): None, series("rustqueue_operator_leader", OPERATOR, "op-1"): None}, (("RustQueueOperatorHasNoLeader", {}),)),
     Trouble("no Broker gives metrics", {s: None for s in cluster() if BROKERS in s}, (("RustQueueBrokerMetricsMissing", {"namespace": chart.NAMESPACE, "service": BROKERS}),)),
     Trouble("one Broker is down", broker("up", "0"), (("RustQueueBrokerDown", ONE),)),
+    Trouble("a Broker without a Pod, through a change of the leader",
+            {series(DOWN, OPERATOR, "op-0", OF_BROKER): "1+0x36 stale _", series(DOWN, OPERATOR, "op-1", OF_BROKER): "_x39 1+0"},
+            (("RustQueueBrokerUnavailable", {"namespace": chart.NAMESPACE, "pod": "rustqueue-1"}),)),
+    Trouble("a Broker that is back", {series(DOWN, OPERATOR, "op-0", OF_BROKER): "1+0x39 0+0"}),
     Trouble("a Broker restarts", broker("rustqueue_start_time_seconds", "1000+30"), (("RustQueueBrokerRestarted", ONE),)),
     Trouble("a hung disk", broker("rustqueue_storage_stalled", "1"), (("RustQueueBrokerStalled", ONE),)),
     Trouble("one slow disk", {series(SYNC, BROKERS, "rustqueue-0"): "0.002", **broker(SYNC, "0.1")}, (("RustQueueBrokerSlow", ONE),)),

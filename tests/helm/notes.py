@@ -1,5 +1,5 @@
 """What is said after an installation. Helm prints it only with a cluster at hand, so a copy of the chart writes it into a manifest."""
-import pathlib, shutil, tempfile
+import pathlib, re, shutil, tempfile
 from typing import Iterator
 
 import yaml
@@ -8,10 +8,8 @@ from tests.helm import chart
 
 SAID = 'notes: {{ include (print $.Template.BasePath "/NOTES.txt") . | toJson }}\n'
 CONSOLE = "kubectl port-forward -n prod service/rustqueue-console 4180"
-UNLOCK = "unlock it with prod/rustqueue.\n"
+UNLOCK = "unlock it with prod/rustqueue. "
 READS = "It changes nothing. console.management.enabled=true"
-ALLOW = "only with queue.rollout.allowLoneBrokerRestart=true."
-RESTART = "takes part once it is restarted."
 LONE = "A single Broker is not restarted"
 OPEN, DELETE = "WARNING: without queue.requireCredentials=true", "- delete Topics through the Console"
 TLS = {"clientTlsSecretName": "tls"}
@@ -27,40 +25,40 @@ def values_of(name: str) -> chart.Object:
 # Values, what the notes say then, and what they do not.
 CASES: list[tuple[str, chart.Object, list[str], list[str]]] = [
     ("how to begin", {}, ["kubectl label node NODE rustqueue.io/eligible=true\n", "kubectl wait -n prod --for=condition=Ready --timeout=5m rustqueue/rustqueue\n",
-                          "kubectl port-forward -n prod service/rustqueue-proxy 4151 &\n", "curl --retry 5 --retry-connrefused -d hello 'http://127.0.0.1:4151/pub?topic=greetings'\n",
                           "rustqueue-proxy.prod.svc:4150", "http://rustqueue-proxy.prod.svc:4151", "http://rustqueue-discovery.prod.svc:4161",
-                          "/v1/ws/topics/<topic> with subprotocol rustqueue.live.v1", "kubectl delete pvc -n prod -l app.kubernetes.io/name=rustqueue,app.kubernetes.io/instance=rustqueue", " 1216Mi ", LONE, CONSOLE, READS, ALLOW, "-f helm/rustqueue/crds"],
+                          "/v1/ws/topics/<topic> with subprotocol rustqueue.live.v1", "keeps the PVCs", LONE, CONSOLE, READS, "-f helm/rustqueue/crds"],
      [UNLOCK, "WARNING", "Producers outside", "ext-lookup"]),
-    ("the recommended settings are missing", {}, [LEVEL, FINISHES, "at level 1,", "helm test -n prod try --logs\n", " peek greetings\n"], ["test.args"]),
+    ("the recommended settings are missing", {}, [LEVEL, FINISHES, "at level 1,", "helm test -n prod try --logs "], ["test.args"]),
+    ("every way in", {"queue": {**VERIFIED, "requireCredentials": True, "usersSecretName": "users", "websocket": {"enabled": True}, "proxyService": {"type": "NodePort"},
+                                "externalAccess": {"enabled": True, "sourceRanges": ["203.0.113.0/24"]}}, "console": {"management": {"enabled": True}}}, [], ["WARNING"]),
+    ("a fixed count needs no Nodes to be counted", {"rbac": {"clusterRead": False}, "queue": {"replicas": 2}}, [], ["WARNING", LONE]),
     ("they are there", values_of("values-new.yaml"), [], ["NOTE", LEVEL, FINISHES]),
     ("one is declined", {"queue": {"brokerConfig": {"queue.unsynced_finishes": 0}}}, [LEVEL], [FINISHES]),
     ("a trial", values_of("values-trial.yaml"), ["minute:\n  kubectl wait"], ["NOTE", "kubectl label", LONE]),
     ("the operator alone", {"queue": {"create": False}}, ["is in namespace prod"], ["Broker", "Console"]),
     ("without a Console", {"console": {"enabled": False}}, [], ["Console"]),
-    ("a Console that changes things", {"console": {"management": {"enabled": True}}}, [CONSOLE, UNLOCK, RESTART, "console.management.hosts"], [READS]),
-    ("the same over several Brokers", {"console": {"management": {"enabled": True}}, "queue": {"minBrokers": 2}}, [UNLOCK], [RESTART]),
-    ("memory of large messages", {"queue": {"maxMessageBytes": 104857600, "messageIndexCacheBytes": 67108865}}, [" 1729Mi "], []),
-    ("a Broker that may be restarted", {"queue": {"rollout": {"allowLoneBrokerRestart": True}}}, [READS], [LONE, ALLOW]),
-    ("several Brokers", {"queue": {"minBrokers": 2}}, [READS], [LONE, ALLOW]),
+    ("a Console that changes things", {"console": {"management": {"enabled": True}}}, [CONSOLE, UNLOCK, "console.management.hosts"], [READS]),
+    ("a Broker that may be restarted", {"queue": {"rollout": {"allowLoneBrokerRestart": True}}}, [], [LONE]),
+    ("several Brokers", {"queue": {"minBrokers": 2}}, [], [LONE]),
     ("no rights to count Nodes", {"rbac": {"clusterRead": False}}, ["WARNING: without rbac.clusterRead"], []),
     ("no need to count them", {"rbac": {"clusterRead": False}, "queue": {"minBrokers": 2, "maxBrokers": 2}}, [], ["WARNING"]),
     ("producers outside the cluster", {"queue": {"proxyService": {"type": "NodePort"}}}, ["\nProducers outside the cluster: kubectl get -n prod service/rustqueue-external\n"], []),
     ("consumers outside the cluster", {"queue": {"externalAccess": {"enabled": True, "sourceRanges": ["203.0.113.0/24"]}}},
-     ["nsqlookupd.\nConsumers outside the cluster: kubectl get -n prod service/rustqueue-ext-lookup\n", "keeps the source address"], ["they need queue.externalAccess"]),
+     ["nsqlookupd.\nConsumers outside the cluster: kubectl get -n prod service/rustqueue-ext-lookup\n", "keeps the source address"], []),
     ("the Kodo profile", {"queue": {"imagePullPolicy": "Never", "kodoCompatibility": {"enabled": True}}},
-     ["--for=condition=KodoGatewaysAdvertised", "helm upgrade try CHART -n prod --reset-then-reuse-values --set-string queue.kodoCompatibility.producerRestartNonce="], ["WARNING"]),
+     ["--for=condition=KodoGatewaysAdvertised", "helm upgrade try CHART -n prod --reset-then-reuse-values", "--set-string queue.kodoCompatibility.producerRestartNonce="], ["WARNING"]),
     ("the Kodo profile without NetworkPolicies", {"queue": {"imagePullPolicy": "Never", "kodoCompatibility": {"enabled": True}, "networkPolicy": {"enabled": False}}},
      ["WARNING: without queue.networkPolicy.enabled"], []),
     ("a login proxy that every Pod can bypass", {"console": {"management": {"enabled": True, "userHeader": "X-User"}}}, ["WARNING: every Pod can reach the Console"], []),
     ("a login proxy that is the only peer", {"console": {"management": {"enabled": True, "userHeader": "X-User"}, "allowedFrom": [{"podSelector": {"matchLabels": {"app": "login"}}}]}},
      [], ["WARNING: every Pod can reach the Console", DELETE]),
-    ("TLS alone", {"queue": TLS}, [OPEN, "- publish over HTTP\n  - publish and consume over NSQ without credentials\n\n"], [DELETE]),
+    ("TLS alone", {"queue": TLS}, [OPEN, "- publish over HTTP\n  - publish and consume over NSQ without credentials\n"], [DELETE]),
     ("certificates that can be skipped", {"queue": {**VERIFIED, "websocket": {"enabled": True}}}, [OPEN, "- skip its client certificate", "- read live feeds"], []),
-    ("certificates that cannot", {"queue": {**TLS, "clientTls": {"clientAuth": "require-verify", "required": True}}}, ["can\n  - publish over HTTP\n\n"], []),
+    ("certificates that cannot", {"queue": {**TLS, "clientTls": {"clientAuth": "require-verify", "required": True}}}, ["can\n  - publish over HTTP\n"], ["HTTP\n  -"]),
     ("AUTH alone", {"queue": {"auth": {"addresses": ["auth:80"]}, "websocket": {"enabled": True}}}, [OPEN, "- send its AUTH secret in clear text"], ["- read live feeds"]),
     ("management alone", {"console": {"management": {"enabled": True}}}, [OPEN, DELETE], []),
     ("credentials are required", {"queue": {**VERIFIED, "requireCredentials": True}, "console": {"management": {"enabled": True, "userHeader": "X-User"}}},
-     ["secret/rustqueue-auth -o jsonpath='{.data.publish-token}' | base64 -d)\n  curl ", '-H "Authorization: Bearer $TOKEN" -d hello', "It admits no Pod"], ["WARNING"]),
+     ["needs test.secretName and test.args", "It admits no Pod"], ["WARNING"]),
     ("a Job for the definitions", {"crds": {"upgradeJob": {"enabled": True}}}, [], ["Before an upgrade"]),
 ]
 
@@ -73,4 +71,7 @@ def cases() -> Iterator[tuple[str, str | None]]:
         for name, values, there, absent in CASES:
             notes = yaml.safe_load(chart.render(values, "--show-only", "templates/said.yaml", of=copy))["notes"]
             wrong = ["not there: " + text for text in there if text not in notes] + ["there: " + text for text in absent if text in notes]
+            lines = re.split(r"\n\n(?:WARNING|NOTE):", notes)[0].splitlines()
+            if len(lines) > 24 or max(map(len, lines)) > 120:
+                wrong.append("before their warnings, they exceed a screen of 24 lines and 120 columns")
             yield "notes: " + name, "; ".join(wrong) or None

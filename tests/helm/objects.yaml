@@ -462,6 +462,15 @@ spec:
       annotations:
         summary: '{{ $labels.pod }} is down'
         description: Its messages are not delivered until it is back. The other Brokers continue. Check its Pod, its Node and its log.
+    - alert: RustQueueBrokerUnavailable
+      expr: max by (namespace, pod) (label_replace(last_over_time(rustqueue_operator_broker_down{namespace="prod",service="try-rustqueue-operator",queue="rustqueue"}[90s]),
+        "pod", "$1", "broker", "(.*)")) == 1
+      for: 2m
+      labels:
+        severity: critical
+      annotations:
+        summary: '{{ $labels.pod }} does not answer the operator'
+        description: Its messages are not delivered until it is back. The condition Degraded of rustqueue gives the cause, such as a lost Node.
     - alert: RustQueueBrokerDeliversNothing
       expr: rustqueue_consume_ready{namespace="prod",service="rustqueue-brokers"} == 0
       for: 5m
@@ -794,7 +803,7 @@ spec:
         severity: warning
       annotations:
         summary: A retained volume of rustqueue may hold messages that no Broker delivers
-        description: The condition OrphanedPVCs names it. Raise maxBrokers, or mark the PVC if it is empty.
+        description: The condition OrphanedPVCs names it. Raise queue.replicas or maxBrokers, or mark the PVC if it is empty.
     - alert: RustQueueProxyDown
       expr: up{namespace="prod",service="rustqueue-proxy"} == 0
       for: 2m

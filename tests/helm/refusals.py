@@ -28,6 +28,9 @@ TEMPLATES: list[tuple[chart.Object, str]] = [
     ({"queue": {"brokerConfig": {"node_gap_bytes": "1Gi"}}}, UNKNOWN % ("node_gap_bytes", " Did you mean limits.node_gap_bytes?")),
     ({"queue": {"brokerConfig": {"queue.colour": "red"}}}, UNKNOWN % ("queue.colour", "")),
     ({"console": {"management": {"enabled": True, "users": ["operations"]}}}, NAMELESS),
+    ({"queue": {"replicas": 2, "minBrokers": 3}}, "queue.replicas is 2, which is below queue.minBrokers: lower that from 3 too"),
+    ({"queue": {"replicas": 4, "maxBrokers": 3}}, "queue.replicas is 4, which is above queue.maxBrokers: raise that from 3 too"),
+    ({"queue": {"replicas": 4, "kodoCompatibility": KODO}}, "queue.replicas is 4, but queue.kodoCompatibility.enabled requires 3"),
     ({"queue": {"externalAccess": {"enabled": True}}}, "queue.externalAccess.enabled requires queue.externalAccess.sourceRanges or queue.requireCredentials"),
     ({"queue": {"externalAccess": OUTSIDE, "kodoCompatibility": KODO}}, "queue.externalAccess.enabled cannot be used with queue.kodoCompatibility.enabled"),
     ({"queue": {"externalAccess": OUTSIDE, "followOwners": False}},
@@ -54,6 +57,7 @@ TEMPLATES: list[tuple[chart.Object, str]] = [
 ]
 SCHEMA: list[tuple[chart.Object, str]] = [
     ({"queue": {"storagSize": "1Gi"}}, "at '/queue': additional properties 'storagSize' not allowed"),
+    ({"queue": {"replicas": 0}}, "at '/queue/replicas': minimum: got 0, want 1"),
     ({"queue": {"minBrokers": 0}}, "at '/queue/minBrokers': minimum: got 0, want 1"),
     ({"queue": {"publishAckMode": "fast"}}, "at '/queue/publishAckMode': value must be one of 'durable', 'write_ack', 'nsq_relaxed'"),
     ({"queue": {"proxyNodeSelector": {"pool": True}}}, "at '/queue/proxyNodeSelector/pool': got boolean, want string"),

@@ -178,6 +178,8 @@ SWITCHES = [
             POD + ".topologySpreadConstraints": [{**ZONES, "maxSkew": 1, "labelSelector": {"matchLabels": {"app.kubernetes.io/instance": "try", "app.kubernetes.io/component": "operator"}}}],
             CONSOLE_POD + ".affinity": AFFINITY, CONSOLE[-1] + ".spec.template.metadata.annotations": {"a": "b"}}),
     queue("consumers outside the cluster", {"externalAccess": OUTSIDE}, externalAccess=OUTSIDE),
+    queue("a fixed count", {"replicas": 3, "minBrokers": 2}, minBrokers=3, maxBrokers=3),
+    queue("a pinned node port", {"externalAccess": {"lookupNodePort": 30162}}, externalAccess={"lookupNodePort": 30162}),
     queue("classes of load balancers", {"externalAccess": {"loadBalancerClass": "a.example/b"}, "proxyService": {"loadBalancerClass": "c"}},
           externalAccess={"loadBalancerClass": "a.example/b"}, proxyService={"loadBalancerClass": "c"}),
     queue("Brokers that do not follow other owners", {"followOwners": False}, followOwners=GONE),

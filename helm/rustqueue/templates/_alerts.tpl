@@ -34,6 +34,14 @@
   annotations:
     summary: "{{ $pod }} is down"
     description: Its messages are not delivered until it is back. The other Brokers continue. Check its Pod, its Node and its log.
+{{- /* The range bridges a change of the operator's leader, which may have run on the same Node. */}}
+- alert: RustQueueBrokerUnavailable
+  expr: max by (namespace, pod) (label_replace(last_over_time(rustqueue_operator_broker_down{ {{- $ofQueue -}} }[90s]), "pod", "$1", "broker", "(.*)")) == 1
+  for: 2m
+  labels: {severity: critical}
+  annotations:
+    summary: "{{ $pod }} does not answer the operator"
+    description: Its messages are not delivered until it is back. The condition Degraded of {{ $queue }} gives the cause, such as a lost Node.
 - alert: RustQueueBrokerDeliversNothing
   expr: rustqueue_consume_ready{{ $brokers }} == 0
   for: 5m
@@ -313,7 +321,7 @@
   labels: {severity: warning}
   annotations:
     summary: A retained volume of {{ $queue }} may hold messages that no Broker delivers
-    description: The condition OrphanedPVCs names it. Raise maxBrokers, or mark the PVC if it is empty.
+    description: The condition OrphanedPVCs names it. Raise queue.replicas or maxBrokers, or mark the PVC if it is empty.
 - alert: RustQueueProxyDown
   expr: up{{ $proxy }} == 0
   for: 2m

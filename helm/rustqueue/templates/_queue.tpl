@@ -105,6 +105,9 @@ which is not what the definition does without that field. */ -}}
 {{- $managed := eq "true" (include "rustqueue.managed" .) -}}
 {{- $own := dict "consoleManagementEnabled" $managed "image" (default (printf "rustqueue:%s" .Chart.AppVersion) $queue.image) "imagePullSecrets" .Values.imagePullSecrets "podSecurity" .Values.podSecurity "storageClassName" (default "" $queue.storageClassName) -}}
 {{- $kodo := default dict $queue.kodoCompatibility -}}
+{{- if and $queue.replicas (not $kodo.enabled) -}}
+  {{- $own = merge $own (dict "minBrokers" $queue.replicas "maxBrokers" $queue.replicas) -}}
+{{- end -}}
 {{- if $kodo.enabled -}}
   {{- $requests := dict "memoryRequest" (default "2Gi" $kodo.brokerMemoryRequest) "cpuRequest" (default "1" $kodo.brokerCpuRequest) -}}
   {{- $own = merge $own (dict
@@ -176,6 +179,21 @@ which is not what the definition does without that field. */ -}}
 {{- end -}}
 {{- end -}}
 
+{{- define "rustqueue.countRefusals" -}}
+{{- $queue := .Values.queue -}}
+{{- with int $queue.replicas -}}
+  {{- if ($queue.kodoCompatibility).enabled -}}
+    {{- if ne . 3 -}}
+      {{- fail (printf "queue.replicas is %d, but queue.kodoCompatibility.enabled requires 3" .) -}}
+    {{- end -}}
+  {{- else if lt . (int $queue.minBrokers) -}}
+    {{- fail (printf "queue.replicas is %d, which is below queue.minBrokers: lower that from %d too" . (int $queue.minBrokers)) -}}
+  {{- else if and $queue.maxBrokers (gt . (int $queue.maxBrokers)) -}}
+    {{- fail (printf "queue.replicas is %d, which is above queue.maxBrokers: raise that from %d too" . (int $queue.maxBrokers)) -}}
+  {{- end -}}
+{{- end -}}
+{{- end -}}
+
 {{- /* What is refused before anything is installed; everything else the definition and the operator judge. */ -}}
 {{- define "rustqueue.refusals" -}}
 {{- $kodo := default dict .Values.queue.kodoCompatibility -}}
@@ -187,6 +205,7 @@ which is not what the definition does without that field. */ -}}
   {{- include "rustqueue.quantities" (dict "path" (printf "queue.podTemplate.%s.resources" $name) "value" (default dict $pod).resources) -}}
 {{- end -}}
 {{- include "rustqueue.resetRefusals" . -}}
+{{- include "rustqueue.countRefusals" . -}}
 {{- include "rustqueue.keyRefusals" . -}}
 {{- include "rustqueue.accessRefusals" . -}}
 {{- include "rustqueue.crdRefusals" . -}}
