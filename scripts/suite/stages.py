@@ -199,7 +199,7 @@ K8S_ACCEPTANCE = (
                                      "scripts/k8s-acceptance users"),
           after=("k8s-multi", "kubernetes"), needs="nodes"),
     Stage("k8s-declared", Load.WAITS, ("scripts/k8s-acceptance declared", "scripts/k8s-acceptance trial"), after=("k8s-secure", "k8s-multi", "kubernetes"), needs="nodes"),
-    Stage("k8s-upgrade", Load.WAITS, tuple("scripts/k8s-acceptance " + name for name in ("upgrade", "levels", "leaving")),
+    Stage("k8s-upgrade", Load.WAITS, tuple("scripts/k8s-acceptance " + name for name in ("upgrade", "levels", "leaving", "lost")),
           after=("k8s-declared", "k8s-secure", "k8s-multi", "kubernetes"),
           needs="nodes"),
 )

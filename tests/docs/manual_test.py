@@ -166,10 +166,9 @@ def test_example_consumer_over_tls(tree):
 
 def test_recipe_with_users(tree):
     """The security page's first recipe works as written, and doctor finds nothing open."""
-    users, certificates, _, _, servers, trial, *_ = sandbox.blocks("docs/security.md")
-    folder = tree / "recipe"
-    folder.mkdir()
-    sandbox.paste(users + certificates, folder)
+    users, certificates, _, _, _, servers, trial, *_ = sandbox.blocks("docs/security.md")
+    sandbox.paste(users + certificates, tree)
+    folder = tree / "credentials"
     config = re.search(r"^```toml\n(.*?)^```", (ROOT / "docs/security.md").read_text(), re.M | re.S)[1]
     (folder / "broker.toml").write_text(config + "[storage]\nmin_free_bytes = 0\n")
     with contextlib.ExitStack() as running:

@@ -75,13 +75,13 @@ class Machine:
                                  "local": {"path": path}, "nodeAffinity": {"required": {"nodeSelectorTerms": [{"matchExpressions": [
                                      {"key": "kubernetes.io/hostname", "operator": "In", "values": [node]}]}]}}}})
 
-    def network_disks(self, name, count):
+    def network_disks(self, name, count, size="1Gi"):
         """Volumes that every node can mount, as those of a cloud: directories of this machine, which all nodes see."""
         for number in range(count):
             path = self.state / "disks" / ("%s-%d" % (name, number))
             path.mkdir(parents=True)
             Kube().apply({"apiVersion": "v1", "kind": "PersistentVolume", "metadata": {"name": path.name, "labels": {"disk": name}},
-                          "spec": {"capacity": {"storage": "1Gi"}, "accessModes": ["ReadWriteOnce"], "persistentVolumeReclaimPolicy": "Retain", "storageClassName": STORAGE,
+                          "spec": {"capacity": {"storage": size}, "accessModes": ["ReadWriteOnce"], "persistentVolumeReclaimPolicy": "Retain", "storageClassName": STORAGE,
                                    "local": {"path": str(path)}, "nodeAffinity": {"required": {"nodeSelectorTerms": [{"matchExpressions": [
                                        {"key": "kubernetes.io/hostname", "operator": "Exists"}]}]}}}})
 

@@ -9,6 +9,7 @@ secure tries queue.requireCredentials on three such Nodes, declared tries queue.
 external tries queue.externalAccess, and trial pastes the manual's page of that name.
 levels upgrades the last release at level 1, and leaving has a scale-down that cannot end.
 users pastes the recipe of the security page. --without-users names the folder with the older Broker that it rolls back to.
+lost installs by the README on four Nodes, loses some, and pastes the recipes for a dead Node, security and cert-manager.
 IPV6=1 starts a cluster without IPv4, and HELM=helm4 uses Helm 4.
 The rows N1 to N8 of multi (incidents.py) can each run alone. `--part incidents` runs only those, and `--part main` only the others.
 One line a row; logs and objects of what failed are kept; a last line `N passed, N failed`.
@@ -16,7 +17,7 @@ One line a row; logs and objects of what failed are kept; a last line `N passed,
 import argparse, contextlib, os, pathlib, shutil, subprocess, sys, time
 
 from tests.compat import build
-from tests.k8s import base, declared, external, incidents, kodo, leaving, levels, multi, secure, trial, upgrade, users  # noqa: F401  They hold the rows.
+from tests.k8s import base, declared, external, incidents, kodo, leaving, levels, lost, multi, secure, trial, upgrade, users  # noqa: F401  They hold the rows.
 from tests.k8s.cluster_under_test import Queue
 from tests.k8s.images import OLDER, OLDER_RELEASE, Images
 from tests.k8s.kube import Kube, until
@@ -101,7 +102,7 @@ def check_context(kube, nodes):
 
 def main():
     parser = argparse.ArgumentParser(usage=__doc__)
-    parser.add_argument("which", choices=("base", "multi", "kodo", "secure", "declared", "upgrade", "levels", "leaving", "trial", "external", "users"))
+    parser.add_argument("which", choices=("base", "multi", "kodo", "secure", "declared", "upgrade", "levels", "leaving", "trial", "external", "users", "lost"))
     parser.add_argument("--only", default="")
     parser.add_argument("--part", choices=("main", "incidents"))
     parser.add_argument("--context")
@@ -113,7 +114,7 @@ def main():
     line = parser.parse_args()
     if line.images:
         return write_images(line)
-    nodes = (line.nodes or {"base": "n1 n2", "trial": "n1", "users": "n1 n2", "kodo": "n1 n2 n3 n4 n5 n6"}.get(line.which, "n1 n2 n3")).split()
+    nodes = (line.nodes or {"base": "n1 n2", "trial": "n1", "users": "n1 n2", "lost": lost.NODES, "kodo": "n1 n2 n3 n4 n5 n6"}.get(line.which, "n1 n2 n3")).split()
     folder = ROOT / "build" / "k8s" / ("incidents" if line.part == "incidents" else line.which)
     shutil.rmtree(folder, ignore_errors=True)
     folder.mkdir(parents=True)
@@ -121,7 +122,7 @@ def main():
         print("skipped: %s\n%s" % (refused(), Report(skipped=1)))
         return
     machine = None if line.context else Machine(nodes, policies=line.which in WITH_POLICIES)
-    name = "acceptance-%d" % (time.time() % 1e6)
+    name = lost.NAMESPACE if line.which == "lost" and machine else "acceptance-%d" % (time.time() % 1e6)
     kube = Kube(line.context, name)
     if line.context:
         check_context(kube, 1 if line.which in ("base", "multi") else len(nodes))
@@ -136,6 +137,8 @@ def main():
             machine.disks(name, "8Gi" if line.which == "trial" else "1Gi", megabytes)
             if line.which == "multi" and len(nodes) < len(multi.BROKERS):
                 machine.network_disks(name, len(multi.BROKERS) - len(nodes))
+            if line.which == "lost":    # The README's claims are too large for the Nodes' own disks.
+                machine.network_disks(name, len(nodes), "100Gi")
         kube.apply({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name, "labels": {"pod-security.kubernetes.io/enforce": "restricted"}}})
         until("the namespace can have Pods", lambda: kube.get("serviceaccount", "default"), 30)
         test = Test(kube, machine, folder, line.programs)

@@ -6,13 +6,13 @@ from tests.k8s.base import SMALL, consume
 from tests.k8s.cluster_under_test import HELM
 from tests.k8s.images import NEWER
 from tests.k8s.incidents import apply_definitions, backlog_on, chart_of
-from tests.k8s.kube import need, until
+from tests.k8s.kube import at, need, until
 from tests.k8s.multi import BROKERS, ELIGIBLE, url
 from tests.k8s.pods import Ledger
 from tests.k8s.rows import row
 from tests.support import ROOT
 
-LAST_RELEASE, LAST = "bb421387", "rustqueue:last"
+LAST_RELEASE, LAST = "e4d89bc6", "rustqueue:last"
 
 
 def paste(test: Any, heading: str) -> None:
@@ -62,10 +62,16 @@ def install(test: Any) -> None:
     install_release(test, 3, {"storageFeatureLevel": 3})
 
 
-@row("U2", "the manual's commands upgrade it", machine=True)
+@row("U2", "the manual's commands upgrade it, and change no count of Brokers", machine=True)
 def upgraded(test: Any) -> None:
+    def counts() -> object:
+        queue = test.queue.object()
+        scalings = [each["id"] for each in at(queue, "status", "operationHistory", default=[]) if each["kind"].startswith("Scale")]
+        return queue["spec"]["minBrokers"], queue["spec"]["maxBrokers"], scalings
+    before = counts()
     paste(test, "Upgrade")
     runs(test, NEWER)
+    need(counts() == before, "%s, and before %s" % (counts(), before))
     add_backlog(test, "new-")
 
 

@@ -1,8 +1,9 @@
 """The first recipe of docs/security.md as it is written, a new user, and a rollback that would open the queue."""
-import os, pathlib, subprocess, time
+import pathlib, time
 from typing import Any
 
 from tests.docs.sandbox import blocks
+from tests.k8s import lost
 from tests.k8s.base import SMALL
 from tests.k8s.declared import lives
 from tests.k8s.images import ARCHIVE, NEWER, run
@@ -22,16 +23,12 @@ def older_image(newer: pathlib.Path, programs: pathlib.Path) -> pathlib.Path:
     return out
 
 
-def paste(test: Any, *texts: str) -> None:
-    script = "".join(texts).replace("prod", test.kube.namespace).replace("helm/rustqueue", str(test.chart))
-    path = "%s:%s" % (pathlib.Path(test.queue.program).resolve().parent, os.environ["PATH"])
-    done = subprocess.run(["bash", "-e", "-o", "pipefail", "-c", script], cwd=test.folder, env={**os.environ, "PATH": path},
-                          stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)
-    need(done.returncode == 0 and "WARNING" not in done.stdout, done.stdout + done.stderr)
+def paste(test: Any, *texts: str, folder: str = ".") -> None:
+    lost.paste(test, "".join(texts).replace("prod", test.kube.namespace), folder)
 
 
 def read(test: Any, name: str) -> str:
-    return str((test.folder / name).read_text())
+    return (lost.clone(test) / "credentials" / name).read_text()
 
 
 @row("V1", "the recipe secures two running Brokers", machine=True)
@@ -61,12 +58,12 @@ def grants(test: Any) -> None:
 @row("V3", "a new user restarts nothing", machine=True)
 def new_user(test: Any) -> None:
     before, began = lives(test), time.monotonic()
-    paste(test, blocks("docs/security.md")[3])
-    until("both Brokers know it", lambda: all(test.clients.ask(url(broker, "/topic/create?topic=orders"), "POST", read(test, "mail.token"))[0] == 200
+    paste(test, blocks("docs/security.md")[3], folder="credentials")
+    until("both Brokers know it", lambda: all(test.clients.ask(url(broker, "/topic/create?topic=soak_new"), "POST", read(test, "soak.token"))[0] == 200
                                               for broker in BROKERS[:2]), 180, 1)
     test.note("in force after %.0f s" % (time.monotonic() - began))
     status, said = ctl(test, "users", "--proxied")
-    need(status == 0 and "mail\tsecret" in said, said)
+    need(status == 0 and "soak\tsecret" in said, said)
     test.queue.steady(2)
     need(lives(test) == before, "a Broker has restarted")
 
