@@ -463,7 +463,7 @@ spec:
         summary: '{{ $labels.pod }} is down'
         description: Its messages are not delivered until it is back. The other Brokers continue. Check its Pod, its Node and its log.
     - alert: RustQueueBrokerUnavailable
-      expr: max by (namespace, pod) (label_replace(last_over_time(rustqueue_operator_broker_down{namespace="prod",service="try-rustqueue-operator",queue="rustqueue"}[90s]),
+      expr: max by (namespace, pod) (label_replace(max by (namespace, broker) (last_over_time(rustqueue_operator_broker_down{namespace="prod",service="try-rustqueue-operator",queue="rustqueue"}[90s])),
         "pod", "$1", "broker", "(.*)")) == 1
       for: 2m
       labels:

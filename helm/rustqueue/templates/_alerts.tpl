@@ -36,7 +36,7 @@
     description: Its messages are not delivered until it is back. The other Brokers continue. Check its Pod, its Node and its log.
 {{- /* The range bridges a change of the operator's leader, which may have run on the same Node. */}}
 - alert: RustQueueBrokerUnavailable
-  expr: max by (namespace, pod) (label_replace(last_over_time(rustqueue_operator_broker_down{ {{- $ofQueue -}} }[90s]), "pod", "$1", "broker", "(.*)")) == 1
+  expr: max by (namespace, pod) (label_replace(max by (namespace, broker) (last_over_time(rustqueue_operator_broker_down{ {{- $ofQueue -}} }[90s])), "pod", "$1", "broker", "(.*)")) == 1
   for: 2m
   labels: {severity: critical}
   annotations:
