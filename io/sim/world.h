@@ -65,7 +65,7 @@ class SimDisk {
   DiskFaults faults;
   std::uint64_t capacity = 1ull << 40;   // what usage() reports as total; full is ENOSPC
   bool claims_full = false;              // usage() says that nothing is free, whatever is
-  std::uint64_t stalls = 0;              // calls that `faults.stall` has held
+  std::uint64_t stalls = 0;              // writes that `faults.stall` has held
   std::uint32_t handles_max = 1u << 20;  // open files of one process; more is EMFILE
   // After this every unsynced extent is, file by file, kept, cut or lost, and unsynced names may be gone or back. Process must be
   // dead.
