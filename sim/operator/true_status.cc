@@ -40,7 +40,10 @@ class TrueStatus final : public Part {
     const std::int64_t lately_ns = site_.world().now() - deed.pass.began + kBehindNs;
     if (reason_of(deed.body, "Degraded") == "BrokerUnavailable" && !has_had_fault(lately_ns) &&
         std::ranges::none_of(deed.pass.brokers, has_exited) && std::ranges::none_of(site_.pods("broker"), has_exited))
-      return "Y8: it calls a Broker unavailable without a fault";
+      // The record is up to a look behind.
+      site_.world().at(kSecond, [this] {
+        if (!has_had_fault(kSecond)) site_.fail("Y8: it calls a Broker unavailable without a fault");
+      });
     const auto phase_in = [](const kube::Json& object) { return kube::text_at(object, {"status", "currentOperation", "phase"}); };
     const bool opens = phase_in(queue) == "Completed" && phase_in(deed.body) == "Preflight";
     const bool changed = site_.world().now() - changed_ < lately_ns || !has_condition(queue, "Ready");
