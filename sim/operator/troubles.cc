@@ -90,12 +90,17 @@ class Troubles final : public Part {
     if (edited || kind == "Secret") changed_ = now();
     if (edited || (kind == "Node" && change.after != nullptr)) note_commands();
     if (kind != "Pod" || (change.after != nullptr && !is_going(*change.after))) return;
-    if (changed_ && label_of(*change.before, "app.kubernetes.io/component") == "proxy")
-      site_.trouble(troubled::kProxyConnections, kOnsetNs);
+    if (label_of(*change.before, "app.kubernetes.io/component") == "proxy") note_ending_proxy(change.place.name);
     const auto at = brokers_.find(change.place.name);
     const bool by_operator = at != brokers_.end() && !is_going(*change.before) && !site_.was_troubled(at->first, 0);
     if (by_operator && site_.was_troubled(troubled::turn(at->first), 0) && !site_.was_troubled(troubled::kControl, kObeyNs))
       at->second.replaced = now();
+  }
+
+  // A proxy whose DaemonSet somebody has deleted keeps its connections until after the new ones serve.
+  void note_ending_proxy(const std::string& pod) {
+    if (site_.was_troubled(troubled::kObjects, 0)) orphans_.insert(pod);
+    if (changed_ || orphans_.contains(pod)) site_.trouble(troubled::kProxyConnections, kOnsetNs);
   }
 
   void note_commands() {
@@ -241,6 +246,7 @@ class Troubles final : public Part {
 
   std::map<std::string, Broker> brokers_;  // all that were ever wanted
   std::set<std::string> struck_;           // Pods that have not started since their last fault
+  std::set<std::string> orphans_;          // proxy Pods that began to end while an object was missing
   std::optional<Instant> changed_;         // when a user last changed the spec or a Secret
 };
 
