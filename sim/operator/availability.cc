@@ -5,7 +5,7 @@
 //  O2 A prompt consumer gets each message that has been due for kDeliverNs, if its Broker and the way to it have been untroubled
 //     for as long. That includes a Broker that is full, in maintenance or leaving, and a consumer outside the cluster.
 //
-// These are all the outages beyond the troubled part itself. docs/operations/kubernetes.md lists the same under "Faults".
+// These are all the outages beyond the troubled part itself. docs/reference/kubernetes.md lists the same under "Faults".
 //  - A publish that meets a Broker's crash, or the onset of another fault, fails. A hang sets in when it holds a write.
 //  - A proxy that is replaced ends its connections.
 //  - A Broker delivers nothing during its turn in a rollout.
