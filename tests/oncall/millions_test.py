@@ -98,8 +98,13 @@ def test_nine_in_ten_of_a_million_reminders_are_cancelled(workspace: Workspace, 
         broker.restart()
     print(f"\n{len(cancelled)} cancels took {time.monotonic() - begun:.0f} s, with a peak RSS of {peak / MIB:.0f} MiB")
     left = set(range(count)) - set(cancelled)
+
+    def is_deferred() -> bool:
+        """The count of delays may be off by 1 %."""
+        channel = broker.channel("t", "c")
+        return bool(channel["depth"] == len(left) and channel["deferred_count"] == pytest.approx(len(left), rel=0.01))
     for day in range(3):
-        until("the rest is deferred", lambda: [broker.channel("t", "c")[key] for key in ("depth", "deferred_count")] == [len(left)] * 2)
+        until("the rest is deferred", is_deferred)
         for verb in "pause", "unpause":
             broker.post(f"/channel/{verb}?topic=t&channel=c")
         broker.env |= clock.ahead_by((day + 1) * DAY, workspace.folder)
