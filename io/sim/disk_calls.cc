@@ -50,7 +50,14 @@ DiskPort::Outcome DiskPort::execute(Call& call) {
                                                 "barrier", "rename",   "unlink", "make_dir", "remove_dir", "stat",
                                                 "list",    "sync_dir", "lock",   "reserve",  "hand_over",  "usage"};
   const std::string_view name = kNames[static_cast<std::size_t>(call.kind)];
-  if (const io::Error error = ask_tracer(call, name)) return {error};
+  const auto record = [&](io::Errc code) {
+    if (code == io::Errc::io || code == io::Errc::no_space || code == io::Errc::no_handles)
+      kernel_.recorder.fault(std::string(name) + " fails on the disk " + disk_.name() + ": " + io::errc_name(code));
+  };
+  if (const io::Error error = ask_tracer(call, name)) {
+    record(error.code);
+    return {error};
+  }
   Outcome outcome;
   const std::uint64_t file = call.handle == kNone ? 0 : handles_[call.handle].node->id;
   switch (call.kind) {
@@ -107,6 +114,7 @@ DiskPort::Outcome DiskPort::execute(Call& call) {
       outcome = do_usage(call);
       break;
   }
+  record(outcome.error.code);
   const std::string_view whose = call.path.empty() ? std::string_view(done_.label()) : std::string_view(call.path);
   if (!call.pieces.empty()) kernel_.trace_bytes(call.pieces, outcome.value);
   if (call.kind == Kind::rewrite) kernel_.hash.add(call.at);

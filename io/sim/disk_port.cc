@@ -91,6 +91,7 @@ std::int64_t DiskPort::draw_latency() {
   const std::int64_t latency = draw_ns(disk_.streams.latency, faults.latency_ns_min, faults.latency_ns_max);
   if (!fault(disk_.streams.stall, faults.stall)) return latency;
   ++kernel_.counts.stalls;
+  kernel_.recorder.fault("a call hangs on the disk " + disk_.name());
   const Call& call = calls_[newest_];
   const bool looks = call.kind == Kind::read || call.kind == Kind::stat || call.kind == Kind::list || call.kind == Kind::usage ||
                      call.kind == Kind::close || (call.kind == Kind::open && call.mode == io::OpenMode::read);

@@ -15,6 +15,7 @@
 #include "core/base/hash.h"
 #include "core/base/random.h"
 #include "io/sim/event_queue.h"
+#include "io/sim/recorder.h"
 #include "io/sim/world.h"
 
 namespace rq::sim {
@@ -28,6 +29,7 @@ struct Kernel {
   Random root;
   Random ties;
   Instant now{};
+  Recorder recorder{now, options.trace};
   EventQueue queue;
   Hasher hash;
   std::uint64_t events = 0;

@@ -63,6 +63,7 @@ bool MachineDisk::read_needs_device(std::string_view path, std::uint64_t at, std
 
 void MachineDisk::fill_up() {
   if (used_ >= capacity) return;
+  kernel.recorder.fault("another program fills the disk " + name_);
   kernel.trace("disk.fill_up", name_, capacity - used_, 0);
   neighbours_ += capacity - used_;
   used_ = capacity;
@@ -88,6 +89,7 @@ void MachineDisk::handle_closed(Inode& node) {
 void MachineDisk::power_loss() {
   RQ_CHECK(handles_ == 0);
   ++kernel.counts.power_losses;
+  kernel.recorder.fault("the disk " + name_ + " loses power");
   const std::uint64_t lost_names = tree.power_loss(streams.power);
   kernel.counts.lost_names += lost_names;
   used_ = neighbours_;

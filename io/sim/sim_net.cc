@@ -94,6 +94,7 @@ std::uint16_t SimNet::pick_port(Station station) {
 
 void SimNet::listen(Station station, io::Op& op, std::string_view text) {
   io::submit(op);
+  kernel_.recorder.activity(stations_[station].process->label()).listens = true;
   SocketAddress bound;
   const std::string address = (text.starts_with(':') ? "[::]" : "") + std::string(text);
   const bool own = parse_address(address, bound) && bound.host != SocketAddress::Host::other &&

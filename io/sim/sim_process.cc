@@ -1,5 +1,7 @@
 #include "io/sim/sim_process.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "core/base/check.h"
@@ -11,6 +13,7 @@ SimProcess::SimProcess(Kernel& kernel, MachineDisk& disk, SimNet& net, std::stri
       disk_(disk),
       net_(net),
       name_(name),
+      activity_(kernel.recorder.activity(name)),
       factory_(std::move(factory)),
       station_(net.add_station(*this, tls)),
       disk_port_(disk, *this),
@@ -29,6 +32,7 @@ void SimProcess::start() {
   if (running_) return;
   running_ = true;
   ++incarnation_;
+  if (++activity_.starts > 1 && activity_.listens) kernel_.recorder.fault(name_ + " starts again");
   disk_port_.set_running(true);
   net_port_.set_running(true);
   turn_.emplace(*this, *this);
@@ -48,13 +52,16 @@ void SimProcess::kill() {
   running_ = false;
   ++kernel_.counts.kills;
   kernel_.trace("process.kill", name_, incarnation_);
+  if (activity_.listens || activity_.is_program) kernel_.recorder.fault(name_ + " ends");
   disk_port_.kill();
   net_.kill(station_);
   bury();
 }
 
 void SimProcess::stand_still(std::int64_t ns) {
-  if (running_) next_turn_ns_ = std::max(next_turn_ns_, kernel_.now.ns + ns);
+  if (!running_) return;
+  kernel_.recorder.fault(fmt::format("{} stands still for {} ms", name_, ns / kMillisecond));
+  next_turn_ns_ = std::max(next_turn_ns_, kernel_.now.ns + ns);
 }
 
 void SimProcess::bury() {
@@ -126,12 +133,14 @@ void SimProcess::offload(io::Op& op, void (*pure)(void*) noexcept, void* job, st
 void SimProcess::log(io::Level level, std::string_view event, std::string_view fields) {
   kernel_.trace("log", event, static_cast<std::uint64_t>(level), hash64(fields));
   if (kernel_.options.trace) kernel_.print("log", name_, 0, 0, std::string(event) + " " + std::string(fields));
+  if (level >= io::Level::warn) kernel_.recorder.warning(fmt::format("{}: {} {}", name_, event, fields));
   if (kernel_.log) kernel_.log(name_, level, event, fields);
 }
 
 void SimProcess::run_turn() {
   turn_scheduled_ = false;
   next_turn_ns_ = kernel_.now.ns + kTurnNsMin;
+  ++activity_.turns;
   kernel_.trace("turn", name_, finished_.size(), turn_->turns());
   for (const Finished& finished : finished_) turn_->complete(*finished.op, finished.error, finished.value);
   finished_.clear();

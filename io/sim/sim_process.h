@@ -78,6 +78,7 @@ class SimProcess final : public Process,
   MachineDisk& disk_;
   SimNet& net_;
   std::string name_;
+  Activity& activity_;
   Factory factory_;
   Station station_;
   DiskPort disk_port_;

@@ -147,6 +147,10 @@ void SimNet::drop_in_flight(Pipe& pipe) {
 
 void SimNet::tear_down(Endpoint& endpoint) {
   ++kernel_.counts.resets;
+  const std::string& one = stations_[endpoint.station].process->label();
+  const std::string& other = stations_[endpoint.peer_station].process->label();
+  kernel_.recorder.fault("a connection between " + one + " and " + other + " is reset");
+  if (kernel_.net.on_reset) kernel_.net.on_reset(one, other);
   kernel_.trace("net.reset", endpoint.local, endpoint.station);
   Endpoint* peer = find(endpoint.peer);
   if (peer != nullptr) {
@@ -162,6 +166,7 @@ void SimNet::leave(Endpoint& endpoint, bool graceful) {
   if (peer == nullptr) return;
   if (kernel_.net.half_open != 0 && streams_.half_open.chance(kernel_.net.half_open)) {
     ++kernel_.counts.half_open;
+    kernel_.recorder.fault("a connection of " + stations_[peer->station].process->label() + " stays half open");
     peer->silent = true;
     peer->vanished = endpoint.in.unread();
     return;

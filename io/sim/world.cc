@@ -61,6 +61,7 @@ std::uint64_t World::events() const { return impl_->kernel.events; }
 FaultCounts& World::counts() { return impl_->kernel.counts; }
 NetFaults& World::net() { return impl_->kernel.net; }
 void World::note(std::string_view what) { impl_->kernel.note(what); }
+Recorder& World::recorder() { return impl_->kernel.recorder; }
 
 SimDisk& World::make_disk(std::string_view machine) {
   impl_->disks.push_back(std::make_unique<MachineDisk>(impl_->kernel, machine));
@@ -84,11 +85,13 @@ void World::partition(std::string_view from, std::string_view to) {
   const Station source = impl_->process(from).station();
   const Station target = impl_->process(to).station();
   impl_->kernel.trace("partition", from, source, target);
+  recorder().fault(std::string(from) + " cannot reach " + std::string(to));
   impl_->net.partition(source, target);
 }
 
 void World::heal() {
   impl_->kernel.trace("heal", "test");
+  recorder().fault("all partitions end");
   impl_->net.heal();
 }
 

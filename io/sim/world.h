@@ -45,6 +45,7 @@ struct NetFaults {
   std::int64_t latency_ns_max = 200'000;
   std::uint32_t buffer_bytes = 128 * 1024;  // unread and in flight, per direction; a writer waits when it is full
   std::uint32_t backlog = 1024;             // connections that nobody accepted yet, per listener; more are refused
+  std::function<void(std::string_view one, std::string_view other)> on_reset{};  // the processes whose connection `reset` has hit
 };
 struct FaultCounts {
   std::uint64_t kills = 0, power_losses = 0, sync_failures = 0, no_space = 0, io_errors = 0, resets = 0, torn_appends = 0;
@@ -55,6 +56,7 @@ struct FaultCounts {
   std::uint64_t midway_reads = 0;                                   // reads with io::ReadOp::midway; no fault
 };
 
+class Recorder;
 class World;
 
 // One machine's file system, in memory. Rename, create and unlink are durable at the directory's sync; appended bytes at the
@@ -152,6 +154,7 @@ class World {
   FaultCounts& counts();
   NetFaults& net();
   void note(std::string_view what);  // adds to the trace (and its hash)
+  Recorder& recorder();
 
   SimDisk& make_disk(std::string_view machine);
   Process& make_process(std::string_view name, SimDisk& disk, Process::Factory factory);

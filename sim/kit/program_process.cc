@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "io/sim/recorder.h"
+
 namespace rq::sim {
 
 class ProgramProcess::Shard final : public io::Shard {
@@ -45,7 +47,9 @@ ProgramProcess::ProgramProcess(World& world, std::string_view name, SimDisk& dis
     : world_(world), make_(std::move(make)), process_(world.make_process(name, disk, [this](io::Host& host, io::Turn& turn) {
         return std::unique_ptr<io::Shard, void (*)(io::Shard*)>(new Shard(*this, host, turn),
                                                                 [](io::Shard* shard) { delete static_cast<Shard*>(shard); });
-      })) {}
+      })) {
+  world.recorder().activity(name).is_program = true;
+}
 
 void ProgramProcess::boot() {
   if (running()) return;
