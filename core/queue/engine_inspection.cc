@@ -15,11 +15,11 @@ Outcome Engine::Impl::check_call(std::string_view topic, std::optional<MessageId
   if (!shared.serving()) return shared.check_open();
   if (!nsq::valid_name(topic)) return {Code::bad_topic_name, {}};
   const MessageId newest = shared.meta->newest_id();
-  if (tail && (*tail > newest || *tail / storage::kSequenceEnd != newest / storage::kSequenceEnd))
+  const bool of_this_start = tail_start.value_or(shared.start_id) == shared.start_id;
+  if (tail && ((*tail > newest && of_this_start) || *tail / storage::kSequenceEnd != newest / storage::kSequenceEnd))
     return {Code::bad_tail, "the tail " + hex16(*tail) + " was not read from this Broker, whose tail is " + hex16(newest)};
   // Every start finds the ids of the earlier ones, unless it has lost their data. This start has shown no tail that it skipped.
-  if (tail && *tail > shared.meta->newest_id_found() &&
-      (tail_start.value_or(shared.start_id) != shared.start_id || *tail < shared.meta->newest_id_at_start()))
+  if (tail && *tail > shared.meta->newest_id_found() && (!of_this_start || *tail < shared.meta->newest_id_at_start()))
     return {Code::bad_tail, "the tail " + hex16(*tail) + " was read before this Broker's data was restored or replaced"};
   return {};
 }

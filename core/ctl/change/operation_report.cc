@@ -212,9 +212,10 @@ void Operation::finish() {
   }
   if (const std::vector<std::string> missing = ids_not_found(); !missing.empty()) {
     constexpr std::size_t kShownMax = 5;
-    const std::string why = fmt::format("no dead letter was found for {}: {}{}", count_of(missing.size(), "id"),
-                                        fmt::join(std::span(missing).first(std::min(missing.size(), kShownMax)), ", "),
-                                        missing.size() > kShownMax ? ", ...; -o json lists all" : "");
+    const std::string why =
+        fmt::format("no dead letter was found for {}, which an earlier run may have taken: {}{}", count_of(missing.size(), "id"),
+                    fmt::join(std::span(missing).first(std::min(missing.size(), kShownMax)), ", "),
+                    missing.size() > kShownMax ? ", ...; -o json lists all" : "");
     if (failed.empty()) return session_.end(1, why);
     terminal.complain(why);
   }
