@@ -187,6 +187,7 @@ void publishing_to_a_full_disk() {
   h.disk().fill_up();
   consumer.fin(message->id);
   ASSERT_TRUE(h.run_until([&] { return h.broker().engine().metrics().finished_messages == 1; }, 10'000));
+  h.run_for(1'000);  // The FIN is counted before it is written.
   h.disk().make_room();
   h.disk().capacity = plenty;
   ASSERT_TRUE(h.run_until([&] { return !h.broker().disk_pressure(); }, 10'000));
