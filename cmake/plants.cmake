@@ -13,7 +13,11 @@ add_custom_command(OUTPUT planted/stamp BYPRODUCTS ${copies} planted/catalogue.c
                    COMMENT "Planting the bugs of sim/plants" VERBATIM)
 add_custom_target(rq_planting DEPENDS ${CMAKE_BINARY_DIR}/planted/stamp)
 
-add_library(rq_plants OBJECT ${CMAKE_BINARY_DIR}/planted/catalogue.cc)
+file(GLOB_RECURSE oracles CONFIGURE_DEPENDS ledger/*.h sim/*.h sim/*.cc)
+add_custom_command(OUTPUT rules.cc COMMAND ${Python3_EXECUTABLE} ${CMAKE_SOURCE_DIR}/scripts/plants/rules.py rules.cc
+                   DEPENDS ${oracles} scripts/plants/rules.py COMMENT "Reading the rules of the simulations" VERBATIM)
+
+add_library(rq_plants OBJECT ${CMAKE_BINARY_DIR}/planted/catalogue.cc ${CMAKE_BINARY_DIR}/rules.cc)
 add_dependencies(rq_plants rq_planting)
 set(RQ_WITH_plants plants)
 

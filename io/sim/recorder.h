@@ -18,6 +18,7 @@ struct Activity {
   bool is_program = false;  // of the product
   bool listens = false;
   std::uint64_t starts = 0, turns = 0;
+  std::int64_t polling_turns = 0;  // that its settings explain in each second, beyond those of any program
 };
 
 class Recorder {

@@ -31,6 +31,8 @@ def failure_of(program: str, simulation: str, seed: int, *options: str) -> str:
     if done.returncode == 2:
         raise ValueError(done.stdout.strip())
     found = re.search(r"^seed \d+: (?:FAILED: )?(.+)", done.stdout, re.M)
+    if found and "FAILED: " in found[0] and not re.search(r"^rule: .*^virtual time: ", done.stdout, re.M | re.S):
+        raise ValueError(f"seed {seed} fails without naming its rule and its time: {found[1]}")
     return found[1] if found else f"exit status {done.returncode}"
 
 

@@ -1,12 +1,12 @@
 """Runs the seeds of seeds.py for scripts/sim. The number of cores decides only how long that takes."""
 import argparse
-import collections
 import concurrent.futures
 import os
 import re
 import subprocess
 import sys
 
+import reach
 import seeds
 
 PIECES = 8  # of each simulation's seeds, so that many cores can share them
@@ -33,25 +33,14 @@ def runs_of(args: argparse.Namespace) -> dict[str, list[list[str]]]:
     return {"walk": [walk], **runs} if args.fresh or args.seconds else runs
 
 
-def judge_probes(output: str) -> bool:
-    """A probe with a row in probes_test.cc counts as hit, because that test fails otherwise."""
-    hits = collections.Counter[str]()
-    for count, name in re.findall(r"^ +(\d+) (.+)$", output, re.M):
-        hits[name] += int(count)
-    rows = re.findall(r'^    \{"([^"]+)",', (seeds.ROOT / "tests/sim/probes_test.cc").read_text(), re.M)
-    missed = [name for name, count in hits.items() if count == 0 and name not in rows] if hits else ["any probe"]
-    print("\n".join("FAIL nothing hits " + name for name in missed) or f"ok   each of {len(hits)} probes is hit")
-    return not missed
-
-
 def judge_simulation(name: str, results: list[subprocess.CompletedProcess[str]]) -> bool:
     failed = [each for each in results if each.returncode != 0]
     sums = re.findall(r"^(\d+) seeds \(.*?\) in ([\d.]+) s", "".join(each.stdout for each in results), re.M)
     print("FAIL" if failed else "ok  ", f"{name}: {sum(int(count) for count, _ in sums)} seeds,",
           f"{sum(float(seconds) for _, seconds in sums):.0f} s of CPU", flush=True)
     for each in failed:
-        lines = [line for line in each.stdout.splitlines() if not re.match(r" +\d+ ", line)]
-        print(f"    exit status {each.returncode} of {' '.join(each.args)}", *lines[:10], *lines[10:][-15:], sep="\n    ")
+        lines = [line for line in each.stdout.splitlines() if not reach.LINE.match(line)]
+        print(f"    exit status {each.returncode} of {' '.join(each.args)}", *lines[:10], *lines[10:][-50:], sep="\n    ")
     return not failed
 
 
@@ -70,7 +59,7 @@ def main() -> int:
     finally:
         pool.shutdown(cancel_futures=True)
     if all(verdicts) and not (args.fresh or args.seconds):
-        verdicts.append(judge_probes("".join(run.result().stdout for runs in started.values() for run in runs)))
+        verdicts.append(reach.judge({name: "".join(run.result().stdout for run in runs) for name, runs in started.items()}))
     print(f"{verdicts.count(True)} passed, {verdicts.count(False)} failed")
     return int(not all(verdicts))
 

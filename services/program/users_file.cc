@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <map>
 #include <utility>
 
@@ -49,7 +50,9 @@ class UsersReader {
       return user;
     }
     for (const auto& [key, node] : *entry.as_table()) {
-      if (key == "name") {
+      if (std::ranges::count(kUserKeys, key.str()) == 0) {
+        refuse(node, "unknown key; a user has name, secrets, tokens, publish, subscribe and admin");
+      } else if (key == "name") {
         user.name = node.is_string() ? node.as_string()->get() : "";
         refuse(node, node.is_string() ? users::defect_of_name(user.name) : "name needs quotes");
         refuse_repeat(names_, user.name, node, "name");
@@ -62,8 +65,6 @@ class UsersReader {
       } else if (key == "admin") {
         user.admin = node.is_boolean() && node.as_boolean()->get();
         if (!node.is_boolean()) refuse(node, "admin must be true or false, without quotes");
-      } else {
-        refuse(node, "unknown key; a user has name, secrets, tokens, publish, subscribe and admin");
       }
     }
     if (user.name.empty()) refuse(entry, "this user has no name");

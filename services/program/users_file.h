@@ -7,6 +7,8 @@
 
 namespace rq::service {
 
+inline constexpr std::string_view kUserKeys[] = {"name", "secrets", "tokens", "publish", "subscribe", "admin"};
+
 users::Parsed parse_users_file(std::string_view text);  // a users::FileParser
 
 }  // namespace rq::service

@@ -69,7 +69,8 @@ std::variant<SimCommand, int> parse_sim_command(int argc, char** argv) {
   app.add_flag("--hashes", series.hashes, "Print each seed's trace hash");
   app.add_flag("--figures", series.figures, "Print what each seed measured, such as publish errors and the delivery gap");
   app.add_flag("--keep-going", series.keep_going, "Run the remaining seeds after one has failed");
-  app.add_flag("--probes", command.probes, "Print how often each probe was hit");
+  app.add_flag("--probes", command.series.probes,
+               "Print the share of the seeds that reach each probe, and that draw each setting");
   app.add_flag("--minimise", series.minimise, "After a failure, search for a smaller plan that reproduces it");
   app.add_option("--export", command.export_to, "Export each Broker seed's final data directory under this directory");
   if (const auto status = parse(app, argc, argv)) return *status;

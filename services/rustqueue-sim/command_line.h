@@ -12,7 +12,7 @@ struct SimCommand {
   const sim::Runner* runner = nullptr;
   sim::Series series;     // without the plan of its planted bug, and without its export
   std::string export_to;  // a directory; empty: nothing is exported
-  bool list = false, list_plants = false, probes = false;
+  bool list = false, list_plants = false;
 };
 
 // The number is the exit status, after the help or an error has been printed.

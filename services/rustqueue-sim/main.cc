@@ -6,7 +6,6 @@
 #include <cstdio>
 #include <vector>
 
-#include "core/base/probe.h"
 #include "core/base/text.h"
 #include "services/rustqueue-sim/command_line.h"
 #include "services/rustqueue-sim/export.h"
@@ -37,19 +36,6 @@ void print_plants(const sim::Runner& runner) {
     fmt::print("{:<28} {}; caught within {} seeds\n", each.name, each.what, each.seeds_max);
 }
 
-void print_probes() {
-  std::vector<const rq::Probe*> probes;
-  for (const rq::Probe* probe = rq::probe_list(); probe != nullptr; probe = probe->next) probes.push_back(probe);
-  std::sort(probes.begin(), probes.end(),
-            [](const rq::Probe* a, const rq::Probe* b) { return std::string_view(a->name) < std::string_view(b->name); });
-  std::size_t unhit = 0;
-  for (const rq::Probe* probe : probes) {
-    fmt::print("{:>12} {}\n", probe->hits, probe->name);
-    if (probe->hits == 0) ++unhit;
-  }
-  fmt::print("{} probes, {} without a hit\n", probes.size(), unhit);
-}
-
 int simulate(const rq::service::SimCommand& command) {
   const sim::Runner& runner = *command.runner;
   sim::Series series = command.series;
@@ -70,9 +56,7 @@ int simulate(const rq::service::SimCommand& command) {
       return written;
     };
   }
-  const bool good = sim::run_series(runner, series);
-  if (command.probes) print_probes();
-  return good ? 0 : 1;
+  return sim::run_series(runner, series) ? 0 : 1;
 }
 
 }  // namespace

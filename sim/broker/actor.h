@@ -7,6 +7,7 @@
 #include <string>
 
 #include "core/io/turn.h"
+#include "io/sim/recorder.h"
 #include "io/sim/world.h"
 #include "ledger/ledger.h"
 #include "sim/broker/swarm.h"
@@ -35,10 +36,12 @@ struct Stage {  // shared by all actors of one run; set by the runner
   std::function<void(Moment)> exposed;
   std::string trouble;  // the first protocol violation an actor saw
   void complain(std::string what) {
+    world.recorder().mark_failure();
     if (trouble.empty()) trouble = std::move(what);
   }
   std::string failure;  // the first finding of anybody else
   void fail(std::string reason) {
+    world.recorder().mark_failure();
     if (failure.empty()) failure = std::move(reason);
   }
   Now now() const { return {world.now(), WallTime{WorldOptions{}.wall_start_ns + world.now().ns}}; }

@@ -49,8 +49,8 @@ void BrokerLife::on_end(const io::End& end) {
   const bool rot = !clean && rot_.mend(end.reason);
   const bool no_token = !served && stage_.swarm.token_ms > 0 && end.reason.starts_with("token file");
   if (!clean && injected() == injected_at_boot_ && !out_of_handles && !rot && !no_token)
-    stage_.fail("the Broker ended without a fault: " + end.reason);
-  if (clean && !stopping_) stage_.fail("the Broker ended although nobody asked it to");
+    stage_.fail("BR1: the Broker ended without a fault: " + end.reason);
+  if (clean && !stopping_) stage_.fail("BR1: the Broker ended although nobody asked it to");
   stopping_ = false;
   if (!holding_) restart_later();
 }

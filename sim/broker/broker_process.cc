@@ -4,6 +4,7 @@
 
 #include "services/program/topics_file.h"
 #include "services/program/users_file.h"
+#include "sim/broker/drawn_keys.h"
 
 namespace rq::sim {
 
@@ -24,6 +25,7 @@ BrokerProcess::BrokerProcess(World& world, std::string_view name, SimDisk& disk,
 void BrokerProcess::boot() {
   if (running()) return;
   served_ = false;
+  note_keys(config);
   program_.boot();
 }
 

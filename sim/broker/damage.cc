@@ -7,6 +7,7 @@
 #include <iterator>
 #include <vector>
 
+#include "core/storage/format/paths.h"
 #include "core/storage/format/record.h"
 
 namespace rq::sim {
@@ -65,6 +66,11 @@ Damage Damage::draw(const DataFiles& files, Random& draws) {
   damage.path = *paths[draws.below(paths.size())];
   const std::string& content = files.at(damage.path);
   if (content.empty()) return damage;
+  if (damage.path.ends_with(".rqidx") && draws.below(2) == 0) {
+    damage.kind = Kind::replaced;
+    damage.source = *paths[draws.below(paths.size())];
+    if (damage.source != damage.path && storage::parent_of(damage.source) == storage::parent_of(damage.path)) return damage;
+  }
   damage.kind = static_cast<Kind>(draws.below(5));
   damage.at = draws.below(4) == 0 ? 0 : draws.below(content.size());
   if (damage.kind == Kind::truncated && draws.below(2) == 0) {
@@ -94,6 +100,9 @@ DataFiles Damage::applied_to(DataFiles files) const {
     case Kind::overwritten:
       content.replace(at, bytes, bytes, kind == Kind::zeroed ? '\0' : '\xff');
       break;
+    case Kind::replaced:
+      content = files.at(source);
+      break;
     case Kind::bit_flipped:
       content[at] = static_cast<char>(content[at] ^ 1);
       break;
@@ -102,7 +111,7 @@ DataFiles Damage::applied_to(DataFiles files) const {
 }
 
 std::string Damage::text() const {
-  static constexpr std::array kWords = {"deleted", "truncated", "zeroed", "overwritten", "bit flipped"};
+  static constexpr std::array kWords = {"deleted", "truncated", "zeroed", "overwritten", "bit flipped", "replaced by another"};
   return fmt::format("{} {} (offset {}, {} bytes)", path, kWords.at(static_cast<std::size_t>(kind)), at, bytes);
 }
 

@@ -16,10 +16,11 @@ DataFiles data_files(const SimDisk& disk);
 void put_data_files(SimDisk& disk, const DataFiles& files);
 
 struct Damage {
-  enum class Kind : std::uint8_t { deleted, truncated, zeroed, overwritten, bit_flipped };
+  enum class Kind : std::uint8_t { deleted, truncated, zeroed, overwritten, bit_flipped, replaced };
   Kind kind = Kind::deleted;
   std::string path;
   std::size_t at = 0, bytes = 0;
+  std::string source{};  // the sidecar that replaces this one
 
   // Every type of file is equally likely, however many files of that type there are.
   static Damage draw(const DataFiles& files, Random& draws);

@@ -73,16 +73,16 @@ std::string restore_the_journal(const DataFiles& files, DamageSite& newer, const
   DataFiles mixed = newer.files();
   for (const std::string name : {"rustqueue.journal", ".rustqueue.lock"}) mixed[name] = files.at(name);
   DamageSite site(mixed, setting);
-  if (site.verify().ok || !has_text(site.start(), kJournalName)) return "D7 a journal from before the last start is not refused";
-  if (const DamageSite::Report report = site.salvage(); !report.ok) return "D7 salvage fails: " + report.text;
+  if (site.verify().ok || !has_text(site.start(), kJournalName)) return "BD7 a journal from before the last start is not refused";
+  if (const DamageSite::Report report = site.salvage(); !report.ok) return "BD7 salvage fails: " + report.text;
   // With any journal, salvage restores a Channel of which a crash has left only the WAL, and then records in the manifest what
   // compaction has removed. A salvage with the current journal shows what that manifest must be.
-  if (const DamageSite::Report report = newer.salvage(); !report.ok) return "D7 salvage of intact data fails: " + report.text;
+  if (const DamageSite::Report report = newer.salvage(); !report.ok) return "BD7 salvage of intact data fails: " + report.text;
   DataFiles salvaged = site.files(), control = newer.files();
   for (const auto& [path, content] : mixed) {
     const bool restores = path.ends_with("/manifest") && gains_checkpoint(mixed, control, path.substr(0, path.rfind('/') + 1));
     if (path.starts_with("topics/") && salvaged[path] != (restores ? control[path] : content))
-      return "D7 an older journal has changed " + path;
+      return "BD7 an older journal has changed " + path;
   }
   return "";
 }
@@ -118,16 +118,16 @@ class DamageTrial {
  private:
   std::string follow_the_manual(const DamageSite::Report& verified, const std::string& ended) {
     const std::string directory = damage_.path.substr(0, damage_.path.rfind('/'));
-    if (!ended.empty() && verified.ok) return "D1 --verify passes, and the Broker ends: " + ended;
-    if (!ended.empty() && !has_text(ended, directory)) return "D1 the Broker ends and does not name the file: " + ended;
+    if (!ended.empty() && verified.ok) return "BD1 --verify passes, and the Broker ends: " + ended;
+    if (!ended.empty() && !has_text(ended, directory)) return "BD1 the Broker ends and does not name the file: " + ended;
     const bool needs_salvage = !ended.empty() || site_.logged("storage_damage", directory);
     reported_ = needs_salvage || site_.logged("storage_repair", damage_.path);
     if (!needs_salvage) return "";
     site_.kill();
-    if (const DamageSite::Report first = site_.salvage(); !first.ok) return "D2 salvage fails: " + first.text;
+    if (const DamageSite::Report first = site_.salvage(); !first.ok) return "BD2 salvage fails: " + first.text;
     if (const DamageSite::Report again = site_.salvage(); !again.text.starts_with("ok: 0 repairs"))
-      return "D2 a second salvage finds more: " + again.text;
-    if (const std::string again = site_.start(); !again.empty()) return "D2 the Broker ends after a salvage: " + again;
+      return "BD2 a second salvage finds more: " + again.text;
+    if (const std::string again = site_.start(); !again.empty()) return "BD2 the Broker ends after a salvage: " + again;
     return "";
   }
 
@@ -146,9 +146,9 @@ class DamageTrial {
       const std::string_view record = before.substr(at, header.encoded_bytes());
       if (damaged.compare(at, record.size(), record) != 0) continue;
       if (storage::unsynced_before(header.flags) < cut)
-        return "D8 a start has cut a record that a later one shows to have been durable";
+        return "BD8 a start has cut a record that a later one shows to have been durable";
       const auto saves = [&](const auto& file) { return has_text(file.first, ".salvage") && has_text(file.second, record); };
-      if (std::ranges::none_of(now, saves)) return "D8 a start has cut an intact record without a copy";
+      if (std::ranges::none_of(now, saves)) return "BD8 a start has cut an intact record without a copy";
     }
     return "";
   }
@@ -187,18 +187,18 @@ class DamageTrial {
   std::string compare(const std::string& topic, const std::set<std::string>& expected, const std::set<std::string>& got) const {
     for (const std::string& body : got) {
       if (expected.contains(body) || body == DamageSite::kFreshBody) continue;
-      if (!was_stored(topic, body)) return "D3 a body was delivered that was never stored";
+      if (!was_stored(topic, body)) return "BD3 a body was delivered that was never stored";
       if (!reported_ && !damage_.may_redeliver_silently(files_) && !journal_excuses(true))
-        return "D5 a finished message came again, and nothing was reported";
+        return "BD5 a finished message came again, and nothing was reported";
     }
     if (damage_.changes_plain_json()) return "";
     for (const std::string& body : expected) {
       if (got.contains(body) || was_moving(topic, body)) continue;
-      if (body == DamageSite::kFreshBody) return "D6 a message that was published afterwards is not delivered";
+      if (body == DamageSite::kFreshBody) return "BD6 a message that was published afterwards is not delivered";
       if (journal_excuses(std::ranges::any_of(runs_, [&](const auto& run) { return has_text(run.second.bytes, body); })))
         continue;
-      if (!damage_.hits_segment() || !holds(damage_.path, body)) return "D4 a message outside the damage is lost";
-      if (!reported_ && !damage_.may_lose_silently(files_)) return "D5 a message is lost, and nothing was reported";
+      if (!damage_.hits_segment() || !holds(damage_.path, body)) return "BD4 a message outside the damage is lost";
+      if (!reported_ && !damage_.may_lose_silently(files_)) return "BD5 a message is lost, and nothing was reported";
     }
     return "";
   }
@@ -218,11 +218,11 @@ std::string run_damage_trials(const DataFiles& files, const DamageSetting& setti
   DataFiles original = files;
   if (draws.below(2) == 0) {
     DamageSite site(files, setting);
-    if (!site.start().empty() || !site.stop()) return "the undamaged copy does not start and stop";
+    if (!site.start().empty() || !site.stop()) return "BR4: the undamaged copy does not start and stop";
     original = site.files();
   }
   DamageSite reference(original, setting);
-  if (const std::string ended = reference.start(); !ended.empty()) return "the undamaged copy does not start: " + ended;
+  if (const std::string ended = reference.start(); !ended.empty()) return "BR4: the undamaged copy does not start: " + ended;
   const DamageSite::Drained expected = reference.drain(reference.channels());
   for (std::int64_t i = 0; i < trials; ++i) {
     const Damage damage = Damage::draw(original, draws);

@@ -39,7 +39,7 @@ void check_size_limits(Stage& stage) {
   for (std::int64_t t = 0; t < swarm.topics; ++t)
     if (const std::uint64_t bytes = stage.ledger.acknowledged_bytes("topic" + std::to_string(t));
         bytes > static_cast<std::uint64_t>(swarm.limit_bytes + swarm.body_bytes))
-      stage.fail(fmt::format("topic{} has accepted {} bytes with a limit of {}", t, bytes, swarm.limit_bytes));
+      stage.fail(fmt::format("BR8: topic{} has accepted {} bytes with a limit of {}", t, bytes, swarm.limit_bytes));
 }
 
 std::int64_t owed_by_rewind(const Stage& stage, std::int64_t since_ms, const std::string& answer) {

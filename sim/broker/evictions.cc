@@ -15,7 +15,7 @@ void Evictions::before_call(const MachineDisk::TracedCall& call) {
   if (call.name != "rename" || !call.path.starts_with("data/audit/")) return;
   ++count_;
   if (!full_at_ || stage_.world.now() - *full_at_ > broker::DiskGuard::kPeriodNs + stage_.swarm.transit_ns())
-    return stage_.fail("eviction: the volume has room");
+    return stage_.fail("BR8: eviction: the volume has room");
   const boost::json::value record = boost::json::parse(disk_.content(storage::temporary_of(call.path)));
   const std::string segments = storage::DataPaths("/data").segments(std::string(record.at("topic").as_string()));
   const std::uint64_t missing = stage_.ledger.missing();

@@ -7,10 +7,12 @@
 #include <vector>
 
 #include "core/base/text.h"
+#include "io/sim/recorder.h"
 
 namespace rq::sim::liveness {
 
 void Scene::fail(std::string reason) {
+  harness.world().recorder().mark_failure();
   if (failure.empty()) failure = std::move(reason);
 }
 
@@ -36,7 +38,7 @@ void Publisher::publish(const Order& order) {
 
 void Publisher::poll() {
   for (const Frame& frame : client_.take_frames()) {
-    if (frame.payload != "OK" || unanswered_.empty()) return scene_.fail("a producer got " + frame.payload);
+    if (frame.payload != "OK" || unanswered_.empty()) return scene_.fail("BL2: a producer got " + frame.payload);
     const auto& [order, first] = unanswered_.front();
     for (Oracle::Serial serial = first; serial < first + static_cast<std::uint64_t>(order.count); ++serial) {
       scene_.oracle.acknowledged(order.topic, serial, frame.at + order.delay_ms * kMillisecond);
@@ -44,7 +46,7 @@ void Publisher::poll() {
     }
     unanswered_.pop_front();
   }
-  if (client_.closed()) scene_.fail("the Broker closed a producer");
+  if (client_.closed()) scene_.fail("BL2: the Broker closed a producer");
 }
 
 Subscriber::Subscriber(Scene& scene, std::string topic, std::string channel, std::int64_t rdy)
@@ -71,10 +73,10 @@ void Subscriber::poll() {
     if (const std::optional<Message> message = message_of(frame)) {
       take(*message);
     } else {
-      scene_.fail(fmt::format("a consumer of {}/{} got {}", topic_, channel_, frame.payload));
+      scene_.fail(fmt::format("BL2: a consumer of {}/{} got {}", topic_, channel_, frame.payload));
     }
   }
-  if (client_->closed()) return scene_.fail(fmt::format("the Broker closed a consumer of {}/{}", topic_, channel_));
+  if (client_->closed()) return scene_.fail(fmt::format("BL2: the Broker closed a consumer of {}/{}", topic_, channel_));
   while (!held_.empty() && held_.begin()->first <= scene_.harness.now()) answer(held_.extract(held_.begin()).mapped());
   if (scene_.calm || scene_.harness.now() < hang_up_at_) return;
   hang_up();
@@ -84,7 +86,7 @@ void Subscriber::poll() {
 void Subscriber::take(const Message& message) {
   const std::size_t digits = message.body.find_first_of(".!");
   const auto serial = parse_decimal(std::string_view(message.body).substr(0, digits));
-  if (!serial || digits == std::string::npos) return scene_.fail("a consumer got a body that nobody published");
+  if (!serial || digits == std::string::npos) return scene_.fail("BL2: a consumer got a body that nobody published");
   Held held{{id_, *serial, message.attempts}, message.id};
   ++scene_.deliveries;
   scene_.oracle.received(held.delivery, scene_.harness.now());

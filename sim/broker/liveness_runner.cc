@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "sim/broker/liveness_clients.h"
+#include "sim/kit/conclusion.h"
 #include "sim/plants/planted.h"
 
 namespace rq::sim::liveness {
@@ -39,17 +40,21 @@ class Run {
   }
 
   RunResult go() {
-    if (const auto refused = broker::validate(harness_.config())) scene_.fail("the plan's configuration is refused: " + *refused);
-    if (well() && !harness_.start()) scene_.fail("the Broker does not start");
+    if (const auto refused = broker::validate(harness_.config()))
+      scene_.fail("BL2: the plan's configuration is refused: " + *refused);
+    if (well() && !harness_.start()) scene_.fail("BL2: the Broker does not start");
     if (well()) {
       connect();
       traffic();
       calm();
       drain();
     }
-    const World& world = harness_.world();
-    RunResult result{scene_.failure, plan_.text(), world.trace_hash(),  world.events(),
-                     world.now().ns, scene_.sent,  scene_.acknowledged, scene_.deliveries};
+    RunResult result{.failure = scene_.failure,
+                     .plan = plan_.text(),
+                     .sends = scene_.sent,
+                     .acknowledgements = scene_.acknowledged,
+                     .deliveries = scene_.deliveries};
+    conclude(harness_.world(), result);
     if (well() && plan_.refuse_letters > 0) result.figures.counts["refused letters"] = pending_letters();
     return result;
   }
@@ -84,11 +89,11 @@ class Run {
 
   void poll() {
     harness_.run_for(kPollMs);
-    if (!harness_.running()) return scene_.fail("the Broker ended: " + harness_.last_exit_reason());
+    if (!harness_.running()) return scene_.fail("BL2: the Broker ended: " + harness_.last_exit_reason());
     const Instant now = harness_.now();  // a reconnect below moves the clock, after other clients have been polled
     for (Publisher& publisher : publishers_) publisher.poll();
     for (Subscriber& subscriber : subscribers_) subscriber.poll();
-    if (const auto finding = oracle_.finding(now)) scene_.fail("liveness: " + *finding);
+    if (const auto finding = oracle_.finding(now)) scene_.fail("BL1: liveness: " + *finding);
   }
 
   void publish_heavily(Publisher& publisher) {
@@ -143,7 +148,7 @@ class Run {
     const Instant limit = harness_.now() + kDrainLimit;
     while (well() &&
            (!std::ranges::all_of(publishers_, &Publisher::idle) || oracle_.expects_before(harness_.now() + kNearFuture))) {
-      if (harness_.now() >= limit) return scene_.fail(fmt::format("not drained after {} s", kDrainLimit / kSecond));
+      if (harness_.now() >= limit) return scene_.fail(fmt::format("BL1: not drained after {} s", kDrainLimit / kSecond));
       poll();
     }
     if (well()) harness_.broker().check_invariants();

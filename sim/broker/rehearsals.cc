@@ -93,7 +93,7 @@ void Rehearsals::check_opened_logs() {
         path.ends_with(".rqlog") || (path.ends_with(".wal") && (file->data.size() > 0 || (levels && levels->has_journal())));
     if (log && file->data.content() != file->data.synced() &&
         disk_.exists(storage::parent_of(storage::parent_of(path)) + "/manifest"))
-      stage_.fail("rehearsal: a recovery ends, and a power loss would still change " + path);
+      stage_.fail("BR9: rehearsal: a recovery ends, and a power loss would still change " + path);
   });
 }
 
@@ -114,7 +114,8 @@ void Rehearsals::before_call(const MachineDisk::TracedCall& call) {
   RQ_SOMETIMES(answers > 0, "rehearsal: a copy of the synced data is recovered");
   const std::string harm = harm_of_a_power_loss(stage_, disk_, life_.process().config);
   ProbeWatcher::current = watcher;
-  if (!harm.empty()) stage_.fail(fmt::format("rehearsal: a power loss at {} us {}", stage_.world.now().ns / kMicrosecond, harm));
+  if (!harm.empty())
+    stage_.fail(fmt::format("BR9: rehearsal: a power loss at {} us {}", stage_.world.now().ns / kMicrosecond, harm));
 }
 
 }  // namespace rq::sim

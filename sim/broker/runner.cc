@@ -21,11 +21,13 @@
 #include "sim/broker/lookups.h"
 #include "sim/broker/manager.h"
 #include "sim/broker/policies.h"
+#include "sim/broker/rare_paths.h"
 #include "sim/broker/rehearsals.h"
 #include "sim/broker/swarm.h"
 #include "sim/broker/trouble.h"
 #include "sim/broker/watch.h"
 #include "sim/kit/chaos.h"
+#include "sim/kit/conclusion.h"
 #include "sim/plants/planted.h"
 
 namespace rq::sim {
@@ -72,7 +74,7 @@ class Run {
         client_disk_(world_.make_disk("clients")),
         keep_directories_(options.keep_directories) {
     world_.set_chaos(&chaos_);
-    if (swarm_.small_batches != 0) chaos_.force("dead letters: a small batch");
+    for (const std::string_view site : forced_sites(swarm_)) chaos_.force(site);
     life_ = std::make_unique<BrokerLife>(stage_, disk_);
     policies_ = std::make_unique<Policies>(life_->process(), ledger_, swarm_);
     watch_ = std::make_unique<Watch>(stage_, *life_, *policies_, disk_);
@@ -93,7 +95,8 @@ class Run {
   ~Run() { disk_.tracer = nullptr; }
 
   RunResult go() {
-    if (const auto refused = broker::validate(swarm_.config())) stage_.fail("the plan's configuration is refused: " + *refused);
+    if (const auto refused = broker::validate(swarm_.config()))
+      stage_.fail("BR1: the plan's configuration is refused: " + *refused);
     if (stage_.failure.empty()) safety();
     keep_directory("safety");
     if (stage_.failure.empty()) liveness();
@@ -112,12 +115,12 @@ class Run {
   }
 
   bool failed() {
-    if (!stage_.trouble.empty()) stage_.fail("protocol: " + stage_.trouble);
+    if (!stage_.trouble.empty()) stage_.fail("BR2: protocol: " + stage_.trouble);
     if (!ledger_.findings().empty()) stage_.fail("ledger: " + ledger_.findings()[0].rule + " " + ledger_.findings()[0].text);
     const BrokerProcess& process = life_->process();
     if (process.idle_turns_max() > kIdleTurnsMax)
       stage_.fail(
-          fmt::format("spin: {} turns without an event, asked for by {}", process.idle_turns_max(), process.idle_cause()));
+          fmt::format("BR3: spin: {} turns without an event, asked for by {}", process.idle_turns_max(), process.idle_cause()));
     return !stage_.failure.empty();
   }
 
@@ -179,12 +182,12 @@ class Run {
     cast_->poke_all();
     const std::int64_t limit = swarm_.slow(kServeLimit);
     if (!wait([this] { return life_->serving(); }, limit)) {
-      stage_.fail(fmt::format("{}: the Broker does not serve after {} s", phase, limit / kSecond));
+      stage_.fail(fmt::format("BR4: {}: the Broker does not serve after {} s", phase, limit / kSecond));
       return false;
     }
     const Instant began = world_.now();
     if (!wait_until_drained() && !(make_room_for_letters() && wait_until_drained())) {
-      stage_.fail(fmt::format("{}: not drained after {} s: {} acknowledged messages unfinished, {} in /stats", phase,
+      stage_.fail(fmt::format("BR4: {}: not drained after {} s: {} acknowledged messages unfinished, {} in /stats", phase,
                               (world_.now() - began) / kSecond, ledger_.missing(),
                               administrator.backlog() ? std::to_string(administrator.backlog()->durable) : "nothing"));
       ledger_.audit(stage_.now());  // names them
@@ -203,7 +206,7 @@ class Run {
       return difference.empty();
     };
     if (wait(equal, swarm_.slow(kLookupLimit))) return true;
-    stage_.fail(fmt::format("{}: lookup servers hold other names than the Broker after {} s:{}", phase,
+    stage_.fail(fmt::format("BR5: {}: lookup servers hold other names than the Broker after {} s:{}", phase,
                             swarm_.slow(kLookupLimit) / kSecond, difference));
     return false;
   }
@@ -231,11 +234,11 @@ class Run {
     for (std::size_t i = 0; i < lookups_->count(); ++i) {
       if (lookups_->broken(i)) continue;
       if (!wait([&] { return has_known(Lookups::kNewTopic, i); }, swarm_.slow(kLookupLimit)))
-        stage_.fail("liveness: a Channel that a lookup server knows of a new Topic is not made");
+        stage_.fail("BR5: liveness: a Channel that a lookup server knows of a new Topic is not made");
     }
     if (!registered("liveness, new Topic")) return;
     for (const std::string& name : cast_->administrator().backlog()->names)
-      if (name.find("ghost") != std::string::npos) stage_.fail("a lookup server made the Broker create \"" + name + "\"");
+      if (name.find("ghost") != std::string::npos) stage_.fail("BR5: a lookup server made the Broker create \"" + name + "\"");
   }
 
   // R61: from now on everything has to go without a free byte. The reserve for that is complete before, and the last publish has
@@ -249,7 +252,7 @@ class Run {
     };
     for (int i = 0; i < 2; ++i) {
       if (!wait(ready, swarm_.slow(kConvergeLimit))) {
-        stage_.fail("liveness: the reserve is not complete, or a publish does not end");
+        stage_.fail("BR4: liveness: the reserve is not complete, or a publish does not end");
         return false;
       }
       world_.run_for(swarm_.transit_ns());  // half-open connections may still bring something
@@ -273,7 +276,7 @@ class Run {
       }
       return finding.empty();
     };
-    if (!wait(within_bound, swarm_.slow(kConvergeLimit))) stage_.fail("compaction: " + finding);
+    if (!wait(within_bound, swarm_.slow(kConvergeLimit))) stage_.fail("BR8: compaction: " + finding);
     world_.heal();
     return !failed();
   }
@@ -295,14 +298,14 @@ class Run {
     find_channels();
     // What expires would change the states that the audit compares.
     if (!wait([this] { return policies_->settle(stage_.now()); }, swarm_.slow(kServeLimit)))
-      stage_.fail("liveness: a policy does not change");
+      stage_.fail("BR4: liveness: a policy does not change");
   }
 
   bool stop(const char* phase) {
     life_->hold(true);
     life_->request_stop();
     if (wait([this] { return !life_->running(); }, swarm_.slow(kStopLimit))) return true;
-    stage_.fail(fmt::format("{}: no clean stop within {} s", phase, swarm_.slow(kStopLimit) / kSecond));
+    stage_.fail(fmt::format("BR4: {}: no clean stop within {} s", phase, swarm_.slow(kStopLimit) / kSecond));
     return false;
   }
 
@@ -311,7 +314,7 @@ class Run {
     cast_->cut_off();
     life_->boot();
     if (!wait([this] { return life_->serving(); }, swarm_.slow(kServeLimit))) {
-      stage_.fail("audit: the Broker does not serve");
+      stage_.fail("BR4: audit: the Broker does not serve");
       return 0;
     }
     life_->broker().check_invariants();
@@ -327,7 +330,7 @@ class Run {
     life_->process().config.storage.maintenance_startup_delay_seconds = 1'000'000;
     if (!stop("audit")) return;
     if (!wait([this] { return lookups_->difference({}).empty(); }, kLookupLimit))
-      return stage_.fail("audit: a stop leaves names on a lookup server:" + lookups_->difference({}));
+      return stage_.fail("BR5: audit: a stop leaves names on a lookup server:" + lookups_->difference({}));
     if (swarm_.crowded != 0 && swarm_.policy_gap_ms > 0) {  // What has expired goes in spite of the window.
       open_and_digest();
       world_.run_for(swarm_.slow(5 * kSecond));
@@ -338,18 +341,18 @@ class Run {
     const std::uint64_t second = open_and_digest();
     if (failed()) return;
     // R59, R60: what recovery finds depends on the disk alone, and a clean stop has made all of it durable.
-    if (first != second) return stage_.fail("audit: opening twice gives two states");
+    if (first != second) return stage_.fail("BR6: audit: opening twice gives two states");
     life_->kill(true);
     const std::uint64_t third = open_and_digest();
     if (failed()) return;
-    if (first != third) return stage_.fail("audit: a power loss after a clean stop changed the state");
+    if (first != third) return stage_.fail("BR6: audit: a power loss after a clean stop changed the state");
     world_.heal();
     life_->hold(false);
     if (!converge("audit") || !registered("audit")) return;
     world_.run_for(5 * kSecond);  // anything that comes now was hidden
     // A half-open peer's half a body is charged until its time limit.
     if (!wait([this] { return life_->broker().publish_bytes_in_flight() == 0; }, 120 * kSecond))
-      return stage_.fail("audit: publish bytes are still charged");
+      return stage_.fail("BR4: audit: publish bytes are still charged");
     life_->broker().check_invariants();
     ledger_.audit(stage_.now());
     failed();
@@ -374,9 +377,7 @@ class Run {
     out.failure = stage_.failure;
     out.plan = swarm_.text();
     out.report = ledger_.report();
-    out.trace_hash = world_.trace_hash();
-    out.events = world_.events();
-    out.virtual_ns = world_.now().ns;
+    conclude(world_, out);
     const ledger::Totals totals = ledger_.totals();
     const FaultCounts faults = world_.counts();
     const BrokerLife::Ends& ends = life_->ends();

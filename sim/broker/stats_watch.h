@@ -1,8 +1,8 @@
 // What /stats may never show, seen from outside: counters that go back while a Channel lives, whatever crashes lay between,
 // more messages in flight and deferred than there are (R33), and a pause that is gone.
 //
-//  C1 What was paused or unpaused stays so once that was answered. Where an answer was lost nothing is said.
-//  C2 A Channel or Topic that was removed starts anew; while that is under way, and for ever if its answer was lost, nothing is
+//  I1 What was paused or unpaused stays so once that was answered. Where an answer was lost nothing is said.
+//  I2 A Channel or Topic that was removed starts anew; while that is under way, and for ever if its answer was lost, nothing is
 //  said.
 #pragma once
 

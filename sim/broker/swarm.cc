@@ -6,6 +6,7 @@
 #include "sim/broker/large_plans.h"
 #include "sim/broker/lookups.h"
 #include "sim/broker/manager.h"
+#include "sim/broker/rare_paths.h"
 #include "sim/kit/plan_draws.h"
 #include "sim/kit/plan_text.h"
 
@@ -26,6 +27,8 @@ constexpr Swarm::Key kKeys[] = {
     {"entry_cache_bytes", &Swarm::entry_cache_bytes},
     {"index_cache_bytes", &Swarm::index_cache_bytes},
     {"slots", &Swarm::slots},
+    {"read_queue", &Swarm::read_queue},
+    {"latency_ms", &Swarm::latency_ms},
     {"bootstrap_s", &Swarm::bootstrap_s},
     {"ack_mode", &Swarm::ack_mode},
     {"max_attempts", &Swarm::max_attempts},
@@ -108,6 +111,7 @@ constexpr Swarm::Key kKeys[] = {
     {"aimed", &Swarm::aimed},
     {"chain_ms", &Swarm::chain_ms},
     {"rehearsals", &Swarm::rehearsals},
+    {"forced", &Swarm::forced},
     {"bulk_ms", &Swarm::bulk_ms},
     {"retune_ms", &Swarm::retune_ms},
     {"disk_us", &Swarm::disk_us},
@@ -209,6 +213,8 @@ Swarm Swarm::draw(const Random& random, std::string_view overrides) {
   s.entry_cache_bytes = draws.one_of("entry_cache_bytes", {1, 4'096, 65'536, 1 << 20});
   s.index_cache_bytes = draws.one_of("index_cache_bytes", {65'536, 69'632, 1 << 20});
   s.slots = draws.one_of("slots", {1, 3, 50, 262'144, 262'144});
+  s.read_queue = draws.one_of("read_queue", {1, 4'096, 4'096, 4'096});
+  s.latency_ms = draws.maybe("latency_ms", 1, 1'000, 20'000);
   s.bootstrap_s = draws.one_of("bootstrap_s", {1, 10, 90});
   s.ack_mode = draws.one_of("ack_mode", {0, 0, 0, 0, 1, 2});
   s.relaxed_ms = draws.one_of("relaxed_ms", {1, 10, 500});
@@ -308,7 +314,8 @@ Swarm Swarm::draw(const Random& random, std::string_view overrides) {
   RQ_CHECK(s.apply(overrides, error));
   if (s.late > 0) s.chain_ms = 0;
   if (const std::int64_t kind = between("kind", 0, 31); s.busy == 0 && s.life == 0) {
-    s.rehearsals = kind < 3 ? 1 : kind == 3 ? 2 : 0;
+    if (kind == 2 || kind == 3 || (kind >= 6 && kind < 14)) s.forced = between("forced", 1, rare_path_count());
+    s.rehearsals = is_rehearsed(s) ? 2 : kind < 2 ? 1 : 0;
     s.evicts = kind >= 27 && s.rot_ms == 0 && s.crowded == 0 ? 1 : 0;
     s.bulk_ms = kind == 4 || kind == 5 ? draws.one_of("bulk_ms", {5, 50, 300}) : 0;
   }
@@ -318,6 +325,7 @@ Swarm Swarm::draw(const Random& random, std::string_view overrides) {
   if (s.journal != 0 && sparse) lean_to_compaction(s, draws);
   if (s.evicts != 0) lean_to_eviction(s, draws);
   if (s.bulk_ms != 0) lean_to_bulk(s, draws);
+  if (s.forced != 0) lean_to_rare_path(s);
   if (s.rehearsals != 0) lean_to_rehearsals(s);
   if (s.busy != 0) make_busy(s, draws);
   if (s.life != 0) make_life(s, draws);
@@ -339,6 +347,11 @@ broker::Config Swarm::config() const {
   config.storage.max_segment_bytes = positive(segment_bytes);
   config.storage.entry_cache_bytes = positive(entry_cache_bytes);
   config.storage.message_index_cache_bytes = positive(index_cache_bytes);
+  config.storage.payload_read_queue = positive(read_queue);
+  if (latency_ms > 0) {
+    config.metrics.latency_quantiles = {"0.5", "0.99"};
+    config.metrics.latency_window_ms = positive(latency_ms);
+  }
   config.queue.max_message_bytes = positive(body_bytes);
   config.queue.max_ack_gap = positive(ack_gap);
   config.limits.node_gap_bytes = positive(gap_bytes);

@@ -32,7 +32,9 @@ struct Swarm {
   std::int64_t gap_bytes = 1 << 28;
   std::int64_t entry_cache_bytes = 1 << 20;
   std::int64_t index_cache_bytes = 1 << 20;
-  std::int64_t slots = 262'144;  // limits.node_delivery_inflight_messages
+  std::int64_t slots = 262'144;     // limits.node_delivery_inflight_messages
+  std::int64_t read_queue = 4'096;  // storage.payload_read_queue
+  std::int64_t latency_ms = 0;      // the window of metrics.latency_quantiles; 0: none
   std::int64_t bootstrap_s = 90;
   std::int64_t ack_mode = 0;                       // queue.publish_ack_mode: 0 durable, 1 write_ack, 2 nsq_relaxed
   std::int64_t max_attempts = 0, retention_s = 0;  // dead letters; 0: none for that cause
@@ -97,6 +99,7 @@ struct Swarm {
   std::int64_t aimed = 0;        // faults at most that fire when a probe is hit
   std::int64_t chain_ms = 0;     // mean pause between chains of faults
   std::int64_t rehearsals = 0;   // a copy of the synced data is recovered; 1: after each acknowledgement, 2: also after each sync
+  std::int64_t forced = 0;       // the number of a path of rare_paths.h; 0: none
   std::int64_t bulk_ms = 0;      // A job of compression waits so long for a worker.
   std::int64_t retune_ms = 0;    // mean pause between restarts with other sizes and limits
   std::int64_t disk_us = 300;    // slowest normal call

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "io/sim/recorder.h"
 #include "sim/broker/manager.h"
 
 namespace rq::sim {
@@ -13,7 +14,10 @@ std::uint32_t rate(std::int64_t value) { return static_cast<std::uint32_t>(value
 void Trouble::every(const char* name, std::int64_t mean_ms, std::function<void(Random&)> action) {
   if (mean_ms == 0) return;
   streams_.push_back(std::make_unique<Random>(draws_.split(name)));
-  again(streams_.back().get(), mean_ms, std::move(action));
+  again(streams_.back().get(), mean_ms, [this, name, action = std::move(action)](Random& draws) {
+    stage_.world.recorder().fault(std::string("the plan acts: ") + name);
+    action(draws);
+  });
 }
 
 void Trouble::again(Random* stream, std::int64_t mean_ms, std::function<void(Random&)> action) {

@@ -39,9 +39,9 @@ void Watch::watch_quiesced() {
   if (stage_.quiesced_at == Instant::never()) return;
   const broker::BrokerCounters& counters = life_.broker().counters();
   const std::uint64_t moved = counters.publish_messages + counters.delivered_messages + counters.websocket_messages;
-  if (watched_quiesced_ == stage_.quiesced_at && moved != moved_) stage_.fail("a quiesced Broker published or delivered");
+  if (watched_quiesced_ == stage_.quiesced_at && moved != moved_) stage_.fail("BR7: a quiesced Broker published or delivered");
   if (watched_quiesced_ != stage_.quiesced_at) ++quiesced_;
-  if (has_entries_to_replay(disk_)) stage_.fail("a quiesced Broker has entries in its journal");
+  if (has_entries_to_replay(disk_)) stage_.fail("BR7: a quiesced Broker has entries in its journal");
   watched_quiesced_ = stage_.quiesced_at;
   moved_ = moved;
 }
@@ -56,7 +56,7 @@ void Watch::watch_pressure() {
   const std::uint64_t published = life_.broker().counters().publish_messages;
   const bool full = disk_.claims_full && stage_.swarm.read_error == 0 && stage_.world.now() - full_since_ >= known_ns;
   const std::uint64_t boot = life_.process().boots();
-  if (full && full_boot_ == boot && published != full_published_) stage_.fail("published on a volume known to be full");
+  if (full && full_boot_ == boot && published != full_published_) stage_.fail("BR8: published on a volume known to be full");
   full_boot_ = full ? boot : 0;
   full_published_ = published;
 }

@@ -81,7 +81,7 @@ std::vector<Cause> causes_of(const Plan& plan, const Record& record) {
 }
 
 std::string false_alarm(const Finding& finding) {
-  return fmt::format("false alarm: doctor reports {} of {}: {}", finding.code, finding.subject, finding.detail);
+  return fmt::format("BY3: false alarm: doctor reports {} of {}: {}", finding.code, finding.subject, finding.detail);
 }
 
 }  // namespace
@@ -92,9 +92,9 @@ std::string judge_causes(const Plan& plan, const Record& record, std::span<const
   for (const Cause& cause : causes) {
     if (!cause.certain) continue;
     const auto found = std::ranges::find_if(findings, [&](const Finding& finding) { return cause.is_named_by(finding); });
-    if (found == findings.end()) return fmt::format("unnamed: doctor does not report {} {}", cause.code, cause.subject);
+    if (found == findings.end()) return fmt::format("BY3: unnamed: doctor does not report {} {}", cause.code, cause.subject);
     if (found->detail.find(cause.words) == Text::npos)
-      return fmt::format("unnamed: doctor reports {} without \"{}\": {}", cause.code, cause.words, found->detail);
+      return fmt::format("BY3: unnamed: doctor reports {} without \"{}\": {}", cause.code, cause.words, found->detail);
   }
   for (const Finding& finding : findings)
     if (std::ranges::none_of(causes, [&](const Cause& cause) { return cause.is(finding); })) return false_alarm(finding);

@@ -19,10 +19,11 @@ std::string judge_borrowed_space(const Plan& plan, const FreeSpace& free) {
   if (!only_reports_fill(plan)) return {};
   const Number floor = kFloorBytes - kOtherFilesBytes, borrowed = (plan.restart > 0 ? 2 : 1) * Plan::kVolumeBytes / plan.segments;
   if (free.least < floor - borrowed)
-    return fmt::format("filled volume: letters left {} bytes free, and may leave {}", free.least, floor - borrowed);
+    return fmt::format("BY4: filled volume: letters left {} bytes free, and may leave {}", free.least, floor - borrowed);
   // Small segments are still taking their turns at the end.
   const Number wanted = plan.segments > 16 ? floor - borrowed : floor;
-  if (free.last < wanted) return fmt::format("filled volume: letters still leave {} bytes free, and not {}", free.last, wanted);
+  if (free.last < wanted)
+    return fmt::format("BY4: filled volume: letters still leave {} bytes free, and not {}", free.last, wanted);
   return {};
 }
 
@@ -30,7 +31,7 @@ std::string judge_turns(const Plan& plan, std::span<const Finding> findings) {
   if (!only_reports_fill(plan) || plan.segments != 16) return {};
   for (const Finding& finding : findings)
     if (finding.code == "dead_letters_refused" && finding.topic.starts_with("reports"))
-      return fmt::format("no turn: the messages of {} are still refused: {}", finding.subject, finding.detail);
+      return fmt::format("BY4: no turn: the messages of {} are still refused: {}", finding.subject, finding.detail);
   return {};
 }
 

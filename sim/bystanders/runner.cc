@@ -5,10 +5,12 @@
 #include <algorithm>
 
 #include "io/sim/machine_disk.h"
+#include "io/sim/recorder.h"
 #include "sim/bystanders/agenda.h"
 #include "sim/bystanders/causes.h"
 #include "sim/bystanders/letter_space.h"
 #include "sim/bystanders/service.h"
+#include "sim/kit/conclusion.h"
 #include "sim/plants/planted.h"
 
 namespace rq::sim::bystanders {
@@ -39,6 +41,7 @@ class Day {
       scene_.start();
       schedule_ordinary(traffic_, plan_);
       if (troubled) schedule_troubles(traffic_, plan_);
+      if (troubled) world_.recorder().fault("the troubles of the plan begin");
       const FreeSpace free = watch_space_until(plan_.end_ms() - 9'000);
       const std::vector<Finding> findings = on_call_.doctor();
       traffic_.run_until(plan_.end_ms() + 1);
@@ -57,14 +60,13 @@ class Day {
       scene_.audit();
       complete = true;
     } catch (const drills::BrokenPromise& broken) {
-      objections.insert(objections.begin(), broken.what());
+      objections.insert(objections.begin(), fmt::format("BY6: {}", broken.what()));
+      world_.recorder().mark_failure();
     }
   }
 
   void add_to(RunResult& result) {
-    result.trace_hash = mix64(result.trace_hash) ^ world_.trace_hash();
-    result.events += world_.events();
-    result.virtual_ns += world_.now().ns;
+    conclude(world_, result);
     result.sends += record.messages;
     result.acknowledgements += record.acknowledged;
     result.deliveries += record.deliveries;
@@ -76,7 +78,9 @@ class Day {
 
  private:
   void object(std::string objection) {
-    if (!objection.empty()) objections.push_back(std::move(objection));
+    if (objection.empty()) return;
+    world_.recorder().mark_failure();
+    objections.push_back(std::move(objection));
   }
 
   MachineDisk& disk() { return static_cast<MachineDisk&>(scene_.disk); }
@@ -102,7 +106,7 @@ class Day {
       std::erase_if(findings, [&](const Finding& finding) { return outlasts_trouble(plan_, finding); });
     } while (!findings.empty() && scene_.now() < deadline);
     for (const Finding& finding : findings)
-      object(fmt::format("no cure: doctor still reports {} of {}: {} ({})", finding.code, finding.subject, finding.detail,
+      object(fmt::format("BY5: no cure: doctor still reports {} of {}: {} ({})", finding.code, finding.subject, finding.detail,
                          on_call_.last_error()));
   }
 
@@ -119,14 +123,15 @@ class Day {
     Number held = scene_.bytes_in(".rqlog");
     for (const wire::TopicCounts& topic : topics)
       if (plan_.long_history() && topic.name.starts_with("events")) held -= static_cast<Number>(topic.segment_bytes);
-    if (held > 0) object(fmt::format("held space: {} bytes of segments that nobody needs are left at {} ms", held, scene_.now()));
+    if (held > 0)
+      object(fmt::format("BY5: held space: {} bytes of segments that nobody needs are left at {} ms", held, scene_.now()));
   }
 
   void drain(bool has_history) {
     scene_.post("/v1/drain", R"({"enabled":true})");
     traffic_.run_for(kCollectedMs + (has_history ? kDrainKeepsHistoryMs : 0));
     const std::string state = scene_.must("broker", "GET", "/v1/drain");
-    if (state.find(R"("drained":true)") == Text::npos) object("endless drain: " + state);
+    if (state.find(R"("drained":true)") == Text::npos) object("BY5: endless drain: " + state);
   }
 
   const Plan& plan_;
@@ -155,14 +160,13 @@ RunResult run_seed(std::uint64_t seed, const RunOptions& options) {
 
   Day alone(seed, plan, options.trace);
   alone.run(false);
-  alone.add_to(result);
   alone.objections.push_back(judge_answers(Plan(), alone.record));  // The default plan has no limit that could excuse a refusal.
   for (const std::string& objection : alone.objections) object(objection, " (without any trouble)");
+  alone.add_to(result);
   if (!result.failure.empty()) return result;
 
   Day beside(seed, plan, options.trace);
   beside.run(true);
-  beside.add_to(result);
   result.kills = plan.restart == 2 ? 1 : 0;
   result.power_losses = plan.restart == 3 ? 1 : 0;
   if (beside.complete) {
@@ -172,6 +176,7 @@ RunResult run_seed(std::uint64_t seed, const RunOptions& options) {
     object(judge_eager_rate(plan, alone.record, beside.record, result.figures));
   }
   for (const std::string& objection : beside.objections) object(objection);
+  beside.add_to(result);
   return result;
 }
 

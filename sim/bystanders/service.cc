@@ -85,7 +85,7 @@ std::string judge_answers(const Plan& plan, const Record& record) {
     const bool full = publish.met_limit() ? limit > 0 && stored[publish.topic] >= limit
                                           : publish.met_pressure() && plan.may_fill_volume() && total >= Plan::kVolumeBytes / 3;
     if (!full || publish.sent >= record.recovered)
-      return fmt::format("refused: a publish to {} at {} ms got \"{}\"", publish.topic, publish.sent, publish.answer);
+      return fmt::format("BY1: refused: a publish to {} at {} ms got \"{}\"", publish.topic, publish.sent, publish.answer);
   }
   return {};
 }
@@ -102,7 +102,7 @@ std::string judge_rates(const Plan& plan, const Record& alone, const Record& bes
         if (passage.finished - excused_ms(plan, beside, passage) < period.until) ++got;
       }
       if (10 * got < 9 * usual)
-        return fmt::format("starved: {} got {} healthy messages from {} to {} ms, and {} alone", name, got, period.from,
+        return fmt::format("BY1: starved: {} got {} healthy messages from {} to {} ms, and {} alone", name, got, period.from,
                            period.until, usual);
     }
   }
@@ -113,11 +113,11 @@ std::string judge_delays(const Plan& plan, const Record& alone, const Record& be
   Number& longest = figures.peaks["added delay (ms)"];
   for (const Passage& passage : passages_of(plan, alone, beside)) {
     const std::string name = passage.reader->name();
-    if (passage.finished == kNever) return fmt::format("late: {} never got a healthy message of {} ms", name, passage.due);
+    if (passage.finished == kNever) return fmt::format("BY1: late: {} never got a healthy message of {} ms", name, passage.due);
     const Number later = passage.finished - passage.due - excused_ms(plan, beside, passage) - passage.took_alone.value_or(0);
     longest = std::max(longest, later);
     if (later > kLaterMsMax)
-      return fmt::format("late: {} got a healthy message of {} ms {} ms later than alone", name, passage.due, later);
+      return fmt::format("BY1: late: {} got a healthy message of {} ms {} ms later than alone", name, passage.due, later);
   }
   return {};
 }
@@ -135,7 +135,7 @@ std::string judge_eager_rate(const Plan& plan, const Record& alone, const Record
     Number& worst = figures.peaks["eager producer's loss (%)"];
     worst = std::max(worst, 100 - 100 * got / usual);
     if (2 * got < usual)
-      return fmt::format("slowed: {} publishes were answered from {} ms on, and {} alone", got, spell.from, usual);
+      return fmt::format("BY1: slowed: {} publishes were answered from {} ms on, and {} alone", got, spell.from, usual);
   }
   return {};
 }
@@ -147,13 +147,13 @@ std::string judge_repeats(const Plan& plan, const Record& record) {
     Number letters = 0, bytes = 0;
     std::set<Number> seen;
     for (const Number serial : reader.repeats) {
-      if (!seen.insert(serial).second) return fmt::format("repeated: {} finished message {} three times", name, serial);
+      if (!seen.insert(serial).second) return fmt::format("BY2: repeated: {} finished message {} three times", name, serial);
       if (meets(reader.finished_at(serial), record.stopped, record.restarted)) continue;
       const Publish& publish = *std::prev(std::ranges::upper_bound(record.publishes, serial, {}, &Publish::first));
       bytes += publish.bytes;
       if (!crashed || publish.sent > record.stopped || is_healthy(publish, reader) || ++letters > kBatchMessages ||
           bytes > kBatchBytes)
-        return fmt::format("repeated: {} got message {} again, which it finished at {} ms", name, serial,
+        return fmt::format("BY2: repeated: {} got message {} again, which it finished at {} ms", name, serial,
                            reader.finished_at(serial));
     }
   }
@@ -163,7 +163,8 @@ std::string judge_repeats(const Plan& plan, const Record& record) {
 std::string judge_letters(const Plan& plan, const Record& record) {
   const Number after = record.readers.at("orders/billing").given_up_after;
   if (plan.aged > 0 || after + (plan.restart > 0 ? 1 : 0) >= plan.deliveries) return {};
-  return fmt::format("given up: a message of orders/billing became a letter after {} of {} deliveries", after, plan.deliveries);
+  return fmt::format("BY2: given up: a message of orders/billing became a letter after {} of {} deliveries", after,
+                     plan.deliveries);
 }
 
 std::string judge_losses(const Plan& plan, const Record& record) {
@@ -174,7 +175,7 @@ std::string judge_losses(const Plan& plan, const Record& record) {
       if (reader.topic != publish.topic || publish.sent <= reader.discarded_until) continue;
       for (Number serial = publish.first; serial < publish.first + publish.count; ++serial)
         if (reader.finished_at(serial) == kNever)
-          return fmt::format("lost: {} never finished message {} of {} ms", name, serial, publish.sent);
+          return fmt::format("BY2: lost: {} never finished message {} of {} ms", name, serial, publish.sent);
     }
   }
   return {};

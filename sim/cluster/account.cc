@@ -8,6 +8,7 @@ namespace rq::sim::cluster {
 
 void Account::sent(const std::string& topic, const std::string& body, bool delayed) {
   ++sends_;
+  load_.sent(body);
   Message& message = messages_[body];
   message.delayed = delayed;
   message.topic = topic;
@@ -18,11 +19,13 @@ void Account::refused(const std::string& body) {
   Message& message = messages_.at(body);
   RQ_CHECK(message.possible > 0);
   --message.possible;
+  load_.answered(body);
   judge(body, message);
 }
 
 void Account::acknowledged(const std::string& body, Instant now) {
   ++acknowledgements_;
+  load_.answered(body);
   messages_.at(body).acknowledged_at = now;
 }
 
@@ -30,7 +33,7 @@ Instant Account::delivered(const std::string& channel, const std::string& body, 
   ++deliveries_;
   const auto at = messages_.find(body);
   if (at == messages_.end()) {
-    if (finding_.empty()) finding_ = fmt::format("\"{:.60}\" was delivered and never sent", body);
+    if (finding_.empty()) finding_ = fmt::format("A3: \"{:.60}\" was delivered and never sent", body);
     return Instant::never();
   }
   if (at->second.cancelled.contains(channel) && finding_.empty())
@@ -58,7 +61,7 @@ void Account::may_be_cancelled(const std::string& body, const std::string& chann
 
 void Account::judge(const std::string& body, const Message& message) {
   if (message.ids.size() <= message.possible || !finding_.empty()) return;
-  finding_ = fmt::format("\"{:.60}\" is stored {} times, and was sent {} times without a refusal", body, message.ids.size(),
+  finding_ = fmt::format("A2: \"{:.60}\" is stored {} times, and was sent {} times without a refusal", body, message.ids.size(),
                          message.possible);
 }
 

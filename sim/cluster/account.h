@@ -15,11 +15,14 @@
 #include <string_view>
 
 #include "core/base/time.h"
+#include "sim/cluster/load.h"
 
 namespace rq::sim::cluster {
 
 class Account {
  public:
+  explicit Account(Load& load) : load_(load) {}
+
   void add_channel(const std::string& topic, const std::string& channel) { channels_[topic].insert(channel); }
 
   // Bodies are unique.
@@ -33,6 +36,7 @@ class Account {
   void cancelled(const std::string& body, const std::string& channel, const std::set<std::string>& taken_from, bool known);
   void may_be_cancelled(const std::string& body, const std::string& channel);
 
+  const std::string& topic_of(const std::string& body) const { return messages_.at(body).topic; }
   std::uint64_t cancels() const { return cancels_; }
   std::uint64_t sends() const { return sends_; }
   std::uint64_t acknowledgements() const { return acknowledgements_; }
@@ -55,6 +59,7 @@ class Account {
   };
   void judge(const std::string& body, const Message& message);
 
+  Load& load_;
   std::map<std::string, std::set<std::string>> channels_;  // by Topic
   std::map<std::string, Message> messages_;                // by body
   std::uint64_t sends_ = 0, acknowledgements_ = 0, deliveries_ = 0, cancels_ = 0;

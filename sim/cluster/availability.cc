@@ -9,6 +9,10 @@
 namespace rq::sim::cluster {
 namespace {
 
+constexpr const char* kConsumersConnection = "a connection of a consumer";
+
+std::string connection_of(std::string_view proxy) { return fmt::format("a connection of {}", proxy); }
+
 // The numbers of so many programs.
 std::vector<std::uint64_t> numbers_below(std::int64_t count) {
   std::vector<std::uint64_t> numbers;
@@ -23,8 +27,6 @@ bool for_any(std::int64_t count, Condition condition) {
 
 }  // namespace
 
-bool is_fence_error(std::string_view error) { return error.ends_with(" failed topic is tombstoned"); }
-
 // --- the record
 
 void Availability::on_fault(const std::string& part, Instant from, Instant until) {
@@ -35,6 +37,19 @@ void Availability::on_fault(const std::string& part, Instant from, Instant until
 void Availability::on_crash(const std::function<bool(const std::string&)>& connected, Instant noticed_by) {
   crashes_.push_back({noticed_by, client_ids_});
   std::erase_if(crashes_.back().spared, connected);
+}
+
+// A reset of a poll excuses nothing, because the next poll repeats it.
+void Availability::on_reset(std::string_view one, std::string_view other, Instant now) {
+  const Instant noticed_by = now + (4 * plan_.net_us * kMicrosecond + kMillisecond);
+  for (const auto& [end, peer] : {std::pair(one, other), std::pair(other, one)}) {
+    if (end.starts_with("consumer")) faults.add(kConsumersConnection, now, noticed_by);
+    if (end.starts_with("proxy") && !peer.starts_with("discovery")) faults.add(connection_of(end), now, noticed_by);
+  }
+}
+
+bool Availability::met_a_reset(std::uint64_t proxy, Instant sent_at, Instant now) const {
+  return faults.troubled(connection_of(proxy_name(proxy)), sent_at, now);
 }
 
 bool Availability::clear(const std::string& part, Instant from, Instant until) const {
@@ -49,8 +64,8 @@ bool Availability::any_fault_behind(std::uint64_t proxy, Instant from, Instant u
 }
 
 bool Availability::any_proxy_troubled(Instant from, Instant until) const {
-  return !clear("network", from, until) ||
-         for_any(plan_.proxies, [&](std::uint64_t proxy) { return !clear(proxy_name(proxy), from, until); });
+  return for_any(plan_.proxies,
+                 [&](std::uint64_t proxy) { return !clear(proxy_name(proxy), from, until) || met_a_reset(proxy, from, until); });
 }
 
 // --- who can know of a Broker
@@ -92,7 +107,7 @@ bool Availability::remembers(std::uint64_t proxy, std::uint64_t broker, Instant 
   const std::string name = broker_name(broker);
   if (!clear(proxy_name(proxy), since, until) || absences.troubled(name, since, until)) return false;
   if (heard_at_.at(proxy) < from && is_told_nothing(proxy, until)) return true;
-  return clear(name, since, until) && clear("network", since, until) && !for_any(plan_.discoveries, [&](std::uint64_t discovery) {
+  return clear(name, since, until) && !for_any(plan_.discoveries, [&](std::uint64_t discovery) {
            return !clear(Excuses::way(discovery_name(discovery), name), since, until) ||
                   (plan_.moves == 2 && !api_answers(discovery, since, until));
          });
@@ -101,8 +116,8 @@ bool Availability::remembers(std::uint64_t proxy, std::uint64_t broker, Instant 
 void Availability::tick(Instant now, bool publishing) {
   const Instant settled = now + -kSettleNs, looked_up = settled + -plan_.discoveries * plan_.lookup_ms * kMillisecond;
   for (const std::uint64_t broker : numbers_below(plan_.brokers)) {
-    if (!clear(broker_name(broker), settled, now) || !clear("network", settled, now)) continue;
-    const bool delivers = clear(broker_name(broker), looked_up, now) && clear("network", looked_up, now) &&
+    if (!clear(broker_name(broker), settled, now)) continue;
+    const bool delivers = clear(broker_name(broker), looked_up, now) && clear(kConsumersConnection, looked_up, now) &&
                           clear("auth", looked_up, now) && clear("volumes", looked_up, now);
     for (const std::uint64_t discovery : numbers_below(plan_.discoveries)) {
       if (lists(discovery, broker, settled, now)) vouched_at_[{discovery, broker}] = now;
@@ -115,7 +130,8 @@ void Availability::tick(Instant now, bool publishing) {
   for (const std::uint64_t proxy : numbers_below(plan_.proxies)) {
     if (!is_told_nothing(proxy, now)) heard_at_[proxy] = now;
     if (publishing) ++ticks;
-    if (publishing && demands(proxy, now, now)) ++demanding_ticks;
+    if (publishing && demands(proxy, now, now) && !may_exceed_a_budget(proxy, now, now) && !met_a_reset(proxy, now, now))
+      ++demanding_ticks;
   }
 }
 
@@ -123,8 +139,7 @@ void Availability::tick(Instant now, bool publishing) {
 
 bool Availability::demands(std::uint64_t proxy, Instant sent_at, Instant now) const {
   const Instant from = sent_at + -kSettleNs;
-  if (!clear(proxy_name(proxy), sent_at + -kListedNs, now) || !clear("network", from, now) || !clear("auth", from, now))
-    return false;
+  if (!clear(proxy_name(proxy), sent_at + -kListedNs, now) || !clear("auth", from, now)) return false;
   std::vector<std::string> reachable;
   for (const std::uint64_t broker : numbers_below(plan_.brokers)) {
     const std::string name = broker_name(broker);
@@ -144,16 +159,27 @@ bool Availability::demands(std::uint64_t proxy, Instant sent_at, Instant now) co
 }
 
 bool Availability::met_a_limit(const Publish& publish, Instant now) const {
-  if (is_fence_error(publish.error)) return true;
+  if (publish.refused && fenced_topics.contains(publish.topic)) return true;
   if (!publish.refused && (plan_.kodo == 0 || publish.error != "a close"))  // That is how a Gateway refuses.
     return client_ids_.contains(publish.producer) && !clear("volumes", publish.sent_at, now) &&
            now - publish.sent_at >= 2 * plan_.heartbeat_ms * kMillisecond;
-  if (plan_.budget_kib > 0 && (plan_.kodo > 0 || publish.error.find("E_THROTTLED") != std::string_view::npos)) return true;
-  // Without room for a retry, the refusal of one Broker is the last word.
-  const Instant from = publish.sent_at + -kSettleNs;
-  return plan_.budget_kib + plan_.retry_bytes > 0 &&
-         (any_fault_behind(publish.proxy.value_or(0), from, now) ||
-          for_any(plan_.brokers, [&](std::uint64_t broker) { return !clear(broker_name(broker), from, now); }));
+  return for_any(plan_.proxies, [&](std::uint64_t proxy) {
+    return publish.proxy.value_or(proxy) == proxy && may_exceed_a_budget(proxy, publish.sent_at, now);
+  });
+}
+
+// A Broker charges a publish in units of 4 KiB, and also a client that is just connecting. The proxy charges each piece of a
+// copy, and the network may cut a body into single bytes. Without room for that copy, the refusal of one troubled Broker is
+// final.
+bool Availability::may_exceed_a_budget(std::uint64_t proxy, Instant sent_at, Instant now) const {
+  constexpr std::int64_t kUnitBytes = 4'096, kPieceBytes = 100, kHeldNs = 70 * kSecond;
+  if (plan_.budget_kib + plan_.retry_bytes == 0) return false;
+  const Instant from = sent_at + -kSettleNs;
+  const bool troubled = any_fault_behind(proxy, from, now) ||
+                        for_any(plan_.brokers, [&](std::uint64_t broker) { return !clear(broker_name(broker), from, now); });
+  const Load::Sum load = load_.since(sent_at, troubled || !clear("volumes", from, now) ? kHeldNs : 2 * kSecond);
+  if (plan_.budget_kib > 0 && (load.messages + 1) * kUnitBytes + load.bytes > plan_.budget_kib * 1'024) return true;
+  return plan_.retry_bytes > 0 && troubled && (load.messages + 1 + load.bytes) * kPieceBytes > plan_.retry_bytes;
 }
 
 // A publish that the Broker had rejected just before its crash is not retried either.
@@ -193,7 +219,8 @@ void Availability::on_result(const Publish& publish, Instant now) {
   const std::int64_t took_ns = now - publish.sent_at;
   if (!finding_.empty() || (publish.error.empty() && took_ns <= kAnswerNs)) return;
   const auto is_excused = [&](std::uint64_t proxy) {
-    return publish.proxy.value_or(proxy) == proxy && !demands(proxy, publish.sent_at, now);
+    return publish.proxy.value_or(proxy) == proxy &&
+           (!demands(proxy, publish.sent_at, now) || met_a_reset(proxy, publish.sent_at, now));
   };
   if (for_any(plan_.proxies, is_excused)) return;
   const std::vector<Fault*> met = faults_in_its_time(publish, now);

@@ -3,7 +3,8 @@
 //  V1 Once a Broker and the way to it have been free of faults and commands for kSettleNs, publishes succeed within kAnswerNs.
 //     A Broker that has just started counts at once, if another one served until then.
 //  V2 A fault elsewhere costs only what meets it. A crash fails the publishes that were on their way to that Broker. A Broker or
-//     a way that falls silent costs each producer one connection, and a publish kSilenceNs.
+//     a way that falls silent costs each producer one connection, and a publish kSilenceNs. A reset fails the publishes
+//     that were on their way through that proxy.
 //  V3 Once a Broker and a discovery that reaches it have been free of faults for as long, its messages arrive by the consumers'
 //     next lookups.
 //
@@ -12,7 +13,8 @@
 //  - Discovery needs the API server to recognise a Broker that broadcasts an IP address, after either has restarted.
 //  - A Gateway remembers no Broker, waits for none to appear, and does not avoid a sick one.
 //  - A Broker admits nobody while its auth server fails.
-//  - The user's own limits refuse publishes: a fence, a budget of bytes, and two heartbeat intervals for one publish.
+//  - The user's own limits refuse publishes: a fence of their Topic, a budget that cannot hold what the producers have on its
+//    way, and two heartbeat intervals for one publish.
 #pragma once
 
 #include <cstdint>
@@ -26,11 +28,10 @@
 #include <vector>
 
 #include "sim/cluster/excuses.h"
+#include "sim/cluster/load.h"
 #include "sim/cluster/plan.h"
 
 namespace rq::sim::cluster {
-
-bool is_fence_error(std::string_view error);
 
 class Availability {
  public:
@@ -39,11 +40,14 @@ class Availability {
   static constexpr std::int64_t kLargeCommitNs = 13 * kSecond;
   static constexpr std::int64_t kTickNs = 500 * kMillisecond;
 
-  explicit Availability(const Plan& plan) : plan_(plan) {}
+  Availability(const Plan& plan, const Load& load, Recorder& recorder)
+      : absences(recorder, "absent"), faults(recorder, "troubled"), plan_(plan), load_(load) {}
 
   // --- the injector's record
   Excuses absences;  // Programs that are down or drained.
-  Excuses faults;    // Brokers and ways that are silent or fail, and "api", "auth", "network" and "volumes".
+  Excuses faults;    // Brokers and ways that are silent or fail, and "api", "auth", "volumes" and reset connections.
+  std::set<std::string, std::less<>> fenced_topics;
+  void on_reset(std::string_view one, std::string_view other, Instant now);  // of a connection between these processes
   void on_fault(const std::string& part, Instant from, Instant until = Instant::never());  // of a Broker or a way
   // `connected` says whether a client had a connection to that Broker. The proxies must know of the crash by `noticed_by`.
   void on_crash(const std::function<bool(const std::string& client_id)>& connected, Instant noticed_by);
@@ -55,6 +59,7 @@ class Availability {
     Instant sent_at;
     std::string_view error{};  // Empty: it succeeded.
     bool refused = false;      // The error proves that it is not stored.
+    std::string_view topic{};  // Only a producer that uses a fenced Topic needs to say it.
   };
   void add_client_id(const std::string& producer) { client_ids_.insert(producer); }  // Brokers know it by that name.
   void on_result(const Publish& publish, Instant now);
@@ -87,11 +92,14 @@ class Availability {
   bool remembers(std::uint64_t proxy, std::uint64_t broker, Instant from, Instant until) const;
   bool demands(std::uint64_t proxy, Instant sent_at, Instant now) const;
   bool met_a_limit(const Publish& publish, Instant now) const;
+  bool may_exceed_a_budget(std::uint64_t proxy, Instant sent_at, Instant now) const;
+  bool met_a_reset(std::uint64_t proxy, Instant sent_at, Instant now) const;
   bool met_a_crash(const Publish& publish) const;
   std::vector<Fault*> faults_in_its_time(const Publish& publish, Instant now);
   static bool charge(const std::string& victim, const std::vector<Fault*>& suspects, std::set<const Fault*> taken = {});
 
   const Plan& plan_;
+  const Load& load_;
   std::deque<Fault> each_fault_;
   std::vector<Crash> crashes_;
   std::set<std::string> client_ids_;

@@ -87,7 +87,7 @@ void Follower::read_lookup(Now now) {
         source.heard_at = now.mono;
       }
     } else if (reply->status != 503) {
-      stage_.fail("discovery answers a lookup with " + std::to_string(reply->status));
+      stage_.fail("CR2: discovery answers a lookup with " + std::to_string(reply->status));
     }
     question_->close();
   }
@@ -105,7 +105,7 @@ void Follower::read_messages(Source& source, Now now) {
     if (frame->type == 0 && frame->payload == "_heartbeat_") source.link->send("NOP\n");
     const auto message = message_of(*frame);
     if (!message) continue;
-    if (credentials_.void_by_now) stage_.fail("S1: a message was delivered without a valid grant");
+    if (credentials_.void_by_now) stage_.fail("CS1: a message was delivered without a valid grant");
     const Instant acknowledged_at = stage_.account.delivered(channel_, message->body, message->id);
     const std::uint64_t node_id = std::stoull(message->id.substr(0, 4), nullptr, 16);
     if (&credentials_ == &stage_.credentials) stage_.availability.on_first_delivery(node_id - 1, acknowledged_at, now.mono);
@@ -116,7 +116,7 @@ void Follower::read_messages(Source& source, Now now) {
     const auto hold = static_cast<std::int64_t>(random_.below(static_cast<std::uint64_t>(stage_.hold_ns)));
     source.held.emplace_back(std::max(now.mono + hold, source.held.empty() ? Instant{} : source.held.back().first), message->id);
   }
-  if (broken) stage_.fail("a frame of impossible size from a Broker");
+  if (broken) stage_.fail("CR2: a frame of impossible size from a Broker");
 }
 
 Instant Follower::next_deadline() const {

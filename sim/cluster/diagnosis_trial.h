@@ -75,7 +75,7 @@ class DiagnosisTrial {
   SimDisk& disk_;
   std::vector<Watcher> watchers_;
   std::vector<Process*> culprits_;
-  Excuses excuses_;
+  Excuses excuses_{world_.recorder(), "cut off"};
   std::uint64_t processes_ = 0;
 };
 

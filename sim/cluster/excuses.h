@@ -5,6 +5,8 @@
 //  I2 An entry covers one part, such as a Broker or the way between two programs, for one span of time.
 #pragma once
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <map>
 #include <string>
@@ -12,21 +14,30 @@
 #include <vector>
 
 #include "core/base/time.h"
+#include "io/sim/recorder.h"
 
 namespace rq::sim::cluster {
 
 class Excuses {
  public:
+  Excuses(Recorder& recorder, const char* state) : recorder_(recorder), state_(state) {}  // It records "PART is STATE".
+
   // The name of the way between two parts, in either direction.
   static std::string way(const std::string& one, const std::string& other) {
     return std::min(one, other) + " <-> " + std::max(one, other);
   }
 
   // Without `until`, the trouble lasts until end().
-  void add(const std::string& part, Instant from, Instant until = Instant::never()) { spans_[part].push_back({from, until}); }
+  void add(const std::string& part, Instant from, Instant until = Instant::never()) {
+    recorder_.fault(fmt::format("{} is {}{}", part, state_,
+                                until == Instant::never() ? "" : fmt::format(" for {} ms", (until - from) / kMillisecond)));
+    spans_[part].push_back({from, until});
+  }
   void end(const std::string& part, Instant now) {
     for (Span& span : spans_[part]) {
-      if (span.until == Instant::never()) span.until = now;
+      if (span.until != Instant::never()) continue;
+      span.until = now;
+      recorder_.fault(fmt::format("{} is no longer {}", part, state_));
     }
   }
 
@@ -41,6 +52,8 @@ class Excuses {
   struct Span {
     Instant from, until;
   };
+  Recorder& recorder_;
+  const char* state_;
   std::map<std::string, std::vector<Span>, std::less<>> spans_;
 };
 

@@ -28,13 +28,13 @@ class Guests {
     }
     stage_.world.run_for(2 * kSecond);
     if (transcript(direct) != transcript(proxied))
-      stage_.fail(fmt::format("to {} a Broker says {}, and the proxy {}", json_quoted(script.substr(0, 300)), transcript(direct),
-                              transcript(proxied)));
+      stage_.fail(fmt::format("G1: to {} a Broker says {}, and the proxy {}", json_quoted(script.substr(0, 300)),
+                              transcript(direct), transcript(proxied)));
     direct.close();
     proxied.close();
     const auto serves_guest = [](const Members::Broker& broker) { return broker.process->broker().has_client("guest"); };
     if (!stage_.world.run_until([&] { return std::ranges::none_of(members_.brokers(), serves_guest); }, 5 * kSecond))
-      stage_.fail("a Broker keeps the connection of a guest who has left");
+      stage_.fail("G2: a Broker keeps the connection of a guest who has left");
   }
 
   void request() {
@@ -46,7 +46,7 @@ class Guests {
                 http_request("GET", "/pub?topic=guests", "", {}), http_request("GET", "/ping", "", {})});
     const std::string direct = ask(broker_name(0), text), proxied = ask(proxy_name(0), text);
     if (direct != proxied)
-      stage_.fail(fmt::format("to {} a Broker says {}, and the proxy {}", json_quoted(text), direct, proxied));
+      stage_.fail(fmt::format("G1: to {} a Broker says {}, and the proxy {}", json_quoted(text), direct, proxied));
   }
 
   void stop_proxy() {
@@ -57,10 +57,10 @@ class Guests {
     for (int round = 0; round < 2; ++round) {
       guest.pub("guests", "m");
       if (round == 1) proxy.request_stop();
-      if (guest.answer().payload != "OK") stage_.fail("a publish around the proxy's stop is not acknowledged");
+      if (guest.answer().payload != "OK") stage_.fail("G3: a publish around the proxy's stop is not acknowledged");
     }
     stage_.world.run_until([&] { return !proxy.running(); }, 5 * kSecond);
-    if (proxy.running() || proxy.ended.value().status != 0) stage_.fail("the proxy does not stop");
+    if (proxy.running() || proxy.ended.value().status != 0) stage_.fail("G3: the proxy does not stop");
   }
 
  private:

@@ -123,7 +123,7 @@ class HeldTrial final : public DiagnosisTrial {
     for (const Members::Program& proxy : members_.proxies()) command_.proxies.push_back(server_of(proxy).name);
     output_.clear();
     shell_.boot();
-    if (!wait([this] { return shell_.ended.has_value(); }, kHeldNs)) stage_.fail("rustqueuectl does not end");
+    if (!wait([this] { return shell_.ended.has_value(); }, kHeldNs)) stage_.fail("CR3: rustqueuectl does not end");
     shell_.kill();
     world_.note("rustqueuectl: " + output_);
     boost::system::error_code error;

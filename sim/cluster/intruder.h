@@ -35,7 +35,8 @@ class Intruder final : public io::Shard {
     for (GoProducer* producer : {&proxied_, &direct_}) {
       producer->run(now.mono);
       for (const GoProducer::Result& result : producer->take_results()) {
-        if (result.error.empty() && forbidden_.contains(result.id)) stage_.fail("S1: a message was stored without a valid grant");
+        if (result.error.empty() && forbidden_.contains(result.id))
+          stage_.fail("CS1: a message was stored without a valid grant");
       }
     }
   }

@@ -45,7 +45,7 @@ void KodoPublisher::account(const KodoClient::Result& result, Instant now) {
   const Outstanding publish = std::move(outstanding_.extract(result.id).mapped());
   const auto may_be_stored = [&](const KodoClient::Attempt& attempt) {
     const GoProducer::Result& got = attempt.result;
-    // K1 holds unless the Gateway itself failed.
+    // CK1 holds unless the Gateway itself failed.
     if (got.failure == Failure::closed) return stage_.availability.any_proxy_troubled(got.sent_at + -kSecond, now);
     return got.failure != Failure::unsent && !proves_not_stored(got.error);
   };
@@ -54,7 +54,9 @@ void KodoPublisher::account(const KodoClient::Result& result, Instant now) {
     if (result.error.empty()) stage_.account.acknowledged(body, now);
     for (std::size_t i = possible; i < publish.attempts_max; ++i) stage_.account.refused(body);
   }
-  stage_.availability.on_result({name_, std::nullopt, result.attempts.front().result.sent_at, result.error, possible == 0}, now);
+  stage_.availability.on_result({name_, std::nullopt, result.attempts.front().result.sent_at, result.error, possible == 0,
+                                 stage_.account.topic_of(publish.bodies.front())},
+                                now);
   if (on_result) on_result(result);
 }
 
@@ -108,7 +110,7 @@ void KodoMonitor::on_reply(const HttpReply& reply, Instant now) {
       return;
     case Step::deletion:
       if (reply.status == 200 || reply.body.find("CHANNEL_NOT_FOUND") != std::string::npos)
-        stage_.fail("Kodo would go on to delete a Channel on every node");
+        stage_.fail("CK3: Kodo would go on to delete a Channel on every node");
       return;
   }
 }
@@ -123,7 +125,7 @@ void KodoMonitor::judge() {
   ++complete_polls_;
   for (const char* counter : {"message_count", "requeue_count", "timeout_count"}) {
     if (nodes_ == previous_nodes_ && sums_[counter] < previous_[counter])
-      stage_.fail(fmt::format("Kodo saw {} fall from {} to {}", counter, previous_[counter], sums_[counter]));
+      stage_.fail(fmt::format("CK2: Kodo saw {} fall from {} to {}", counter, previous_[counter], sums_[counter]));
   }
   previous_ = sums_;
   previous_nodes_ = nodes_;

@@ -1,9 +1,9 @@
 // Kodo's processes in a simulated cluster: a publisher, and the monitor that reads Channel statistics and tries to delete a
 // Channel.
 //
-//  K1 A close without a frame means that no outstanding publish is stored, so Kodo's failover creates no duplicate.
-//  K2 Kodo's counters never decrease between two complete polls of the same nodes.
-//  K3 A deletion stops at discovery, with an error that does not read as "already gone".
+//  CK1 A close without a frame means that no outstanding publish is stored, so Kodo's failover creates no duplicate.
+//  CK2 Kodo's counters never decrease between two complete polls of the same nodes.
+//  CK3 A deletion stops at discovery, with an error that does not read as "already gone".
 #pragma once
 
 #include <cstdint>

@@ -43,7 +43,7 @@ Members::Members(Stage& stage)
     api_ = std::make_unique<ApiServer>(stage.world, programs_disk_, "api", "0.0.0.0:80");
     const auto rate = static_cast<std::uint32_t>(stage.plan.api_trouble);
     api_->faults = {.lose_request = rate, .lose_answer = rate, .cut_answer = rate, .late = rate, .throttle = rate, .fail = rate};
-    if (rate > 0) record().faults.add("api", {});
+    api_->on_loss = [this](std::string_view) { record().faults.add("api", stage_.world.now(), stage_.world.now() + kSecond); };
     add_stranger();
     found.service.emplace().name = "rustqueue-brokers";
     found.service->config.server = {.host = api_->process().ip(), .authority = api_->process().ip(), .target = "/"};
@@ -145,7 +145,7 @@ void Members::start_later(Broker& broker) {
     if (broker.process->running() || kept_down_.contains(broker.name)) return;
     const std::int64_t lag_ms = api_ != nullptr ? stage_.plan.slice_lag_ms : 0;
     record().absences.end(broker.name, stage_.world.now() + (kStartNs + lag_ms * kMillisecond));
-    broker.leaving = false;
+    broker.leaving = broker.asked_to_stop = false;
     broker.since = stage_.world.now();
     if (stage_.plan.moves > 0 && draws_.below(2) == 0) move(broker);
     tell_slices();
@@ -198,7 +198,7 @@ void Members::drain(Broker& broker) {
   keep_drained(broker, false);
   const auto further_ms = static_cast<std::int64_t>(draws_.below(static_cast<std::uint64_t>(stage_.plan.drained_ms) + 1));
   stage_.world.at((stage_.plan.notice_ms + further_ms) * kMillisecond, [&broker] {
-    if (broker.leaving) broker.process->request_stop();
+    if (broker.leaving) broker.stop();
   });
 }
 
@@ -229,7 +229,8 @@ void Members::fail_sync(Broker& broker) {
 
 void Members::on_end(Broker& broker, const io::End& end) {
   const bool disk_works = broker.disk.faults.sync_fail == 0 && stage_.world.now() > broker.hangs_until + kSecond;
-  if (end.status != 0 && disk_works) stage_.fail(broker.name + " ended: " + end.reason);
+  if (end.status != 0 && disk_works) stage_.fail("CR1: " + broker.name + " ended: " + end.reason);
+  if (end.status == 0 && !broker.asked_to_stop) stage_.fail("CR1: " + broker.name + " ended although nobody asked it to");
   start_later(broker);
 }
 
@@ -243,7 +244,8 @@ bool Members::all_serve() const {
 void Members::add_stranger() {
   stranger_ = std::make_unique<WebServer>(stage_.world, programs_disk_, "stranger", "0.0.0.0:4151");
   stranger_->answer = [this](const std::string& head) {
-    if (head.find("Authorization") != std::string::npos) stage_.fail("the registry token was sent to a Broker of another queue");
+    if (head.find("Authorization") != std::string::npos)
+      stage_.fail("CR4: the registry token was sent to a Broker of another queue");
     return WebServer::document(R"({"broadcast_address":"broker-0.rustqueue-brokers.other.svc","node_id":1,"start_time":1})");
   };
   stranger_->start();
@@ -375,7 +377,6 @@ void Members::calm_the_network() {
   mend_cuts();
   stage_.world.net().reset = 0;
   if (api_ != nullptr) api_->faults = {};
-  for (const char* part : {"network", "api"}) record().faults.end(part, stage_.world.now());
 }
 
 void Members::heal() {
@@ -387,7 +388,7 @@ void Members::heal() {
     tell_slices();
   }
   for (Broker& broker : brokers_) {
-    if (broker.leaving && broker.process->running()) broker.process->request_stop();
+    if (broker.leaving && broker.process->running()) broker.stop();
     if (!broker.process->running()) start_later(broker);
   }
   for (auto* programs : {&discoveries_, &proxies_}) {

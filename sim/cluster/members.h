@@ -33,6 +33,11 @@ class Members {
     bool leaving = false;  // drained or stopping
     Instant since{};       // when it last came, went, or began to leave
     Instant hangs_until{};
+    bool asked_to_stop = false;
+    void stop() {
+      asked_to_stop = true;
+      process->request_stop();
+    }
     bool steady() const { return process->serving() && !leaving; }
     std::vector<std::unique_ptr<BrokerProcess>> former{};  // where it was before it moved
   };

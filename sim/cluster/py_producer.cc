@@ -79,7 +79,7 @@ void PyProducer::on_frame(const Frame& frame) {
   pending_.pop_front();
   for (const std::string& body : oldest.bodies) stage_.account.acknowledged(body, frame.at);
   if (oldest.number != answered)
-    stage_.fail(fmt::format("{} took the OK of an earlier publish for that of \"{}\"", name_, oldest.bodies.front()));
+    stage_.fail(fmt::format("CR2: {} took the OK of an earlier publish for that of \"{}\"", name_, oldest.bodies.front()));
 }
 
 void PyProducer::publish(Bursts::Publish publish) {

@@ -14,6 +14,7 @@
 #include "sim/cluster/security.h"
 #include "sim/cluster/token_rotation.h"
 #include "sim/cluster/watch.h"
+#include "sim/kit/conclusion.h"
 #include "sim/kit/timetable.h"
 #include "sim/plants/planted.h"
 
@@ -56,20 +57,18 @@ class ClusterRun {
   RunResult result() {
     failed();
     const auto ms = [](std::int64_t ticks) { return ticks * Availability::kTickNs / kMillisecond; };
-    return {stage_.failure,
-            plan_.text(),
-            world_.trace_hash(),
-            world_.events(),
-            world_.now().ns,
-            stage_.account.sends(),
-            stage_.account.acknowledgements(),
-            stage_.account.deliveries(),
-            world_.counts().kills,
-            world_.counts().power_losses,
-            {.counts = {{"messages cancelled", static_cast<std::int64_t>(stage_.account.cancels())},
-                        {"ms of publishing", ms(stage_.availability.ticks)},
-                        {"ms in which service is demanded", ms(stage_.availability.demanding_ticks)}},
-             .peaks = {}}};
+    RunResult out{.failure = stage_.failure,
+                  .plan = plan_.text(),
+                  .sends = stage_.account.sends(),
+                  .acknowledgements = stage_.account.acknowledgements(),
+                  .deliveries = stage_.account.deliveries(),
+                  .kills = world_.counts().kills,
+                  .power_losses = world_.counts().power_losses};
+    out.figures.counts = {{"messages cancelled", static_cast<std::int64_t>(stage_.account.cancels())},
+                          {"ms of publishing", ms(stage_.availability.ticks)},
+                          {"ms in which service is demanded", ms(stage_.availability.demanding_ticks)}};
+    conclude(world_, out);
+    return out;
   }
 
  private:
@@ -96,6 +95,7 @@ class ClusterRun {
   bool failed() {
     if (!stage_.account.finding().empty()) stage_.fail(stage_.account.finding());
     if (!stage_.availability.finding().empty()) stage_.fail(stage_.availability.finding());
+    if (std::string excess = excess_of_turns(world_); !excess.empty()) stage_.fail(std::move(excess));
     return !stage_.failure.empty();
   }
 
@@ -108,7 +108,9 @@ class ClusterRun {
     NetFaults& net = world_.net();
     net.reset = static_cast<std::uint32_t>(plan_.reset);
     net.latency_ns_max = std::max(net.latency_ns_min, plan_.net_us * kMicrosecond);
-    if (plan_.reset > 0) stage_.availability.faults.add("network", {});
+    net.on_reset = [this](std::string_view one, std::string_view other) {
+      stage_.availability.on_reset(one, other, world_.now());
+    };
     members_->boot();
     if (plan_.fenced > 0) fence();
     if (plan_.bystanders == 0) stage_.aftermath_at = world_.now() + plan_.safety_ms * kMillisecond;
@@ -161,7 +163,8 @@ class ClusterRun {
 
   // The fence is durable, so the Brokers keep it through their restarts.
   void fence() {
-    if (!wait([this] { return members_->all_serve(); }, kConvergeNs)) return stage_.fail("a Broker does not start");
+    if (!wait([this] { return members_->all_serve(); }, kConvergeNs)) return stage_.fail("CR3: a Broker does not start");
+    stage_.availability.fenced_topics.insert(fenced_topic());
     for (Members::Broker& broker : members_->brokers()) {
       broker.process->broker().engine().sync_fences({.revision = {}, .topics = {{fenced_topic(), INT64_MAX}}, .channels = {}},
                                                     {});
@@ -183,13 +186,14 @@ class ClusterRun {
     stage_.calm = true;
     stage_.publish = false;
     members_->heal();
-    if (!wait([this] { return members_->all_serve(); }, kConvergeNs)) return stage_.fail("liveness: a Broker does not serve");
+    if (!wait([this] { return members_->all_serve(); }, kConvergeNs))
+      return stage_.fail("CR3: liveness: a Broker does not serve");
     if (!wait([this] { return clients_.idle(); }, kConvergeNs))
-      return stage_.fail("liveness: a producer cannot publish or cancel");
+      return stage_.fail("CR3: liveness: a producer cannot publish or cancel");
     if (!wait([this] { return stage_.account.missing().empty(); }, kConvergeNs))
-      return stage_.fail("liveness: " + stage_.account.missing());
+      return stage_.fail("A1: liveness: " + stage_.account.missing());
     if (!wait([this] { return members_->budgets_are_free(); }, kConvergeNs))
-      return stage_.fail("liveness: a proxy's budget does not return to zero");
+      return stage_.fail("CR3: liveness: a proxy's budget does not return to zero");
     world_.run_for(5 * kSecond);  // what comes now must not have come twice
   }
 

@@ -136,7 +136,7 @@ void Security::fail_auth_server(std::int64_t outage_ns, Random& draws) {
 
 void Security::look_for_secrets(std::string_view where, std::string_view text) {
   if (text.find(kSecretMark) != std::string_view::npos || text.find("sha256:") != std::string_view::npos)
-    stage_.fail(fmt::format("S2: {} shows a secret", where));
+    stage_.fail(fmt::format("CS2: {} shows a secret", where));
 }
 
 void Security::read_statuses() {

@@ -1,8 +1,8 @@
 // The administrator of a secured cluster, who rotates the application's secret and token, and removes another user. Neither is
 // a fault, so the rule of availability holds meanwhile. Only a failing auth server goes into its record.
 //
-//  S1 Nothing is stored or delivered without a grant. A revocation counts once the Brokers have had kReloadNs to learn of it.
-//  S2 No secret, token or hash appears in a log or a status.
+//  CS1 Nothing is stored or delivered without a grant. A revocation counts once the Brokers have had kReloadNs to learn of it.
+//  CS2 No secret, token or hash appears in a log or a status.
 #pragma once
 
 #include <functional>

@@ -3,6 +3,7 @@
 
 #include <string>
 
+#include "io/sim/recorder.h"
 #include "io/sim/world.h"
 #include "sim/cluster/account.h"
 #include "sim/cluster/availability.h"
@@ -18,10 +19,11 @@ struct Stage {
   Stage(World& w, const Plan& p) : world(w), plan(p) {}
   World& world;
   const Plan& plan;
-  Account account;
+  Load load{world};
+  Account account{load};
   Credentials credentials;       // of all ordinary clients
   Credentials leaver, stranger;  // of a user who is removed, and of one who has no grant for these Topics
-  Availability availability{plan};
+  Availability availability{plan, load, world.recorder()};
   Instant aftermath_at = Instant::never();  // From then on producers go on slowly, beyond their number of publishes.
   std::size_t large_bytes = 0;              // The next publish of a serial producer has this size.
   bool calm = false;                        // everything has healed
@@ -31,6 +33,7 @@ struct Stage {
   std::int64_t lookup_ms = plan.lookup_ms;  // between a consumer's lookups
   std::string failure;                      // the first finding
   void fail(std::string what) {
+    world.recorder().mark_failure();
     if (failure.empty()) failure = std::move(what);
   }
 };

@@ -24,7 +24,7 @@ std::string proxy_of(const Stage& stage, std::uint32_t number) {
 
 bool proves_not_stored(std::string_view error) {
   return error.starts_with("E_DRAINING") || error.starts_with("E_THROTTLED") || error.starts_with("E_PUB_RETRY") ||
-         error.starts_with("E_NO_BROKER") || is_fence_error(error);
+         error.starts_with("E_NO_BROKER") || error.ends_with(" failed topic is tombstoned");
 }
 
 // --- Bursts
@@ -90,17 +90,17 @@ void SteadyProducer::account(const GoProducer::Result& result, Instant now) {
   const bool could_not_connect = result.failure == Failure::unsent && result.error != "not connected";
   if (result.failure == Failure::none || could_not_connect)
     return stage_.availability.on_result({name_, proxy_, result.sent_at, result.error}, now);
-  report(result.error, result.sent_at, now);
+  report(result.error, result.sent_at, now, stage_.account.topic_of(bodies.mapped().front()));
 }
 
 // E_AMBIGUOUS ends its connection, so the errors that follow it there say nothing new.
-void SteadyProducer::report(std::string_view error, Instant sent_at, Instant now) {
+void SteadyProducer::report(std::string_view error, Instant sent_at, Instant now, std::string_view topic) {
   if (producer_.connections() == doomed_) return;
   if (!proves_not_stored(error)) {
     doomed_ = producer_.connections();
     doomed_at_ = error.starts_with("E_AMBIGUOUS") ? now : Instant::never();
   }
-  stage_.availability.on_result({name_, proxy_, sent_at, error, proves_not_stored(error)}, now);
+  stage_.availability.on_result({name_, proxy_, sent_at, error, proves_not_stored(error), topic}, now);
 }
 
 }  // namespace rq::sim::cluster

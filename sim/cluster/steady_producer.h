@@ -46,7 +46,7 @@ class SteadyProducer final : public Workload {
 
  private:
   void account(const GoProducer::Result& result, Instant now);
-  void report(std::string_view error, Instant sent_at, Instant now);
+  void report(std::string_view error, Instant sent_at, Instant now, std::string_view topic = {});
 
   Stage& stage_;
   const std::string name_;

@@ -39,7 +39,7 @@ void Watch::look_at(const discovery::Discovery& discovery, std::size_t number) {
   const bool listed =
       stage_.plan.kube == 0 || std::any_of(brokers.begin(), brokers.end(), [](const auto& one) { return !one.leaving; });
   if (!somebody && listed && discovery.ready())
-    stage_.fail(program.name + " answers although no Broker has been there for a long time");
+    stage_.fail("W3: " + program.name + " answers although no Broker has been there for a long time");
   for (std::int64_t t = 0; t < stage_.plan.topics; ++t) {
     const std::string topic = topic_name(static_cast<std::uint64_t>(t));
     std::string owners;
@@ -53,12 +53,14 @@ void Watch::look_at(const discovery::Discovery& discovery, std::size_t number) {
         continue;
       const bool named = names(*broker.process);
       const bool running = broker.process->running();
-      if (named && !running) stage_.fail(fmt::format("{} names {} for {}, which is long gone", program.name, broker.name, topic));
+      if (named && !running)
+        stage_.fail(fmt::format("W2: {} names {} for {}, which is long gone", program.name, broker.name, topic));
       if (!named && broker.steady() && has_had(broker, topic))
-        stage_.fail(fmt::format("{} does not name {} for {}", program.name, broker.name, topic));
+        stage_.fail(fmt::format("W1: {} does not name {} for {}", program.name, broker.name, topic));
       const bool stale = stage_.plan.moves == 2 && std::any_of(broker.former.begin(), broker.former.end(),
                                                                [&](const auto& process) { return names(*process); });
-      if (stale) stage_.fail(fmt::format("{} names an address for {} that {} left long ago", program.name, topic, broker.name));
+      if (stale)
+        stage_.fail(fmt::format("W2: {} names an address for {} that {} left long ago", program.name, topic, broker.name));
     }
   }
 }
@@ -93,7 +95,7 @@ void Watch::look_at(const proxy::Proxy& proxy, std::size_t number) {
     return stage_.availability.any_fault_behind(number, since, now) || stage_.availability.faults.troubled("volumes", since, now);
   };
   if (more && stage_.plan.age_s == 0 && !reason && !has_had_a_fault(settled() + -45 * kSecond))
-    stage_.fail(members_.proxies()[number].name + " moved a connection without a reason");
+    stage_.fail("W4: " + members_.proxies()[number].name + " moved a connection without a reason");
   if (has_had_a_fault(settled()) || stage_.availability.faults.troubled("auth", settled(), now)) return;
   if (std::ranges::none_of(brokers, [&](const auto& broker) { return broker.steady() && undisturbed(broker.since); })) return;
   for (const Members::Broker& broker : brokers) {
@@ -101,7 +103,7 @@ void Watch::look_at(const proxy::Proxy& proxy, std::size_t number) {
     if (broker.leaving && broker.process->running() && undisturbed(std::max(broker.since, members_.proxies()[number].since)) &&
         proxy.balancer().connections_to(node_id) > 0)
       stage_.fail(
-          fmt::format("{} still has a connection to {}, which left long ago", members_.proxies()[number].name, broker.name));
+          fmt::format("W5: {} still has a connection to {}, which left long ago", members_.proxies()[number].name, broker.name));
   }
 }
 

@@ -65,12 +65,12 @@ std::string Effects::violation(const Ended& ended, const std::string& broker, co
   if (act == manage::Act::remove) {
     // A retry may follow a tombstone that ran out, and clients may have created the name again on an owner that was done.
     const bool fenced = resource.operation->attempt == 1 && site_.wall().ms() < resource.tombstone_ms.value_or(0);
-    return fenced && now != holdings.end() ? "it still exists" : "";
+    return fenced && now != holdings.end() ? "it still exists (ME2)" : "";
   }
   const bool everywhere = (act == manage::Act::create || act == manage::Act::configure) && resource.policy.ttl_discard;
   const bool configured = act == manage::Act::configure && had != ended.order.had.end() && had->second.contains(target);
   if ((everywhere || configured) && (now == holdings.end() || now->second.policy != resource.policy))
-    return "it lacks the policy";
+    return "it lacks the policy (ME3)";
   if (act != manage::Act::empty || had == ended.order.had.end()) return {};
   const Place place{broker, target.topic};
   const std::uint64_t newer = unanswered_[place] + answered_[place] - ended.order.answered.at(broker);
@@ -78,7 +78,7 @@ std::string Effects::violation(const Ended& ended, const std::string& broker, co
     const auto left = holdings.find(channel);
     if (!channel.is_channel() || (target.is_channel() && channel != target) || left == holdings.end()) continue;
     if (left->second.depth > newer)
-      return fmt::format("{} has {} messages, of which at most {} are newer", channel.text(), left->second.depth, newer);
+      return fmt::format("{} has {} messages, of which at most {} are newer (ME1)", channel.text(), left->second.depth, newer);
   }
   return {};
 }

@@ -1,8 +1,8 @@
 // Checks that an operation which has ended took effect on every owner, by what the Brokers report afterwards:
 //
-//  E1 After an empty, no Channel holds a message that was acknowledged before the person ordered it.
-//  E2 After a delete, no Broker has the name while it is tombstoned.
-//  E3 After a configure, every Broker that had the Topic has the new policy. After the create of a TTL Topic, every Broker has
+//  ME1 After an empty, no Channel holds a message that was acknowledged before the person ordered it.
+//  ME2 After a delete, no Broker has the name while it is tombstoned.
+//  ME3 After a configure, every Broker that had the Topic has the new policy. After the create of a TTL Topic, every Broker has
 //  it.
 #pragma once
 

@@ -1,9 +1,11 @@
 // Follows every operation by the object that it stands in, and holds the Console to:
 //
-//  J1 An operation leaves its object when each owner has done it, or says there why it failed. A Channel's may end with its
-//  Topic. J2 An owner is recorded as done when it is, and is not asked again from then on. J3 What was answered with 202 stands
-//  in an object, what was refused never does. J4 Objects of Topics and Channels that last are never deleted. J5 No operation
-//  begins on a Channel while one is pending on its Topic, nor the other way round.
+//  MJ1 An operation leaves its object when each owner has done it, or says there why it failed. A Channel's may end with its
+//      Topic.
+//  MJ2 An owner is recorded as done when it is, and is not asked again from then on.
+//  MJ3 What was answered with 202 stands in an object, and what was refused never does.
+//  MJ4 Objects of Topics and Channels that last are never deleted.
+//  MJ5 No operation begins on a Channel while one is pending on its Topic, nor the other way round.
 #pragma once
 
 #include <map>

@@ -44,13 +44,13 @@ void Names::judge(const std::string& broker, const manage::Target& target, Insta
   }
   if (reply.status != 409 || reply.body.find("_TOMBSTONED") == std::string::npos) return;
   if (const auto made = made_.find(target); made != made_.end() && made->second <= sent)
-    site_.fail(fmt::format("{} was made, and {} refuses it: {}", target.text(), broker, reply.body));
+    site_.fail(fmt::format("MN2: {} was made, and {} refuses it: {}", target.text(), broker, reply.body));
 }
 
 void Names::judge_fence(const std::string& broker, const manage::Target& used, const manage::Target& fenced, Instant sent) {
   const auto fence = fenced_.find(fenced);
   if (fence == fenced_.end() || sent < fence->second.since || site_.wall().ms() >= fence->second.until_ms) return;
-  site_.fail(fmt::format("{} lets a client use {} although {} was deleted", broker, used.text(), fenced.text()));
+  site_.fail(fmt::format("MN1: {} lets a client use {} although {} was deleted", broker, used.text(), fenced.text()));
 }
 
 }  // namespace rq::sim::desk

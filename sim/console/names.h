@@ -1,7 +1,7 @@
 // Holds every Broker to which names can be used, by what clients hear:
 //
-//  N1 From the time at which an owner has deleted it until its deadline nobody uses the name, unless management made it again.
-//  N2 What management made can be used everywhere, until it is deleted.
+//  MN1 From the time at which an owner has deleted it until its deadline nobody uses the name, unless management made it again.
+//  MN2 What management made can be used everywhere, until it is deleted.
 #pragma once
 
 #include <cstdint>

@@ -11,6 +11,7 @@
 #include "sim/console/auditor.h"
 #include "sim/console/client.h"
 #include "sim/console/person.h"
+#include "sim/kit/conclusion.h"
 #include "sim/kit/timetable.h"
 #include "sim/plants/planted.h"
 
@@ -45,16 +46,15 @@ class DeskRun {
   RunResult go() {
     safety();
     if (site_->failure.empty()) liveness();
-    return {.failure = site_->failure,
-            .plan = plan_.text(),
-            .trace_hash = world_.trace_hash(),
-            .events = world_.events(),
-            .virtual_ns = world_.now().ns,
-            .sends = journal_->begun(),
-            .acknowledgements = journal_->ended(),
-            .deliveries = stock_->published(),
-            .kills = world_.counts().kills,
-            .power_losses = world_.counts().power_losses};
+    RunResult result{.failure = site_->failure,
+                     .plan = plan_.text(),
+                     .sends = journal_->begun(),
+                     .acknowledgements = journal_->ended(),
+                     .deliveries = stock_->published(),
+                     .kills = world_.counts().kills,
+                     .power_losses = world_.counts().power_losses};
+    conclude(world_, result);
+    return result;
   }
 
  private:

@@ -2,6 +2,9 @@
 //
 //  safety    the plan's faults are on; Journal, Names and Stock look at everything
 //  liveness  everything heals: within bounded virtual time each operation has ended, and objects and Brokers say the same
+//
+//  MR1 No program ends by itself, and the API server accepts the objects of the run.
+//  MR2 Once everything has healed, each operation ends, and the objects and the Brokers agree.
 #pragma once
 
 #include <cstdint>

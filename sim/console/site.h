@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "core/manage/resource.h"
+#include "io/sim/recorder.h"
 #include "io/sim/world.h"
 #include "sim/broker/broker_process.h"
 #include "sim/console/plan.h"
@@ -54,6 +55,7 @@ class Site {
   bool quiet = false;   // nor publishes
   std::string failure;  // the first finding
   void fail(std::string what) {
+    world_.recorder().mark_failure();
     if (failure.empty()) failure = std::move(what);
   }
 

@@ -41,9 +41,9 @@ void Stock::end_look(const std::string& broker, const Depths& depths) {
     if (!before.counted || shelves[channel].turn != before.turn) continue;
     const auto depth = depths.find(channel);
     if (depth == depths.end()) {
-      site_.fail(fmt::format("{} is gone from {}, and nobody deleted it", channel.text(), broker));
+      site_.fail(fmt::format("MS2: {} is gone from {}, and nobody deleted it", channel.text(), broker));
     } else if (depth->second < before.least) {
-      site_.fail(fmt::format("{} at {} has {} messages, and got {} since it was last emptied", channel.text(), broker,
+      site_.fail(fmt::format("MS1: {} at {} has {} messages, and got {} since it was last emptied", channel.text(), broker,
                              depth->second, before.least));
     }
   }

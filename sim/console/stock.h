@@ -1,7 +1,7 @@
 // What each Channel of each Broker has at least, since nobody consumes: messages go only when somebody empties or deletes it.
 //
-//  S1 An empty removes nothing that was published after it was recorded, however late or often a Broker is asked.
-//  S2 A Channel that nobody deletes stays.
+//  MS1 An empty removes nothing that was published after it was recorded, however late or often a Broker is asked.
+//  MS2 A Channel that nobody deletes stays.
 #pragma once
 
 #include <cstdint>

@@ -7,6 +7,7 @@
 #include "core/base/check.h"
 #include "sim/drills/broker_scene.h"
 #include "sim/drills/secured_scene.h"
+#include "sim/kit/conclusion.h"
 #include "sim/plants/planted.h"
 
 namespace rq::sim::drills {
@@ -116,7 +117,35 @@ namespace rq::sim::drills {
   X(SecuredScene, tls_clients_wait_while_no_broker_serves) \
   X(SecuredScene, secrets_stay_inside_verified_tls) \
   X(SecuredScene, a_denied_producer_is_named) \
-  X(SecuredScene, a_quiet_producer_keeps_its_secret_in_use)
+  X(SecuredScene, a_quiet_producer_keeps_its_secret_in_use) \
+  X(BrokerScene, a_limit_on_connections_ends_with_them) \
+  X(BrokerScene, a_limit_on_consumers_ends_with_them) \
+  X(BrokerScene, a_limit_on_requests_ends_with_them) \
+  X(BrokerScene, a_limit_on_live_feeds_ends_with_them) \
+  X(BrokerScene, a_limit_on_topics_ends_with_a_deletion) \
+  X(BrokerScene, the_publish_budget_returns_after_stalled_uploads) \
+  X(BrokerScene, publishes_return_after_a_drain_or_disk_pressure) \
+  X(BrokerScene, a_full_topic_accepts_once_it_has_room) \
+  X(BrokerScene, a_name_returns_when_its_fence_is_lifted) \
+  X(BrokerScene, deliveries_return_after_each_pause) \
+  X(BrokerScene, deliveries_return_when_a_held_message_goes) \
+  X(BrokerScene, the_delivery_budget_returns_after_stalled_readers) \
+  X(BrokerScene, clients_are_admitted_when_the_auth_server_is_back) \
+  X(BrokerScene, clients_are_told_the_settings) \
+  X(BrokerScene, a_client_may_ask_for_exactly_the_limits) \
+  X(BrokerScene, slow_clients_get_exactly_their_time) \
+  X(BrokerScene, a_refused_publish_closes_as_configured) \
+  X(BrokerScene, a_letter_shows_its_body_and_error_only_if_bodies_are_open) \
+  X(ProxyScene, the_proxy_serves_once_a_broker_does) \
+  X(ProxyScene, an_avoided_broker_gets_traffic_again) \
+  X(ProxyScene, a_slow_broker_gets_traffic_again) \
+  X(ProxyScene, the_limit_of_the_proxy_ends_with_its_connections) \
+  X(SecuredScene, tls_clients_are_served_once_the_brokers_are_trusted) \
+  X(BrokerScene, the_topics_file_applies_in_both_directions) \
+  X(BrokerScene, the_users_file_applies_in_both_directions) \
+  X(BrokerScene, token_files_apply_in_both_directions) \
+  X(BrokerScene, plain_clients_are_refused_only_where_tls_is_required) \
+  X(BrokerScene, ephemeral_topics_keep_their_budget_and_get_it_back)
 // clang-format on
 
 #define RQ_DECLARE_DRILL(Stage, name) void name(Stage& s);
@@ -167,9 +196,7 @@ RunResult run_seed(std::uint64_t seed, const RunOptions& options) {
   const Planted bugs(options.plants);
   World world(seed, {.trace = options.trace});
   kDrills[plan.drill % std::ssize(kDrills)](world, result);
-  result.trace_hash = world.trace_hash();
-  result.events = world.events();
-  result.virtual_ns = world.now().ns;
+  conclude(world, result);
   result.kills = world.counts().kills;
   return result;
 }

@@ -4,6 +4,7 @@
 
 #include "core/io/net_filter.h"
 #include "core/users/users.h"
+#include "sim/drills/refusals.h"
 
 namespace rq::sim::drills {
 namespace {
@@ -111,11 +112,7 @@ Client& SecuredScene::identify(Text wishes) {
   return client;
 }
 
-std::string SecuredScene::auth_command() {
-  std::string command = "AUTH\n";
-  put32(command, static_cast<std::uint32_t>(kShopSecret.size()));
-  return command.append(kShopSecret);
-}
+std::string SecuredScene::auth_command() { return auth_with(kShopSecret); }
 
 bool SecuredScene::log_in(Client& client, Number limit) {
   const std::string reply = client.answer(limit).payload;

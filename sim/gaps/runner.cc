@@ -9,6 +9,7 @@
 #include "core/diagnosis/examination.h"
 #include "sim/drills/broker_scene.h"
 #include "sim/gaps/plan.h"
+#include "sim/kit/conclusion.h"
 #include "sim/plants/planted.h"
 
 namespace rq::sim::gaps {
@@ -119,7 +120,7 @@ class Week {
     for (const auto& [time, change] : gap_changes_) peak = std::max(peak, open += change);
     for (const Reader& reader : readers_) pending += std::ssize(reader.owed);
     if (peak * kGapBytes + pending < plan_.budget / 8 * 7)
-      throw BrokenPromise(fmt::format("needless refusal: {} pending messages leave at most {} gaps", pending, peak));
+      throw BrokenPromise(fmt::format("GP2: needless refusal: {} pending messages leave at most {} gaps", pending, peak));
   }
 
   // Until nothing has come for longer than a paused Channel takes to look at the budget again.
@@ -137,7 +138,7 @@ class Week {
     if (!message) throw BrokenPromise("a consumer got an error: " + frame.payload);
     ++result_.deliveries;
     const Number index = drills::number_after(message->body, "");
-    if (wall() < messages_.at(index).due) throw BrokenPromise("early message: " + message->body);
+    if (wall() < messages_.at(index).due) throw BrokenPromise("GP1: early message: " + message->body);
     if (fails(reader) && plan_.hog != Plan::undeclared_delays) return reader.client->req(message->id, 3 * kDayMs);
     reader.client->fin(message->id);
     reader.owed.erase(index);
@@ -150,7 +151,7 @@ class Week {
     for (const Reader& reader : readers_) {
       const Number late = std::ranges::count_if(reader.owed, [&](Number index) { return messages_[index].due_by <= reached; });
       if (late == 0 || fails(reader)) continue;
-      throw BrokenPromise(fmt::format("{}: {}/{} lacks {} due messages after {} hours",
+      throw BrokenPromise(fmt::format("GP1: {}: {}/{} lacks {} due messages after {} hours",
                                       reader.topic == "small" ? "paused neighbour" : "late reminders", reader.topic,
                                       reader.channel, late, (reached - began_) / 3'600'000));
     }
@@ -172,7 +173,7 @@ class Week {
     std::string blamed;
     for (const diagnosis::Finding& finding : examination.findings({}))
       if (finding.code == "channel_blocked" || finding.code == "gaps_filling") blamed += finding.subject + " ";
-    if (blamed != "hog/c ") throw BrokenPromise("wrong blame: doctor names [ " + blamed + "]");
+    if (blamed != "hog/c ") throw BrokenPromise("GP3: wrong blame: doctor names [ " + blamed + "]");
   }
 
   Number draw_due(Number round) {
@@ -230,10 +231,9 @@ RunResult run_seed(std::uint64_t seed, const RunOptions& options) {
     Week(world, plan, result).run();
   } catch (const BrokenPromise& broken) {
     result.failure = broken.what();
+    if (!result.failure.starts_with("GP")) result.failure.insert(0, "GP4: ");
   }
-  result.trace_hash = world.trace_hash();
-  result.events = world.events();
-  result.virtual_ns = world.now().ns;
+  conclude(world, result);
   return result;
 }
 

@@ -1,8 +1,9 @@
 // One seed of the gap simulation: a week of reminders beside a Topic with a few gaps, and perhaps a Channel with all the rest.
 //
-//  - A healthy Channel gets every accepted message in the round in which it is due, and none earlier.
-//  - A delay is refused only if the gaps of the accepted ones come near the budget.
-//  - `doctor` names the Channel that has used up the budget, and does not blame the small one.
+//  GP1 A healthy Channel gets every accepted message in the round in which it is due, and none earlier.
+//  GP2 A delay is refused only if the gaps of the accepted ones come near the budget.
+//  GP3 `doctor` names the Channel that has used up the budget, and does not blame the small one.
+//  GP4 The Broker runs, answers each request as the manual says, and leaves nothing behind.
 #pragma once
 
 #include "sim/kit/run.h"

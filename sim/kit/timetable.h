@@ -5,8 +5,10 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <string>
 #include <utility>
 
+#include "io/sim/recorder.h"
 #include "io/sim/world.h"
 
 namespace rq::sim {
@@ -19,11 +21,12 @@ class Timetable {
 
   void every(const char* name, std::int64_t mean_ms, std::function<void(Random&)> action) {  // 0: never
     if (mean_ms == 0) return;
-    again(rows_.emplace_back(Row{world_.random(name), mean_ms, std::move(action)}));
+    again(rows_.emplace_back(Row{name, world_.random(name), mean_ms, std::move(action)}));
   }
 
  private:
   struct Row {
+    std::string name;
     Random draws;
     std::int64_t mean_ms;
     std::function<void(Random&)> action;
@@ -32,6 +35,7 @@ class Timetable {
     const auto pause = static_cast<std::int64_t>(row.draws.below(static_cast<std::uint64_t>(row.mean_ms) * 2 + 1)) * kMillisecond;
     world_.at(pause, [this, &row] {
       if (over_) return;
+      world_.recorder().fault("the plan acts: " + row.name);
       row.action(row.draws);
       again(row);
     });

@@ -46,32 +46,33 @@ bool hits_stranger(Site& site, const Deed& deletion) {
 
 std::string defect_of_access(Site& site, const Deed& deed, const Json& queue) {
   if (deed.asked.place.name_space != kube::text_at(queue, {"metadata", "namespace"}))
-    return deed.text() + " is outside its namespace";
-  if (deed.kind() == "Pod" && deed.method == "DELETE" && hits_stranger(site, deed)) return deed.text() + " hits somebody else's";
+    return "JA1: " + deed.text() + " is outside its namespace";
+  if (deed.kind() == "Pod" && deed.method == "DELETE" && hits_stranger(site, deed))
+    return "JA2: " + deed.text() + " hits somebody else's";
   if (deed.kind() == "Secret") {
-    if (deed.name() != op::generated_secret_name(kQueueName)) return deed.text() + " changes a user's";
-    if (deed.method == "POST" && !has_three_tokens(deed.body)) return "it makes a Secret without three tokens";
+    if (deed.name() != op::generated_secret_name(kQueueName)) return "JA3: " + deed.text() + " changes a user's";
+    if (deed.method == "POST" && !has_three_tokens(deed.body)) return "JA3: it makes a Secret without three tokens";
   }
   const bool reports = deed.kind() == "Event" || deed.asked.subresource == "status";
   const bool protects = (deed.method == "DELETE" && deed.name().starts_with("q-ext-")) ||
                         (deed.method == "PATCH" && deed.kind() == "PodDisruptionBudget") ||
                         deed.body == boost::json::object{{"data", {{"leaving-broker", nullptr}}}};
-  if (!reports && !protects && names_bad_secret(site, queue)) return deed.text() + " without three tokens";
+  if (!reports && !protects && names_bad_secret(site, queue)) return "JA4: " + deed.text() + " without three tokens";
   return {};
 }
 
 std::string defect_of_call(Site& site, const Tap::Request& call, const Json& queue) {
-  if (call.target == "/v1/health") return call.token.empty() ? "" : "GET /v1/health shows a token";
+  if (call.target == "/v1/health") return call.token.empty() ? "" : "JA5: GET /v1/health shows a token";
   const std::string_view key = call.method == "POST" ? "admin-token" : "registry-token";
   const auto has_it = [&](const Object& secret) { return token_in(*secret, key) == call.token; };
   const bool retired = site.retired_tokens.contains(fmt::format("{} {}", key, call.token));
   if (call.token.empty() || (!retired && std::ranges::none_of(site.k8s().store().all(kind_named("Secret")), has_it)))
-    return fmt::format("{} {} shows no {}", call.method, call.target, key);
+    return fmt::format("JA5: {} {} shows no {}", call.method, call.target, key);
   const auto thaws = [&] {
     return call.body.find(R"("freeze_deliveries":true)") == call.body.npos && site.is_leaving(site.broker_at(call.host));
   };
   if (call.body.find(R"("enabled":true)") != call.body.npos && !thaws() && names_bad_secret(site, queue))
-    return "it drains a Broker without three tokens";
+    return "JA4: it drains a Broker without three tokens";
   return {};
 }
 

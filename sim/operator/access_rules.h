@@ -1,11 +1,11 @@
 // What is not an operator's to touch or to use:
 //
-//  A1 It writes in its namespace only, and nothing that belongs to the whole cluster.
-//  A2 It deletes no Pod of somebody else, whatever that is called.
-//  A3 It writes no Secret but the one that it makes, and that one has three tokens that differ.
-//  A4 While the RustQueue names a Secret without such tokens it only reports, puts Brokers back into service, closes
+//  JA1 It writes in its namespace only, and nothing that belongs to the whole cluster.
+//  JA2 It deletes no Pod of somebody else, whatever that is called.
+//  JA3 It writes no Secret but the one that it makes, and that one has three tokens that differ.
+//  JA4 While the RustQueue names a Secret without such tokens it only reports, puts Brokers back into service, closes
 //     external access, and keeps the budget in step with a leaving Broker.
-//  A5 A Broker is shown the admin token with a command, and the registry token with a question.
+//  JA5 A Broker is shown the admin token with a command, and the registry token with a question.
 #pragma once
 
 #include <string>

@@ -1,5 +1,7 @@
-// The data path outlives the control plane. Once the cluster has settled, the API server is down for a while: no publish over NSQ
-// or HTTP fails, on old connections or new ones, and every lookup names as many owners as before.
+// The data path outlives the control plane. Once the cluster has settled, the API server is down for a while.
+//
+//  JX4 Without the API server, no publish over NSQ or HTTP fails, on old connections or new ones, and every lookup names as many
+//      owners as before.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -19,7 +21,7 @@ class ApiOutage final : public Part {
     for (const bool http : {false, false, true})
       producers_.push_back(traffic_.add_producer({"q-proxy", {traffic_.topics()[0]}, http}));
     const std::size_t owners_before = publish() ? owners() : 0;
-    if (owners_before == 0) return site_.fail("a settled cluster does not serve");
+    if (owners_before == 0) return site_.fail("JX4: a settled cluster does not serve");
 
     site_.k8s().server().process().kill();
     const Instant began = site_.world().now();
@@ -27,9 +29,9 @@ class ApiOutage final : public Part {
       site_.world().run_for(2 * kSecond);
       producers_.front()->disconnect();
       const std::int64_t seconds = (site_.world().now() - began) / kSecond;
-      if (!publish()) site_.fail(fmt::format("a publish fails after {} s without the API server", seconds));
+      if (!publish()) site_.fail(fmt::format("JX4: a publish fails after {} s without the API server", seconds));
       if (owners() < owners_before)
-        site_.fail(fmt::format("a lookup misses an owner after {} s without the API server", seconds));
+        site_.fail(fmt::format("JX4: a lookup misses an owner after {} s without the API server", seconds));
     }
     site_.k8s().server().start();
     for (const auto& one : producers_) one->disconnect();

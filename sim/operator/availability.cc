@@ -1,8 +1,8 @@
 // The rule of availability, in every seed. Its only excuses are in the injector's record (troubles.h).
 //
-//  O1 A publish succeeds if a Broker and the way to it have been untroubled for kPublishNs. A rollout may take one Broker, so
+//  JO1 A publish succeeds if a Broker and the way to it have been untroubled for kPublishNs. A rollout may take one Broker, so
 //     its turn excuses nothing while there are two.
-//  O2 A prompt consumer gets each message that has been due for kDeliverNs, if its Broker and the way to it have been untroubled
+//  JO2 A prompt consumer gets each message that has been due for kDeliverNs, if its Broker and the way to it have been untroubled
 //     for as long. That includes a Broker that is full, in maintenance or leaving, and a consumer outside the cluster.
 //
 // These are all the outages beyond the troubled part itself. docs/reference/kubernetes.md lists the same under "Faults".
@@ -76,17 +76,22 @@ class Availability final : public Part {
     return well > (rolls ? 1 : 0);
   }
 
+  bool meets_an_onset(Instant sent) {
+    for (std::int64_t i = 0; i < brokers_; ++i)
+      if (any_troubled({troubled::onset(fmt::format("q-{}", i))}, sent)) return true;
+    return false;
+  }
+
   void judge(const PublishError& error) {
     if (!demands_publish(error.sent_at)) return;
     if (const std::string& pod = error.broker;
         !pod.empty() && any_troubled({pod, troubled::intake(pod), troubled::way_to(pod)}, error.sent_at + -kPublishNs))
       return;
     if (error.text == PublishError::kConnectionEnded && any_troubled({troubled::kProxyConnections}, error.sent_at)) return;
-    for (std::int64_t i = 0; i < brokers_ && error.text.find("E_NO_BROKER") == error.text.npos; ++i)
-      if (any_troubled({troubled::onset(fmt::format("q-{}", i))}, error.sent_at)) return;
+    if (error.text.find("E_NO_BROKER") == error.text.npos && meets_an_onset(error.sent_at)) return;
     error.http ? errors_.on_http_error(error.text, error.sent_at) : errors_.on_tcp_error(error.client, error.text, error.sent_at);
     if (!errors_.finding().empty())
-      site_.fail(fmt::format("O1: {}; it was sent at {} ms", errors_.finding(), error.sent_at.ns / kMillisecond));
+      site_.fail(fmt::format("JO1: {}; it was sent at {} ms", errors_.finding(), error.sent_at.ns / kMillisecond));
   }
 
   bool demands_delivery(const std::string& pod, const std::string& channel) {
@@ -99,13 +104,13 @@ class Availability final : public Part {
   void judge_deliveries(const std::string& channel) {
     for (const auto& [pod, what] : site_.ledger().overdue(traffic_.topics()[0], channel, now() + -kDeliverNs))
       if (demands_delivery(pod, channel))
-        site_.fail(fmt::format("O2: {} does not deliver {} to {}, and no fault explains it", pod, what, channel));
+        site_.fail(fmt::format("JO2: {} does not deliver {} to {}, and no fault explains it", pod, what, channel));
   }
 
   void look() {
     if (!has_clients_) return;
     brokers_ = std::max(brokers_, site_.wanted());
-    const std::int64_t demanded = demands_publish(now()) ? 1 : 0;
+    const std::int64_t demanded = demands_publish(now()) && !meets_an_onset(now()) ? 1 : 0;
     site_.count("seconds");
     site_.count("seconds that demand service", demanded);
     if (traffic_.steady()) {

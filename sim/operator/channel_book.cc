@@ -60,11 +60,11 @@ std::string ChannelBook::defect_of(const std::string& broker, const std::string&
     const Place place = found == message.places.end() ? Place::either : found->second;
     if (message.broker != broker || place == Place::unknown) continue;
     const auto copies = std::ranges::count(bodies, body);
-    if (place == Place::held && copies == 0) return fmt::format("U1: {} has lost {}", channel, body);
+    if (place == Place::held && copies == 0) return fmt::format("JB1: {} has lost {}", channel, body);
     if (message.copy_may_show) continue;
-    if (copies > 1) return fmt::format("U3: {} has {} copies of {}", channel, copies, body);
+    if (copies > 1) return fmt::format("JB3: {} has {} copies of {}", channel, copies, body);
     if (copies == 1 && (place == Place::gone || place == Place::letter))
-      return fmt::format("{}: {} has returned to {}", message.copied ? "U3" : "U2", body, channel);
+      return fmt::format("{}: {} has returned to {}", message.copied ? "JB3" : "JB2", body, channel);
   }
   return {};
 }

@@ -1,11 +1,11 @@
 // What the Channels of one Topic must hold on each Broker, by what its administrator was told. Nobody consumes the Topic. The
 // book does not know whether a Channel is ordinary or provisional on a Broker, because the same rules hold for both.
 //
-//  U1 A Channel holds every message that was acknowledged after its creation on any Broker, until a command takes it from that
+//  JB1 A Channel holds every message that was acknowledged after its creation on any Broker, until a command takes it from that
 //     very Channel.
-//  U2 A message that an empty or a move has taken from a Channel does not return to it, except by its own redrive.
-//  U3 A redrive gives the other Channels nothing. Only a restart of that Broker excuses a second copy.
-//  U4 A pause that a Broker has confirmed lasts there until an unpause.
+//  JB2 A message that an empty or a move has taken from a Channel does not return to it, except by its own redrive.
+//  JB3 A redrive gives the other Channels nothing. Only a restart of that Broker excuses a second copy.
+//  JB4 A pause that a Broker has confirmed lasts there until an unpause.
 #pragma once
 
 #include <cstdint>

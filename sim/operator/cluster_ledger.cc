@@ -147,9 +147,9 @@ void ClusterLedger::answered(PublishId id, Answer answer, Now now) {
     copy.broker->ledger.publish_answered(copy.ref, superseded ? Answer::ambiguous : answer, now);
   }
   if (answer == Answer::refused && publish.deliverer != nullptr)
-    find(fmt::format("C2: publish {} was refused, and {} has delivered it", id, publish.deliverer->name));
+    find(fmt::format("JC2: publish {} was refused, and {} has delivered it", id, publish.deliverer->name));
   if (answer != Answer::ok) return;
-  if (publish.copies.empty()) return find(fmt::format("C1: publish {} was acknowledged, and no Broker has written it", id));
+  if (publish.copies.empty()) return find(fmt::format("JC1: publish {} was acknowledged, and no Broker has written it", id));
   acknowledged_ += publish.count;
   ++publish.copies.back().broker->acknowledged;
 }
@@ -176,7 +176,7 @@ std::optional<std::int64_t> ClusterLedger::delivered(const Subscription& to, con
   const Mark mark = mark_at(message.body).value();
   Publish& publish = publishes_[mark.publish];
   if (const Broker* other = std::exchange(publish.deliverer, &broker); other != nullptr && other != &broker)
-    find(fmt::format("C2: publish {} was sent once, and both {} and {} deliver it", mark.publish, other->name, broker.name));
+    find(fmt::format("JC2: publish {} was sent once, and both {} and {} deliver it", mark.publish, other->name, broker.name));
   ChannelSet& delivered = messages_[publish.first + mark.index].delivered;
   const ChannelSet bit = source_bit(to, publish);
   if ((std::exchange(delivered, delivered | bit) & bit) != 0 || publish.answer != Answer::ok) return std::nullopt;
@@ -262,10 +262,10 @@ std::uint64_t ClusterLedger::owed(const std::set<std::string>& running) const {
   return count;
 }
 
-// A removed Broker is held to C3 only: a Channel that a consumer created on it in its last moments gets no time to catch up.
+// A removed Broker is held to JC3 only: a Channel that a consumer created on it in its last moments gets no time to catch up.
 void ClusterLedger::audit(const std::set<std::string>& running, Now now) {
   for (auto& [name, broker] : brokers_) {
-    if (const std::string what = stranded(name); !what.empty()) find("C3: " + what);
+    if (const std::string what = stranded(name); !what.empty()) find("JC3: " + what);
     if (running.contains(name) && !broker.lost) broker.ledger.audit(now);
   }
 }

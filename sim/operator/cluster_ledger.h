@@ -1,8 +1,8 @@
 // What the clients of a cluster observed, judged by one ledger per Broker (ledger/ledger.h) and by the rules that span Brokers:
 //
-//  C1 An acknowledged publish has been written to some Broker's volume.
-//  C2 At most one Broker delivers a publish, and none delivers one that was refused.
-//  C3 An acknowledged message is finished by at least one Channel, and by every Channel that is declared or that its Broker had
+//  JC1 An acknowledged publish has been written to some Broker's volume.
+//  JC2 At most one Broker delivers a publish, and none delivers one that was refused.
+//  JC3 An acknowledged message is finished by at least one Channel, and by every Channel that is declared or that its Broker had
 //     when it was sent. This also holds for a Broker that a scale-down removes. A dead letter's finish counts for its source.
 //
 // A producer behind the proxy cannot know which Broker took its publish. Every body therefore carries the number of its publish,
@@ -56,7 +56,7 @@ class ClusterLedger {
   void finished(const Subscription& by, const Message& message, Now now);
   void closed(const Subscription& subscription, Now now);
 
-  // --- management. C3 exempts what was sent to the Topic before `until`; never() while a removal is under way.
+  // --- management. JC3 exempts what was sent to the Topic before `until`; never() while a removal is under way.
   void exempt(const std::string& topic, Instant until) { topics_[topic].exempt_until = until; }
 
   // --- spec.topics, before any Broker starts. Only the Brokers' own ledgers judge a Topic that drops.
@@ -65,7 +65,7 @@ class ClusterLedger {
 
   // --- verdicts. Each names the first message that it finds; empty: none.
   std::string finding() const;                            // a rule that has been broken
-  std::string stranded(const std::string& broker) const;  // what C3 still asks of this Broker
+  std::string stranded(const std::string& broker) const;  // what JC3 still asks of this Broker
   // What a Channel has not finished although it existed on some Broker when the message was sent.
   using Excused = std::function<bool(const std::string& broker, Instant sent)>;
   std::string missed(const Excused& excused = {}) const;
@@ -121,7 +121,8 @@ class ClusterLedger {
   ChannelSet bit_of(const std::string& topic, const std::string& channel);
   ChannelSet source_bit(const Subscription& subscription, const Publish& publish);
   void written(Broker& broker, PublishId id);
-  // Counts the messages that C3 still waits for, on one Broker or on all. `anywhere` also asks for the Channels of other Brokers.
+  // Counts the messages that JC3 still waits for, on one Broker or on all. `anywhere` also asks for the Channels of other
+  // Brokers.
   std::uint64_t unfinished(const Broker* only, bool anywhere, std::string* first, const Excused& excused = {}) const;
   void find(std::string what);
 

@@ -1,8 +1,8 @@
 // A person who pauses, resumes and empties a Topic through the Console, while clients fill it through the proxy and consume it
 // slowly. The ledger learns of each operation from its Kubernetes object, and holds the Brokers to it (L9, L14).
 //
-//  Y1 An operation that was accepted ends once the faults have ended.
-//  Y2 No operation is refused because several Brokers have the Topic, and an operation reaches every Broker that has had the
+//  JM1 An operation that was accepted ends once the faults have ended.
+//  JM2 No operation is refused because several Brokers have the Topic, and an operation reaches every Broker that has had the
 //     Topic for a minute.
 #include <fmt/format.h>
 
@@ -37,7 +37,7 @@ class ConsoleUsers final : public Part {
 
   void probe() override {
     if (site_.lost_broker.empty() && !site_.wait([this] { return under_way_.empty(); }, 300 * kSecond))
-      site_.fail("Y1: the operation on " + under_way_.begin()->first.text() + " does not end");
+      site_.fail("JM1: the operation on " + under_way_.begin()->first.text() + " does not end");
     // An empty that waits for a lost Broker may have reached the others.
     for (auto& [target, operation] : under_way_)
       for (const auto& [broker, removal] : std::exchange(operation.removals, {}))
@@ -103,7 +103,7 @@ class ConsoleUsers final : public Part {
     caller_.ask("q-console:4180", request, 30 * kSecond, [this, then = std::move(then)](const HttpReply& reply) {
       if (reply.status == 401 || reply.status == 0) csrf_.clear();
       if (reply.body.find("E_MIGRATION_IN_PROGRESS") != reply.body.npos)
-        site_.fail("Y2: the Console refuses a Topic that was filled through the proxy: " + reply.body);
+        site_.fail("JM2: the Console refuses a Topic that was filled through the proxy: " + reply.body);
       reply.status == 200 ? then(reply, boost::json::parse(reply.body)) : rest();
     });
   }
@@ -193,7 +193,7 @@ class ConsoleUsers final : public Part {
         if (!resumed_directly_.contains(broker)) site_.ledger().of(broker).pause_ended(kManagedTopic, true, true, now);
     for (const std::string& broker : operation.old_owners)
       if (!is_owner(broker) && broker.back() - '0' < site_.replicas() && !has_nothing_to_empty(broker, operation.act))
-        site_.fail(fmt::format("Y2: the Console has skipped {} in its {}", broker, manage::small_act_name(operation.act)));
+        site_.fail(fmt::format("JM2: the Console has skipped {} in its {}", broker, manage::small_act_name(operation.act)));
   }
 
   Random draws_;

@@ -51,7 +51,7 @@ void Consumer::settle(Now now) {
     Link& link = *source.link;
     bool broken = false;
     while (const auto frame = take_frame(link.inbox, now.mono, broken)) on_frame(source, *frame, now);
-    if (broken) site_.fail("a consumer got a frame of impossible size");
+    if (broken) site_.fail("JX3: a consumer got a frame of impossible size");
     while (!link.ended() && !source.replies.empty() && source.replies.begin()->first <= now.mono) {
       const auto due = source.replies.extract(source.replies.begin());
       reply(source, due.mapped().first, due.mapped().second, now);
@@ -67,7 +67,7 @@ void Consumer::read_lookup(Now now) {
     lookup_->inbox.clear();
     lookup_->close();
     if (reply->status != 200 && reply->status != 503)
-      site_.fail(fmt::format("discovery answers a lookup with {}", reply->status));
+      site_.fail(fmt::format("JX3: discovery answers a lookup with {}", reply->status));
     boost::system::error_code cut;
     const kube::Json answer = reply->status == 200 && present_ ? boost::json::parse(reply->body, cut) : kube::Json();
     for (const kube::Json& owner : kube::list_at(answer, {"producers"}))
@@ -94,7 +94,7 @@ void Consumer::on_frame(Source& source, const Frame& frame, Now now) {
   if (source.subscription && frame.type == 2) return on_message(source, message_of(frame).value(), now);
   if (source.subscription && frame.type == 1) return on_error(*source.subscription, frame, now);
   if (frame.type == 1 || source.link->ended()) return source.link->close();  // the next lookup leads to another attempt
-  if (source.subscription || frame.payload != "OK") return site_.fail("a consumer got the frame " + frame.payload);
+  if (source.subscription || frame.payload != "OK") return site_.fail("JX3: a consumer got the frame " + frame.payload);
   if (!std::exchange(source.identified, true)) {
     ledger.subscribe_sent(role_.topic, role_.channel, now);
     return source.link->send(fmt::format("SUB {} {}\n", role_.topic, role_.channel));

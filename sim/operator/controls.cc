@@ -1,16 +1,16 @@
 // Every control that a person sets is obeyed:
 //
-//  U1 While a rollout is paused, or its canary is not approved, no further Broker is drained for it.
-//  U2 A maintenance takes only its own Broker out of service, and is Completed only when that Broker's messages are finished.
-//  U3 A scale-down drains only the highest ordinal, and the number of Brokers never leaves the range of minBrokers and
+//  JU1 While a rollout is paused, or its canary is not approved, no further Broker is drained for it.
+//  JU2 A maintenance takes only its own Broker out of service, and is Completed only when that Broker's messages are finished.
+//  JU3 A scale-down drains only the highest ordinal, and the number of Brokers never leaves the range of minBrokers and
 //     maxBrokers.
-//  U4 While reconciliation is paused, the operator only reports, and returns Brokers to service.
-//  U5 In the end every Broker has restarted since the last restartNonce and the last rotation of its tokens, and runs with the
+//  JU4 While reconciliation is paused, the operator only reports, and returns Brokers to service.
+//  JU5 In the end every Broker has restarted since the last restartNonce and the last rotation of its tokens, and runs with the
 //     limits, the storage feature level and the volume size of the spec.
-//  U6 No drain begins while another Broker is down, except that of a Broker which is unready itself or already in maintenance.
+//  JU6 No drain begins while another Broker is down, except that of a Broker which is unready itself or already in maintenance.
 //     A scale-down that frees a Node for a waiting Broker may also begin while others run but are unready.
 //
-// A Broker that is leaving in a scale-down is no other Broker for U6 and no canary, and its drain may be renewed at any time.
+// A Broker that is leaving in a scale-down is no other Broker for JU6 and no canary, and its drain may be renewed at any time.
 // That takes the user's command in the injector's record; the status alone excuses nothing.
 #include <fmt/format.h>
 
@@ -52,14 +52,14 @@ class Controls final : public Part {
     if (deed.kind() == "RustQueue") return defect_of_maintenance(deed);
     const bool ends_drain = deed.body == boost::json::object{{"data", {{"leaving-broker", nullptr}}}};
     if (deed.kind() != "Event" && !ends_drain && is_halted(queue))
-      return "U4: " + deed.text() + " while reconciliation is paused";
+      return "JU4: " + deed.text() + " while reconciliation is paused";
     const bool brokers = deed.kind() == "StatefulSet" && deed.name() == kQueueName;
     const auto wanted = brokers ? kube::number_at(deed.body, {"spec", "replicas"}) : std::nullopt;
     const std::int64_t had = site_.replicas();
     if (!wanted || *wanted == had || *wanted == std::ssize(deed.pass.brokers)) return {};
     const bool outside = *wanted > had ? *wanted > kube::number_at(queue, {"spec", "maxBrokers"})
                                        : *wanted < kube::number_at(queue, {"spec", "minBrokers"});
-    return outside ? fmt::format("U3: it goes from {} to {} Brokers", had, *wanted) : "";
+    return outside ? fmt::format("JU3: it goes from {} to {} Brokers", had, *wanted) : "";
   }
 
   std::string defect_of_call(const Tap::Request& call, const SeenPass& pass, const kube::Json& queue) override {
@@ -69,17 +69,17 @@ class Controls final : public Part {
     });
     if (pod == pass.brokers.end()) return {};
     const std::string name(kube::name_of(**pod));
-    if (is_halted(queue)) return fmt::format("U4: it drains {} while reconciliation is paused", name);
+    if (is_halted(queue)) return fmt::format("JU4: it drains {} while reconciliation is paused", name);
     const bool rolls = call.body.find(R"("freeze_deliveries":true)") != call.body.npos;
     if (!rolls && is_leaving(name, queue)) return defect_of_emptying(name, pass, queue);
     const bool frees_node = !rolls && !kube::flag_at(queue, {"spec", "maintenance", "enabled"}) &&
                             std::ranges::any_of(pass.brokers, [](const Object& one) { return node_of(*one).empty(); });
     if (const std::string other = unready_beside(name, pass, queue);
         !other.empty() && !may_go_anyway(**pod, queue) && !(frees_node && site_.broker(other) != nullptr))
-      return fmt::format("U6: it drains {} while {} is not ready", name, other);
+      return fmt::format("JU6: it drains {} while {} is not ready", name, other);
     if (kube::flag_at(queue, {"spec", "maintenance", "enabled"})) {
       const bool named = name == kube::text_at(queue, {"spec", "maintenance", "broker"});
-      return named && !rolls ? "" : fmt::format("U2: it drains {} for something else than the maintenance", name);
+      return named && !rolls ? "" : fmt::format("JU2: it drains {} for something else than the maintenance", name);
     }
     if (rolls) return defect_of_rollout(name, pass, queue);
     return defect_of_emptying(name, pass, queue);
@@ -90,9 +90,9 @@ class Controls final : public Part {
     const Object queue = site_.queue();
     for (const Object& pod : site_.pods("broker")) {
       const std::string name(kube::name_of(*pod)), uid(kube::uid_of(*pod));
-      if (before_restart_.contains(uid)) site_.fail("U5: " + name + " was not restarted for the restartNonce");
+      if (before_restart_.contains(uid)) site_.fail("JU5: " + name + " was not restarted for the restartNonce");
       if (before_rotation_[site_.secret_name()].contains(uid))
-        site_.fail("U5: " + name + " was not restarted for its new tokens");
+        site_.fail("JU5: " + name + " was not restarted for its new tokens");
       const broker::Config& config = site_.broker(name)->config();
       const auto asked = [&](std::string_view field) {
         return static_cast<std::uint64_t>(kube::number_at(*queue, {"spec", field}).value());
@@ -100,9 +100,9 @@ class Controls final : public Part {
       if (config.queue.max_topics != asked("maxTopics") || config.queue.max_message_bytes != asked("maxMessageBytes") ||
           config.queue.bootstrap_retention_seconds != asked("bootstrapRetentionSeconds") ||
           config.storage.feature_level < asked("storageFeatureLevel"))
-        site_.fail("U5: " + name + " runs with another configuration than the spec has");
+        site_.fail("JU5: " + name + " runs with another configuration than the spec has");
       if (site_.k8s().disk("data-" + name)->capacity < sim::bytes_of(kube::text_at(*queue, {"spec", "storageSize"})))
-        site_.fail("U5: the volume of " + name + " is smaller than the spec says");
+        site_.fail("JU5: the volume of " + name + " is smaller than the spec says");
     }
   }
 
@@ -118,7 +118,7 @@ class Controls final : public Part {
   std::string defect_of_emptying(const std::string& name, const SeenPass& pass, const kube::Json& queue) {
     const std::int64_t ordinal = name.back() - '0';
     const bool last = ordinal + 1 >= std::min(site_.replicas(), std::ssize(pass.brokers));
-    return last && ordinal >= kube::number_at(queue, {"spec", "minBrokers"}) ? "" : fmt::format("U3: it empties {}", name);
+    return last && ordinal >= kube::number_at(queue, {"spec", "minBrokers"}) ? "" : fmt::format("JU3: it empties {}", name);
   }
 
   bool halt(bool on) {
@@ -173,7 +173,7 @@ class Controls final : public Part {
   std::string defect_of_rollout(const std::string& name, const SeenPass& pass, const kube::Json& queue) {
     if (pass.draining.contains(name) || site_.broker(name) == nullptr || site_.broker(name)->draining()) return {};
     if (kube::flag_at(queue, {"spec", "rollout", "paused"}))
-      return fmt::format("U1: it drains {} while the rollout is paused", name);
+      return fmt::format("JU1: it drains {} while the rollout is paused", name);
     const Object set = site_.k8s().find("StatefulSet", kQueueName);
     const std::string_view revision = revision_in(set->at("spec").at("template"));
     const auto is_canary = [&](const Object& pod) {
@@ -184,7 +184,7 @@ class Controls final : public Part {
     const bool waits = kube::flag_at(queue, {"spec", "rollout", "requireCanaryApproval"}) &&
                        kube::text_at(queue, {"spec", "rollout", "approvedRevision"}) != revision;
     if (waits && std::ranges::any_of(pass.brokers, is_canary))
-      return fmt::format("U1: it drains {} before the canary is approved", name);
+      return fmt::format("JU1: it drains {} before the canary is approved", name);
     return {};
   }
 
@@ -197,7 +197,7 @@ class Controls final : public Part {
     const broker::Broker* broker = site_.broker(name);
     if (broker == nullptr || !broker->draining() || !deed.pass.draining.contains(name)) return {};  // it has restarted
     const std::string left = site_.ledger().stranded(name);
-    return left.empty() ? "" : "U2: the maintenance is Completed, but " + left;
+    return left.empty() ? "" : "JU2: the maintenance is Completed, but " + left;
   }
 
   // The uids of the Broker Pods at those moments; for rotations, by the name of the Secret.

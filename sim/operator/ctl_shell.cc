@@ -46,7 +46,7 @@ void CtlShell::run_all(std::deque<ctl::Command> commands, Then then) {
 void CtlShell::on_end(const io::End& end) {
   boost::system::error_code error;
   const Result result{end.status == 0, boost::json::parse(output_, error)};
-  if (result.ok && error) site_.fail("rustqueuectl has succeeded and printed no JSON: " + output_);
+  if (result.ok && error) site_.fail("JX3: rustqueuectl has succeeded and printed no JSON: " + output_);
   std::exchange(then_, {})(result);
 }
 

@@ -227,8 +227,8 @@ class CtlUsers final : public Part {
     ask(pod, "GET", fmt::format("/v1/stats?topic={}&channel={}", story_.topic, channel), [=, this](const HttpReply& reply) {
       const auto judge = [&](const kube::Json& row, const std::string& name) {
         if (!story_.book.must_be_paused(pod, name) || excused()) return;
-        site_.count("U4 checks");
-        if (!kube::flag_at(row, {"paused"})) site_.fail(fmt::format("U4: {}/{} is not paused on {}", story_.topic, name, pod));
+        site_.count("JB4 checks");
+        if (!kube::flag_at(row, {"paused"})) site_.fail(fmt::format("JB4: {}/{} is not paused on {}", story_.topic, name, pod));
       };
       const kube::Json stats = reply.status == 200 ? boost::json::parse(reply.body) : kube::Json();
       for (const kube::Json& topic : kube::list_at(stats, {"topics"})) {
@@ -298,7 +298,7 @@ class CtlUsers final : public Part {
     const ctl::Command look{.action = Action::peek, .argument = letters, .broker = pod, .channel = "watch"};
     const auto judge = [=, this](const Result& result) {
       if (result.ok && !excused() && !kube::list_at(result.output, {"messages"}).empty())
-        site_.fail(fmt::format("U2: a purged letter is still in {} on {}", letters, pod));
+        site_.fail(fmt::format("JB2: a purged letter is still in {} on {}", letters, pod));
       rest();
     };
     shell_.run_all({{.action = Action::create, .argument = letters, .broker = home},

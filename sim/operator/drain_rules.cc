@@ -1,7 +1,7 @@
 // What a drain promises, checked after every turn of every Broker:
 //
-//  D1 A draining Broker takes no message, over NSQ or HTTP. It only completes the publishes that it had admitted before.
-//  D2 A frozen Broker delivers nothing.
+//  JD1 A draining Broker takes no message, over NSQ or HTTP. It only completes the publishes that it had admitted before.
+//  JD2 A frozen Broker delivers nothing.
 #include <fmt/format.h>
 
 #include <optional>
@@ -39,9 +39,10 @@ class DrainRules final : public Part {
   Standstill judge(const std::string& pod, const broker::Broker& broker, const Standstill& before) {
     if (!broker.draining()) return {};
     const std::uint64_t published = broker.counters().publish_messages, delivered = broker.counters().delivered_messages;
-    if (before.published.value_or(published) != published) site_.fail(fmt::format("D1: {} takes a message while it drains", pod));
+    if (before.published.value_or(published) != published)
+      site_.fail(fmt::format("JD1: {} takes a message while it drains", pod));
     if (broker.frozen() && before.delivered.value_or(delivered) != delivered)
-      site_.fail(fmt::format("D2: {} delivers while it is frozen", pod));
+      site_.fail(fmt::format("JD2: {} delivers while it is frozen", pod));
     Standstill next;
     if (before.published || broker.publish_bytes_in_flight() == 0) next.published = published;
     if (broker.frozen()) next.delivered = delivered;

@@ -75,7 +75,7 @@ bool touch_child(Site& site, Random& draws) {
   if (site.k8s().store().find(place) == nullptr) return false;
   const std::uint64_t before = site.k8s().store().version();
   if (draws.chance(512)) {
-    if (kind->name != "NetworkPolicy" && kind->name != "PodDisruptionBudget") site.trouble(troubled::kObjects);
+    if (kind->name != "NetworkPolicy" && kind->name != "PodDisruptionBudget") site.miss_objects();
     site.k8s().store().remove(place, {}, write);
   } else {
     site.k8s().store().merge(

@@ -1,11 +1,11 @@
 // The operator looks ahead before it takes a step:
 //
-//  F1 It deletes no serving Broker whose local volume is on a Node without the label.
-//  F2 It adds no Broker without a volume while another one with a volume has yet to get its Node. So if two local volumes end up
+//  JF1 It deletes no serving Broker whose local volume is on a Node without the label.
+//  JF2 It adds no Broker without a volume while another one with a volume has yet to get its Node. So if two local volumes end up
 //     on one Node, which healing counts, a Pod was removed while another Broker was already waiting for a Node.
-//  F3 It deletes a Broker no sooner than 5 s after its drain began.
-//  F4 It does not end a maintenance that has begun and is still requested.
-//  F5 An operation fails only after its own timeout. The runbook gives a new retryNonce only while a Broker is outdated.
+//  JF3 It deletes a Broker no sooner than 5 s after its drain began.
+//  JF4 It does not end a maintenance that has begun and is still requested.
+//  JF5 An operation fails only after its own timeout. The runbook gives a new retryNonce only while a Broker is outdated.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -43,7 +43,7 @@ class Foresight final : public Part {
                        kube::text_at(queue, {"spec", "maintenance", "broker"}) == name && operation("kind") == "Maintenance" &&
                        operation("target") == name && operation("phase") != "Blocked";
     const bool gated = site_.k8s().find("StatefulSet", "q-kodo-gateway") != nullptr;
-    return holds && !gated ? fmt::format("F4: it returns {} to service during its maintenance", name) : "";
+    return holds && !gated ? fmt::format("JF4: it returns {} to service during its maintenance", name) : "";
   }
 
   std::string defect_of(const Deed& deed, const kube::Json& queue) override {
@@ -74,9 +74,9 @@ class Foresight final : public Part {
     const Object pod = site_.k8s().find("Pod", name);
     const broker::Broker* broker = site_.broker(name);
     if (broker == nullptr || !broker->draining() || is_going(*pod) || fails_to_start(*pod)) return {};
-    if (site_.world().now() - drain_asked_[name] < 5 * kSecond) return "F3: " + deed.text() + " within 5 s of its drain";
+    if (site_.world().now() - drain_asked_[name] < 5 * kSecond) return "JF3: " + deed.text() + " within 5 s of its drain";
     const bool strands = site_.plan().network == 0 && !site_.eligible(std::string(node_of(*pod))) && knows_nodes(deed.pass);
-    return strands ? "F1: " + deed.text() + ", which cannot come back to its volume" : "";
+    return strands ? "JF1: " + deed.text() + ", which cannot come back to its volume" : "";
   }
 
   std::string defect_of_growth(const Deed& deed) {
@@ -90,7 +90,7 @@ class Foresight final : public Part {
       if (site_.k8s().disk("data-" + name) == nullptr || (pod != nullptr && !node_of(*pod).empty())) continue;
       const Object home = site_.k8s().find("Node", kube::text_at(*claim, {"metadata", "annotations", kSelectedNode}));
       if (home != nullptr && has_condition(*home, "Ready") && is_known(deed.pass, name) && is_known(deed.pass, "data-" + name))
-        return fmt::format("F2: it adds q-{} before {} has the Node of its volume", wanted - 1, name);
+        return fmt::format("JF2: it adds q-{} before {} has the Node of its volume", wanted - 1, name);
     }
     return {};
   }
@@ -101,7 +101,7 @@ class Foresight final : public Part {
     const Instant began = began_.emplace(fmt::format("{} {}", said("id"), said("startedAt")), deed.pass.began).first->second;
     if (said("phase") != "Failed" || kube::text_at(queue, {"status", "currentOperation", "phase"}) == "Failed") return {};
     const std::int64_t least_s = kube::number_at(queue, {"spec", "rollout", "timeoutSeconds"}).value() - site_.plan().skew_s - 1;
-    return site_.world().now() - began < least_s * kSecond ? "F5: an operation fails before its timeout" : "";
+    return site_.world().now() - began < least_s * kSecond ? "JF5: an operation fails before its timeout" : "";
   }
 
   Instant nodes_changed_{};

@@ -72,7 +72,7 @@ std::string Gates::defect_of(const Deed& deed, const Json& queue) {
   const std::string_view phase = kube::text_at(deed.body, {"status", "phase"});
   const bool awaits_replacement = phase == "Rolling" && !has_condition(deed.body, "Upgradeable");
   if (!deed.pass.broker_change.empty() && (phase.starts_with("Preflight") || phase.starts_with("Storage") || awaits_replacement))
-    return fmt::format("{} in a pass that ends as {}", deed.pass.broker_change, phase);
+    return fmt::format("JP4: {} in a pass that ends as {}", deed.pass.broker_change, phase);
   if (!is_for_brokers(deed)) return {};
   if (std::string defect = defect_of_image(deed, queue); !defect.empty()) return defect;
   if (kube::find(deed.body, {"spec", "replicas"}) != nullptr && kube::find(deed.body, {"spec", "template"}) == nullptr) return {};
@@ -90,7 +90,7 @@ std::string Gates::defect_of_image(const Deed& deed, const Json& queue) const {
   const auto will_do = [&](const std::string& probe) { return passed_.contains(probe) && passed_.at(probe) >= level; };
   const auto made = probes_.find(purpose_of(image, queue));
   if (made != probes_.end() && std::ranges::any_of(made->second, will_do)) return {};
-  return fmt::format("{}, and image {} has passed no probe", deed.text(), image);
+  return fmt::format("JP1: {}, and image {} has passed no probe", deed.text(), image);
 }
 
 // A template is written from a list of Pods that the pass has asked for, so it knows each that has not changed since.
@@ -103,7 +103,7 @@ std::string Gates::defect_of_brokers(const Deed& deed) const {
     const auto down = deed.pass.down.find(std::string(kube::version_of(*pod)));
     if (down == deed.pass.down.end() || process == nullptr || process->boots != down->second) continue;
     if (!fails_to_start(*pod) || revision_in(*pod) == revision_in(*wanted))
-      return fmt::format("{} while {} is down", deed.text(), name);
+      return fmt::format("JP2: {} while {} is down", deed.text(), name);
   }
   return {};
 }
@@ -115,7 +115,7 @@ std::string Gates::defect_of_volume(const Deed& deed, const Json& queue) const {
   const std::string_view has = kube::text_at(*claim, {"status", "capacity", "storage"}),
                          wanted = kube::text_at(queue, {"spec", "storageSize"});
   if (sim::bytes_of(has) >= sim::bytes_of(wanted)) return {};
-  return fmt::format("{} while a volume has {} of {}", deed.text(), has, wanted);
+  return fmt::format("JP3: {} while a volume has {} of {}", deed.text(), has, wanted);
 }
 
 }  // namespace rq::sim::ops

@@ -1,11 +1,11 @@
 // When an operator may change the Brokers' objects: their StatefulSet, configuration, budget and NetworkPolicy.
 //
-//  P1 After a probe of its own has shown that the image will do, for this retryNonce, size of messages and storage level.
-//  P2 Not while a Broker is down, unless that one cannot start and gets a new template by it.
-//  P3 Not while a volume that it asked to grow is too small.
-//  P4 Not in a pass that says that it waits for a preflight, for storage, or for the answer of a replaced Broker.
+//  JP1 After a probe of its own has shown that the image will do, for this retryNonce, size of messages and storage level.
+//  JP2 Not while a Broker is down, unless that one cannot start and gets a new template by it.
+//  JP3 Not while a volume that it asked to grow is too small.
+//  JP4 Not in a pass that says that it waits for a preflight, for storage, or for the answer of a replaced Broker.
 //
-// Two changes wait for less: a configuration that is gone is put back at any time, and another number of Brokers needs P1 alone.
+// Two changes wait for less: a configuration that is gone is put back at any time, and another number of Brokers needs JP1 alone.
 // The budget also follows at any time which Broker a scale-down is emptying, and whether that one lacks a Node.
 #pragma once
 

@@ -52,7 +52,7 @@ void Guard::look() {
     for (const auto& [other, state] : brokers_)
       if (other != pod && state.drained != Instant{} && world.now() - state.drained > kGraceNs && !site_.calm &&
           !(has_spare && (was_leaving(state) || was_leaving(seen))))
-        site_.fail(fmt::format("{} and {} are out of service at once", other, pod));
+        site_.fail(fmt::format("JG6: {} and {} are out of service at once", other, pod));
   }
 }
 
@@ -70,11 +70,11 @@ void Guard::judge(const Deed& deed) {
   const std::string_view kind = deed.kind();
   look();
   if (site_.holder() != agent)
-    site_.fail(fmt::format("{} changes {} {}, and {} leads", agent, kind, deed.name(), site_.holder()));
+    site_.fail(fmt::format("JG1: {} changes {} {}, and {} leads", agent, kind, deed.name(), site_.holder()));
   if (kind == "Pod" && method == "DELETE" && brokers_.contains(asked.place.name)) judge_deletion(deed);
   if (kind == "StatefulSet" && deed.name() == kQueueName && method == "PATCH") judge_size(deed);
   if (kind == "PersistentVolumeClaim")
-    method == "DELETE" ? site_.fail("it deletes claim " + asked.place.name) : judge_claim(asked, body);
+    method == "DELETE" ? site_.fail("JG4: it deletes claim " + asked.place.name) : judge_claim(asked, body);
   if (kind == "ConfigMap") judge_level(body);
 }
 
@@ -88,17 +88,17 @@ void Guard::judge_deletion(const Deed& deed) {
   const bool serves = broker != nullptr && !fails_to_start(*site_.k8s().find("Pod", pod));
   const Broker& own = brokers_.at(pod);
   const bool ailed = own.ailed != Instant{} && own.drained - own.ailed < 2 * kGraceNs;
-  if (serves && !ailed && !may && site_.replicas() == 1) site_.fail(fmt::format("it deletes {}, the only Broker", pod));
+  if (serves && !ailed && !may && site_.replicas() == 1) site_.fail(fmt::format("JG2: it deletes {}, the only Broker", pod));
   for (const auto& [other, state] : brokers_)
     if (serves && !ailed && other != pod && !state.ready && state.changed < deed.pass.began &&
         !(was_leaving(state) && (may || site_.replicas() > 2)))
-      site_.fail(fmt::format("it deletes {} while {} is not ready", pod, other));
-  if (serves && !broker->draining()) site_.fail(fmt::format("it deletes {}, which takes messages", pod));
+      site_.fail(fmt::format("JG2: it deletes {} while {} is not ready", pod, other));
+  if (serves && !broker->draining()) site_.fail(fmt::format("JG2: it deletes {}, which takes messages", pod));
   const std::int64_t quiesce_ns = site_.plan().quiesce_s * kSecond;
   const bool waited = quiesce_ns > 0 && site_.world().now() - own.drained >= quiesce_ns - kSecond;
   if (serves && held_by(*broker) > 0 && waited) site_.count("Brokers replaced with messages in flight");
   if (serves && held_by(*broker) > 0 && !waited)
-    site_.fail(fmt::format("it deletes {}, and consumers have {} of its messages", pod, held_by(*broker)));
+    site_.fail(fmt::format("JG2: it deletes {}, and consumers have {} of its messages", pod, held_by(*broker)));
 }
 
 void Guard::judge_size(const Deed& deed) {
@@ -108,13 +108,14 @@ void Guard::judge_size(const Deed& deed) {
   if (const std::string_view version = kube::version_of(deed.body); !version.empty() && version != kube::version_of(*set))
     return;  // the server will refuse it
   const std::int64_t now = kube::number_at(*set, {"spec", "replicas"}).value_or(0);
-  if (*wanted < now - 1) site_.fail(fmt::format("it goes from {} to {} Brokers at once", now, *wanted));
+  if (*wanted < now - 1) site_.fail(fmt::format("JG3: it goes from {} to {} Brokers at once", now, *wanted));
   const std::string last = op::broker_name(kQueueName, static_cast<std::uint32_t>(now - 1));
   broker::Broker* broker = known_to(deed.pass, last);
   if (*wanted >= now || broker == nullptr) return;
-  if (held_by(*broker) > 0) site_.fail(fmt::format("{} goes, and consumers have {} of its messages", last, held_by(*broker)));
+  if (held_by(*broker) > 0)
+    site_.fail(fmt::format("JG3: {} goes, and consumers have {} of its messages", last, held_by(*broker)));
   if (const std::string left = site_.ledger().stranded(last); !left.empty())
-    site_.fail(fmt::format("{} goes, but {}", last, left));
+    site_.fail(fmt::format("JG3: {} goes, but {}", last, left));
 }
 
 void Guard::judge_claim(const ApiRequest& asked, const Json& body) {
@@ -123,7 +124,7 @@ void Guard::judge_claim(const ApiRequest& asked, const Json& body) {
   const kube::Path path{"spec", "resources", "requests", "storage"};
   const bool impossible = kube::text_at(*claim, path) == "100Ti";
   if (sim::bytes_of(kube::text_at(body, path)) < sim::bytes_of(kube::text_at(*claim, path)) && !impossible)
-    site_.fail("it wants less for claim " + asked.place.name);
+    site_.fail("JG4: it wants less for claim " + asked.place.name);
 }
 
 void Guard::judge_level(const Json& body) {
@@ -137,7 +138,7 @@ void Guard::judge_level(const Json& body) {
     return;
   }
   const auto level = static_cast<std::int64_t>(text[at + kKey.size()] - '0');
-  if (level < level_) site_.fail(fmt::format("it lowers the storage level from {} to {}", level_, level));
+  if (level < level_) site_.fail(fmt::format("JG5: it lowers the storage level from {} to {}", level_, level));
   level_ = level;
 }
 

@@ -1,15 +1,15 @@
 // Holds the operators to what they promise, at each change that they ask the API server for and between them:
 //
-//  G1 Only the operator that holds the Lease changes anything.
-//  G2 It deletes a Broker only while every other one serves, and after that Broker has let go of its messages; the only one
+//  JG1 Only the operator that holds the Lease changes anything.
+//  JG2 It deletes a Broker only while every other one serves, and after that Broker has let go of its messages; the only one
 //     never, unless it may. A Broker that was unready before its drain may go first, and one whose wait for in-flight messages
 //     is over may go with them.
-//  G3 It takes one Broker away at a time, never more, and only one whose acknowledged messages are all finished.
-//  G4 It never deletes a claim, and asks for less only to correct an expansion that failed.
-//  G5 The level of the data format in the configuration never goes down within one installation.
-//  G6 It takes no Broker out of service while another one is.
+//  JG3 It takes one Broker away at a time, never more, and only one whose acknowledged messages are all finished.
+//  JG4 It never deletes a claim, and asks for less only to correct an expansion that failed.
+//  JG5 The level of the data format in the configuration never goes down within one installation.
+//  JG6 It takes no Broker out of service while another one is.
 //
-// G2 and G6 do not count a Broker that the user scales away, if a third one remains or a lone restart is allowed.
+// JG2 and JG6 do not count a Broker that the user scales away, if a third one remains or a lone restart is allowed.
 // A look is never newer than the time that it takes: what changed since a pass began does not count against it.
 #pragma once
 

@@ -66,7 +66,7 @@ class JointTrial final : public cluster::DiagnosisTrial {
              std::ranges::all_of(site_.pods("proxy"), [](const Object& pod) { return is_ready(*pod); });
     };
     if (site_.wait(settled, 1'800 * kSecond)) return true;
-    site_.fail("liveness: the cluster does not settle around a held fault: " + runbook_.unsettled());
+    site_.fail("JX1: liveness: the cluster does not settle around a held fault: " + runbook_.unsettled());
     return false;
   }
 
@@ -149,7 +149,7 @@ class JointTrial final : public cluster::DiagnosisTrial {
     output_.reset();
     if (site_.failed()) return {};
     shell_.run({.action = ctl::Action::doctor}, [this](const CtlShell::Result& result) { output_ = result.output; });
-    if (!wait([this] { return output_.has_value(); }, kHeldNs)) site_.fail("rustqueuectl does not end");
+    if (!wait([this] { return output_.has_value(); }, kHeldNs)) site_.fail("JX1: rustqueuectl does not end");
     world_.note("doctor: " + boost::json::serialize(output_.value_or(kube::Json())));
     return output_.value_or(kube::Json());
   }

@@ -1,6 +1,8 @@
 // A person takes a running Kodo through the manual: enable, restart and confirm, wait for Ready, stop Kodo, decommission. On the
 // way the person takes steps too early and takes them back, Gateways and Brokers die, and a few accidents reset the fence.
 // kodo_rules.cc judges what the operator does meanwhile.
+//
+//  JK9 The migration ends, Kodo uses the Gateways, and the decommission removes them.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -43,13 +45,13 @@ class KodoMigration final : public Part {
 
   void heal() override {
     if (kodo_ && !site_.wait([this] { return stage_ == Stage::done; }, 3'000 * kSecond))
-      site_.fail(fmt::format("liveness: the Kodo migration stays in stage {}", static_cast<int>(stage_)));
+      site_.fail(fmt::format("JK9: liveness: the Kodo migration stays in stage {}", static_cast<int>(stage_)));
   }
 
   void audit() override {
     if (kodo_ && (site_.k8s().find("StatefulSet", "q-kodo-gateway") != nullptr || !site_.pods("kodo-gateway").empty()))
-      site_.fail("the Gateways outlive the decommission");
-    if (kodo_ && site_.figures.counts["Kodo attempts at a Gateway"] == 0) site_.fail("Kodo never used a Gateway");
+      site_.fail("JK9: the Gateways outlive the decommission");
+    if (kodo_ && site_.figures.counts["Kodo attempts at a Gateway"] == 0) site_.fail("JK9: Kodo never used a Gateway");
   }
 
   // A rollout is over in a minute, so deaths at random times seldom meet it.
@@ -194,7 +196,7 @@ class KodoMigration final : public Part {
       case 0:
         return kill_one("discovery");
       case 1:
-        site_.trouble(troubled::kObjects);
+        site_.miss_objects();
         site_.k8s().store().remove({&kind_named("Deployment"), "default", "q-discovery"}, {}, site_.as_user());
         return;
       case 2:

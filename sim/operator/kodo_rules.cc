@@ -1,13 +1,13 @@
 // The order of the Kodo cutover, judged on each request of an operator:
 //
-//  K1 Discovery is put into Kodo mode only after three Gateways were Ready together.
-//  K2 The discovery Service is switched only to a mode that has had two Ready Pods.
-//  K3 Under the profile a Broker is drained or deleted only when the stored advertisement is 630 s old, the Service has selected
+//  JK1 Discovery is put into Kodo mode only after three Gateways were Ready together.
+//  JK2 The discovery Service is switched only to a mode that has had two Ready Pods.
+//  JK3 Under the profile a Broker is drained or deleted only when the stored advertisement is 630 s old, the Service has selected
 //     Kodo mode throughout, and the nonce differs from the one that the spec had when the advertisement was stored.
-//  K4 While the profile is disabled without a confirmation, no existing object is changed.
-//  K5 The Gateways are deleted only when the Service selects direct mode and no discovery Pod in Kodo mode is left in service.
-//  K7 Under the profile no Broker is drained or deleted while the operator's watch shows fewer than three Ready Gateways.
-//  K8 Discovery leaves Kodo mode only when no Broker runs with the profile's configuration.
+//  JK4 While the profile is disabled without a confirmation, no existing object is changed.
+//  JK5 The Gateways are deleted only when the Service selects direct mode and no discovery Pod in Kodo mode is left in service.
+//  JK7 Under the profile no Broker is drained or deleted while the operator's watch shows fewer than three Ready Gateways.
+//  JK8 Discovery leaves Kodo mode only when no Broker runs with the profile's configuration.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -33,16 +33,16 @@ class KodoRules final : public Part {
     if (site_.plan().kodo == 0 || deed.kind() == "RustQueue" || deed.kind() == "Event") return {};
     const Object live = site_.k8s().find(deed.kind(), deed.name());
     if (live == nullptr) return {};
-    if (is_blocked(queue) && !was_recreated(deed)) return "K4: " + deed.text() + " while the decommission is not confirmed";
+    if (is_blocked(queue) && !was_recreated(deed)) return "JK4: " + deed.text() + " while the decommission is not confirmed";
     if (deed.kind() == "Pod" && label_of(*live, "app.kubernetes.io/component") == "broker")
       return defect_of_disruption(deed.text(), deed.pass, queue);
     if (deed.kind() == "Deployment" && mode_in(deed.body) == "kodo" && !gateways_were_ready_)
-      return "K1: discovery is put into Kodo mode before three Gateways are Ready";
+      return "JK1: discovery is put into Kodo mode before three Gateways are Ready";
     if (deed.kind() == "Deployment" && mode_in(*live) == "kodo" && mode_in(deed.body) == "direct" && !was_recreated(deed))
       return defect_of_return();
     if (deed.kind() == "Service" && deed.name() == "q-discovery") return defect_of_switch(deed, *live);
     if (deed.method == "DELETE" && deed.name() == "q-kodo-gateway" && (route_ != "direct" || ready_in("kodo") > 0))
-      return "K5: the Gateways are deleted while discovery may still advertise them";
+      return "JK5: the Gateways are deleted while discovery may still advertise them";
     return {};
   }
 
@@ -50,7 +50,7 @@ class KodoRules final : public Part {
     if (site_.plan().kodo == 0) return {};
     if (call.target == "/v1/capabilities") shortage_ = {pass.began, gateway_shortage(queue)};  // a pass asks before it plans
     if (call.target != "/v1/drain" || call.body.find(R"("enabled":true)") == call.body.npos) return {};
-    if (is_blocked(queue)) return "K4: it drains a Broker while the decommission is not confirmed";
+    if (is_blocked(queue)) return "JK4: it drains a Broker while the decommission is not confirmed";
     return defect_of_disruption("it drains a Broker", pass, queue);
   }
 
@@ -108,13 +108,13 @@ class KodoRules final : public Part {
   std::string defect_of_switch(const Deed& deed, const kube::Json& live) const {
     const std::string mode(route_in(deed.body));
     if (mode == route_in(live) || were_ready_.contains(mode) || was_recreated(deed)) return {};
-    return fmt::format("K2: the discovery Service is switched to \"{}\", which never had two Ready Pods", mode);
+    return fmt::format("JK2: the discovery Service is switched to \"{}\", which never had two Ready Pods", mode);
   }
 
   std::string defect_of_return() {
     for (const std::string& pod : site_.broker_pods())
       if (const broker::Broker* broker = site_.broker(pod); broker != nullptr && broker->config().security.publish_token_file)
-        return fmt::format("K8: discovery leaves Kodo mode while {} has the profile's configuration", pod);
+        return fmt::format("JK8: discovery leaves Kodo mode while {} has the profile's configuration", pod);
     return {};
   }
 
@@ -132,15 +132,15 @@ class KodoRules final : public Part {
   std::string defect_of_disruption(const std::string& what, const SeenPass& pass, const kube::Json& queue) {
     if (!is_kodo_enabled(queue)) return {};
     const std::string time = advertised_at(queue);
-    if (time.empty()) return "K3: " + what + " while the Gateways are not advertised";
+    if (time.empty()) return "JK3: " + what + " while the Gateways are not advertised";
     if (shortage_.pass == pass.began && shortage_.versions && shortage_.versions == gateway_shortage(queue))
-      return "K7: " + what + " while a Gateway is not Ready";
+      return "JK7: " + what + " while a Gateway is not Ready";
     // The pass reads its clock after it has asked the Brokers, so its beginning is too early and the present is not.
     const std::int64_t wall_ns = pass.wall.ns + (site_.world().now() - pass.began);
-    if (wall_ns - parse_rfc3339(time).value() * kSecond < kKodoGraceNs) return "K3: " + what + " during the grace period";
+    if (wall_ns - parse_rfc3339(time).value() * kSecond < kKodoGraceNs) return "JK3: " + what + " during the grace period";
     const Advertisement& it = advertisements_.at(time);
-    if (it.broken) return "K3: " + what + " although the Service left Kodo mode after the advertisement";
-    return it.nonce == kodo_nonce_of(queue) ? "K3: " + what + " with the nonce from before the advertisement" : "";
+    if (it.broken) return "JK3: " + what + " although the Service left Kodo mode after the advertisement";
+    return it.nonce == kodo_nonce_of(queue) ? "JK3: " + what + " with the nonce from before the advertisement" : "";
   }
 
   std::map<std::string, Advertisement> advertisements_;  // by their time

@@ -47,7 +47,7 @@ void KodoWorkload::add_publisher() {
     site_.count(direct ? "Kodo attempts at a Broker" : "Kodo attempts at a Gateway");
     const std::uint64_t failures = one.actor.get().client().failed_refreshes() - one.failures_at_switch;
     if (direct && switched_ && began >= *switched_ + kKodoGraceNs && failures <= 1)
-      site_.fail(fmt::format("K6: {} publishes to {} after the grace period", name, node));
+      site_.fail(fmt::format("JK6: {} publishes to {} after the grace period", name, node));
   };
 }
 

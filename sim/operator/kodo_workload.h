@@ -1,7 +1,7 @@
 // Kodo's processes: a publisher that its owner restarts as the manual says, one that is never restarted and loses one refresh,
 // and the monitor. The seed's ordinary consumers stand for Kodo's.
 //
-//  K6 Once the Service has selected Kodo mode for the grace period, no publish goes directly to a Broker, provided that at most
+//  JK6 Once the Service has selected Kodo mode for the grace period, no publish goes directly to a Broker, provided that at most
 //     one refresh of the publisher has failed meanwhile.
 #pragma once
 

@@ -1,7 +1,7 @@
 // The operators' Lease, by the simulation's clock and whatever the operators' own clocks say:
 //
-//  E1 Nobody takes the Lease from its holder before its duration has passed since the last renewal.
-//  E2 The holder changes nothing once that duration has passed.
+//  JL1 Nobody takes the Lease from its holder before its duration has passed since the last renewal.
+//  JL2 The holder changes nothing once that duration has passed.
 #include <fmt/format.h>
 
 #include "sim/operator/part.h"
@@ -20,7 +20,7 @@ class LeaseRules final : public Part {
       const Instant now = site_.world().now();
       const std::string_view holder = kube::text_at(*change.after, {"spec", "holderIdentity"});
       if (!holder_.empty() && !holder.empty() && holder != holder_ && now < expires_)
-        site_.fail(fmt::format("E1: {} takes the Lease of {} {} ms early", holder, holder_, (expires_ - now) / kMillisecond));
+        site_.fail(fmt::format("JL1: {} takes the Lease of {} {} ms early", holder, holder_, (expires_ - now) / kMillisecond));
       holder_ = holder;
       expires_ = now + kube::number_at(*change.after, {"spec", "leaseDurationSeconds"}).value_or(0) * kSecond;
     });
@@ -28,7 +28,7 @@ class LeaseRules final : public Part {
 
   std::string defect_of(const Deed& deed, const kube::Json&) override {
     const bool late = deed.agent == holder_ && site_.world().now() > expires_ + kSecond;
-    return late ? fmt::format("E2: {} after the Lease of {} has expired", deed.text(), holder_) : "";
+    return late ? fmt::format("JL2: {} after the Lease of {} has expired", deed.text(), holder_) : "";
   }
 
  private:

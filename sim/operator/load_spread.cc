@@ -1,5 +1,7 @@
-// Once the cluster has settled, one proxy must spread HTTP publishes over all Brokers that serve, and give each new connection to
-// the Broker with the fewest, without an error. It gets a few rounds, because it may still avoid a Broker that has just failed.
+// The load of a settled cluster. The proxy gets a few rounds, because it may still avoid a Broker that has just failed.
+//
+//  JX5 A proxy spreads HTTP publishes over all Brokers that serve, and gives each new connection to the Broker with the fewest,
+//      without an error.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -21,7 +23,7 @@ class LoadSpread final : public Part {
         site_.wait([] { return false; }, 5 * kSecond);
         defect = round(http);
       }
-      if (!defect.empty()) return site_.fail(fmt::format("load over {} is not spread: {}", http ? "HTTP" : "NSQ", defect));
+      if (!defect.empty()) return site_.fail(fmt::format("JX5: load over {} is not spread: {}", http ? "HTTP" : "NSQ", defect));
     }
   }
 

@@ -1,6 +1,7 @@
-// A maintenance of one Broker in a settled cluster, where no fault excuses a delay. Within a few polls of its drain, discovery
-// and the proxies stop offering it to producers, while consumers still find it. After the maintenance they offer it again as
-// quickly.
+// A maintenance of one Broker in a settled cluster, where no fault excuses a delay.
+//
+//  JX6 Within a few polls of a Broker's drain, discovery and the proxies stop offering it to producers, while consumers still
+//      find it. After the maintenance they offer it again as quickly.
 #include "sim/operator/part.h"
 #include "sim/operator/views.h"
 
@@ -15,15 +16,16 @@ class MaintenanceDrill final : public Part {
     if (site_.plan().drill == 0 || site_.plan().lost != 0 || site_.replicas() < 2) return;
     const auto pods = site_.broker_pods();
     const std::set<std::string> all(pods.begin(), pods.end()), others(pods.begin() + 1, pods.end());
-    if (!site_.wait([&] { return differs(all, all).empty(); }, 90 * kSecond)) return site_.fail("drill: " + differs(all, all));
+    if (!site_.wait([&] { return differs(all, all).empty(); }, 90 * kSecond))
+      return site_.fail("JX6: drill: " + differs(all, all));
     for (const bool on : {true, false}) {
       site_.patch(on ? R"({"maintenance":{"broker":"q-0","enabled":true}})" : R"({"maintenance":null})");
       const auto obeyed = [&] { return site_.broker("q-0") != nullptr && site_.broker("q-0")->draining() == on; };
-      if (!site_.wait(obeyed, 120 * kSecond)) return site_.fail("drill: the operator does not follow spec.maintenance");
+      if (!site_.wait(obeyed, 120 * kSecond)) return site_.fail("JX6: drill: the operator does not follow spec.maintenance");
       site_.world().run_for(kNoticeNs);
       if (const std::string how = differs(on ? others : all, all); !how.empty())
         return site_.fail(
-            fmt::format("drill: {} s after q-0 {} service, {}", kNoticeNs / kSecond, on ? "left" : "returned to", how));
+            fmt::format("JX6: drill: {} s after q-0 {} service, {}", kNoticeNs / kSecond, on ? "left" : "returned to", how));
     }
   }
 

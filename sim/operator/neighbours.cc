@@ -1,6 +1,6 @@
 // Others in the same cluster: admission webhooks that change Pods, and objects that already have the names of the queue's.
 //
-//  N1 The operator never writes or deletes an object of somebody else.
+//  JN1 The operator never writes or deletes an object of somebody else.
 //
 // That webhooks cause no loop and no idle write follows from the end of every seed: the cluster settles, and the writes stop.
 #include <fmt/format.h>
@@ -44,7 +44,7 @@ class Neighbours final : public Part {
     const auto at = foreign_.find(deed.asked.place);
     const Object live = site_.k8s().store().find(deed.asked.place);
     const bool hits = at != foreign_.end() && live != nullptr && kube::uid_of(*live) == at->second;
-    return hits ? "N1: " + deed.text() + " changes an object of somebody else" : "";
+    return hits ? "JN1: " + deed.text() + " changes an object of somebody else" : "";
   }
 
  private:

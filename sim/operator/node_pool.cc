@@ -1,6 +1,6 @@
 // A node pool's surge upgrade: it adds a labelled Node, cordons an old one, evicts its Broker within the disruption budget, and
 // deletes it. The pool also deletes a Node that has died, and only later adds another. No person helps, so the seed settles only
-// if every Broker finds a Node again. With a fixed count, U3 of controls.cc forbids to empty a Broker meanwhile.
+// if every Broker finds a Node again. With a fixed count, JU3 of controls.cc forbids to empty a Broker meanwhile.
 #include <fmt/format.h>
 
 #include "sim/operator/part.h"

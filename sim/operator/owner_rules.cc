@@ -1,12 +1,12 @@
 // An administrator works on Topics of their own while Brokers join, leave and crash, and checks what one Topic on many Brokers
-// promises. W0 is checked with the regular traffic.
+// promises. JW0 is checked with the regular traffic.
 //
-//  W0 A Channel that existed on any Broker before a publish gets that message, however long its consumers are away.
-//  W1 A Channel that was deleted on every Broker returns to no registry, also not with a retained volume.
-//  W2 Removing a provisional Channel leaves the unrouted backlog whole.
-//  W3 A repeated empty removes nothing that is newer than its tail.
-//  W4 A redrive loses no letter across crashes, and moves none that arrived after it began.
-//  W5 A Channel and a TTL that only one Broker has outlive that Broker's removal.
+//  JW0 A Channel that existed on any Broker before a publish gets that message, however long its consumers are away.
+//  JW1 A Channel that was deleted on every Broker returns to no registry, also not with a retained volume.
+//  JW2 Removing a provisional Channel leaves the unrouted backlog whole.
+//  JW3 A repeated empty removes nothing that is newer than its tail.
+//  JW4 A redrive loses no letter across crashes, and moves none that arrived after it began.
+//  JW5 A Channel and a TTL that only one Broker has outlive that Broker's removal.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -44,8 +44,8 @@ class OwnerRules final : public Part {
     };
     for (std::uint64_t before = ~std::uint64_t{0}; std::exchange(before, ledger.deliveries()) != ledger.deliveries();)
       if (site_.wait([&] { return traffic_.idle() && ledger.missed(excused).empty(); }, 180 * kSecond)) break;
-    site_.count("W0 checks");
-    if (const std::string missed = ledger.missed(excused); !missed.empty()) site_.fail("W0: " + missed);
+    site_.count("JW0 checks");
+    if (const std::string missed = ledger.missed(excused); !missed.empty()) site_.fail("JW0: " + missed);
   }
 
   void audit() override {
@@ -176,7 +176,7 @@ class OwnerRules final : public Part {
                   }});
   }
 
-  // --- W1 and W5
+  // --- JW1 and JW5
 
   void delete_everywhere(const std::string& home, const std::vector<std::string>& owners) {
     const std::string channel = fmt::format("gone{}", stories_);
@@ -214,22 +214,22 @@ class OwnerRules final : public Part {
       errands_.add({pod, "GET", "/v1/registry", [=, this](const HttpReply& reply) {
                       judge_registry(pod, boost::json::parse(reply.body));
                       if (!at_the_end || pod != pods.back() || !kept_ || !site_.lost_broker.empty()) return;
-                      site_.count("W5 checks");
-                      if (!kept_seen_) site_.fail("W5: no Broker has the Topic kept with its TTL and its Channel");
+                      site_.count("JW5 checks");
+                      if (!kept_seen_) site_.fail("JW5: no Broker has the Topic kept with its TTL and its Channel");
                     }});
   }
 
   void judge_registry(const std::string& pod, const kube::Json& registry) {
-    if (!deleted_.empty()) site_.count("W1 checks");
+    if (!deleted_.empty()) site_.count("JW1 checks");
     for (const kube::Json& topic : kube::list_at(registry, {"topics"}))
       for (const kube::Json& channel : kube::list_at(topic, {"channels"})) {
         const std::string name(channel.as_string());
-        if (deleted_.contains(name)) site_.fail(fmt::format("W1: {} lists {}, which was deleted on every Broker", pod, name));
+        if (deleted_.contains(name)) site_.fail(fmt::format("JW1: {} lists {}, which was deleted on every Broker", pod, name));
         if (kube::text_at(topic, {"name"}) == "kept" && kube::number_at(topic, {"message_ttl_seconds"}) == 7) kept_seen_ = true;
       }
   }
 
-  // --- W2, W3 and W4
+  // --- JW2, JW3 and JW4
 
   void remove_provisional(const std::string& home, const std::string& pod) {
     publish(pod, topic_, "unrouted");
@@ -237,7 +237,7 @@ class OwnerRules final : public Part {
     post(
         home, "/channel/delete?channel=c&topic=" + topic_, [](const HttpReply&) {}, 6 * kSecond);
     // A hand-over, or five minutes, make the Channel an ordinary one, which takes the backlog.
-    expect(pod, "/v1/peek?topic=" + topic_, {"unrouted"}, "W2", 12 * kSecond,
+    expect(pod, "/v1/peek?topic=" + topic_, {"unrouted"}, "JW2", 12 * kSecond,
            [this, hand_overs = hand_overs_, limit = site_.world().now() + 300 * kSecond] {
              return hand_overs != hand_overs_ || site_.world().now() >= limit;
            });

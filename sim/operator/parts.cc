@@ -34,6 +34,7 @@ MakePart slips;
 MakePart spec_topics;
 MakePart troubles;
 MakePart true_status;
+MakePart tuning;
 MakePart waiting_scale_down;
 
 Parts make_parts(Site& site, Traffic& traffic) {
@@ -69,6 +70,7 @@ Parts make_parts(Site& site, Traffic& traffic) {
            spec_topics,
            troubles,
            true_status,
+           tuning,
            waiting_scale_down,
            held_trial,
        })

@@ -39,6 +39,7 @@ constexpr Plan::Key kOperatorKeys[] = {
     RQ_KEY(fixed),
     RQ_KEY(renew_ms),
     RQ_KEY(users),
+    RQ_KEY(tune_ms),
     RQ_KEY(quiet_topic),
     RQ_KEY(shrink),
     RQ_KEY(linger),
@@ -165,6 +166,7 @@ Plan Plan::draw(const Random& random) {
   plan.fixed = draws.maybe("fixed", 3, 1, 1);
   plan.renew_ms = draws.maybe("renew_ms", 2, 30'000, 100'000);
   plan.users = draws.maybe("users", 2, 2, 4);
+  plan.tune_ms = draws.maybe("tune_ms", 2, 30'000, 60'000);
   plan.http_producers = draws.one_of("http_producers", {0, 1, 1});
   plan.channels = draws.one_of("channels", {1, 2, 2});
   plan.consumers = draws.one_of("consumers", {1, 1, 2});

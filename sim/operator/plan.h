@@ -40,6 +40,7 @@ struct Plan : WrittenPlan<Plan> {
   std::int64_t reinstall = 0;   // 1: the settled cluster is removed, and installed again at level 1 (reinstall.cc)
   std::int64_t declared = 0;    // 1: spec.topics, with floods and rewinds (spec_topics.cc); 2: a crash follows some rewinds
   std::int64_t keep_s = 0;      // how long one of those Topics keeps finished messages
+  std::int64_t tune_ms = 0;     // the mean pause between edits of many fields at once (tuning.cc)
   std::int64_t users = 0;      // The seed ends with users and certificates, and so many edits of their Secrets (secret_edits.cc).
   std::int64_t fixed = 0;      // 1: minBrokers and maxBrokers are always equal, as with the chart's queue.replicas
   std::int64_t quiesce_s = 0;  // spec.rollout.quiesceTimeoutSeconds

@@ -110,23 +110,23 @@ void Producer::read_frames(Now now) {
     if (frame->type == 0 && frame->payload == "_heartbeat_") {
       link_->send("NOP\n");
     } else if (frame->type != 1) {
-      if (frame->payload != "OK" || outstanding_.empty()) return site_.fail("a producer got the frame " + frame->payload);
+      if (frame->payload != "OK" || outstanding_.empty()) return site_.fail("JX3: a producer got the frame " + frame->payload);
       answered(ledger::Answer::ok, now);
     } else if (!outstanding_.empty() && is_refusal(frame->payload)) {
       answered(ledger::Answer::refused, now);
     } else {
-      if (frame->is_error("E_BAD_")) site_.fail("a valid publish got " + frame->payload);
+      if (frame->is_error("E_BAD_")) site_.fail("JX3: a valid publish got " + frame->payload);
       link_->inbox.clear();
       return disconnect();
     }
   }
-  if (broken) site_.fail("a producer got a frame of impossible size");
+  if (broken) site_.fail("JX3: a producer got a frame of impossible size");
 }
 
 void Producer::read_reply(Now now) {
   const auto reply = outstanding_.empty() ? std::nullopt : parse_reply(link_->inbox, link_->ended());
   if (!reply) return;
-  if (reply->status == 400) site_.fail("a valid publish got 400 " + reply->body);
+  if (reply->status == 400) site_.fail("JX3: a valid publish got 400 " + reply->body);
   if (reply->status != 200) report(reply->body, now);
   const bool refused = reply->status == 429 || is_refusal(reply->body);
   answered(reply->status == 200 ? ledger::Answer::ok : refused ? ledger::Answer::refused : ledger::Answer::ambiguous, now);

@@ -4,8 +4,6 @@
 
 #include <algorithm>
 
-#include "sim/cluster/availability.h"
-
 namespace rq::sim::ops {
 
 void ProducerErrors::on_crash(const std::function<bool(const std::string&)>& connected, Instant noticed_by) {
@@ -16,7 +14,6 @@ void ProducerErrors::on_crash(const std::function<bool(const std::string&)>& con
 }
 
 void ProducerErrors::on_tcp_error(const std::string& client_id, std::string_view text, Instant sent_at) {
-  if (cluster::is_fence_error(text)) return;
   const auto exposed = exposed_.find(client_id);
   // A publish that the Broker had rejected just before its crash is not retried either.
   const bool expected = text.starts_with("E_AMBIGUOUS") || text.starts_with("E_DRAINING");

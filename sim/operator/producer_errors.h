@@ -1,9 +1,8 @@
 // Judges the errors that producers without any retry logic see. The run reports each unplanned event; every error that none of
 // them explains is a finding.
 //
-//  E1 With only planned Broker changes and one publish-ready Broker, no publish fails and no connection closes.
-//  E2 After a crash, only a connection with a publish outstanding at that Broker sees an error, and that error is E_AMBIGUOUS.
-//  E3 A fence explains its own error, and no other.
+//  I1 With only planned Broker changes and one publish-ready Broker, no publish fails and no connection closes.
+//  I2 After a crash, only a connection with a publish outstanding at that Broker sees an error, and that error is E_AMBIGUOUS.
 #pragma once
 
 #include <functional>

@@ -3,7 +3,7 @@
 // window. With `quiet_topic = 2` the first owner is down meanwhile, so no answer of discovery lists the Channel. With 3 it goes
 // down only when the burst is older than the window, so that nothing but the provisional Channel keeps it.
 //
-// The messages go through the ledger, so W0 (owner_rules.cc) decides whether the other owners have kept them.
+// The messages go through the ledger, so JW0 (owner_rules.cc) decides whether the other owners have kept them.
 #include <algorithm>
 #include <optional>
 

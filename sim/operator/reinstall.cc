@@ -1,9 +1,9 @@
 // A settled cluster is uninstalled with its operators, and installed over the retained volumes with the default storage feature
 // level. The ledger goes on, so the messages that were left are still owed.
 //
-//  R1 Every Broker serves again, at the level that its volume had, also if an operator dies meanwhile.
-//  R2 The queue takes the lowest of those levels. They differ if a Broker has started without room for its journal.
-//  R3 No Broker is replaced or restarted for it.
+//  JR1 Every Broker serves again, at the level that its volume had, also if an operator dies meanwhile.
+//  JR2 The queue takes the lowest of those levels. They differ if a Broker has started without room for its journal.
+//  JR3 No Broker is replaced or restarted for it.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -31,18 +31,18 @@ class Reinstall final : public Part {
     const std::int64_t brokers = site_.replicas();
     if (!uninstall_and_install(queue->at("spec"))) return;
     const auto serves = [&] { return has_condition(*site_.queue(), "Ready") && site_.replicas() == brokers; };
-    if (!holds(site_.wait(serves, kStepNs), "R1: the cluster does not come back")) return;
+    if (!holds(site_.wait(serves, kStepNs), "JR1: the cluster does not come back")) return;
     site_.wait([] { return false; }, 30 * kSecond);
-    if (!holds(site_.wait(serves, kStepNs), "R1: the cluster does not stay ready")) return;
+    if (!holds(site_.wait(serves, kStepNs), "JR1: the cluster does not stay ready")) return;
     watches_ = false;
-    holds(level > 0 && levels() == before, "R1: a Broker has another level");
-    holds(kube::number_at(*site_.queue(), {"status", "activeStorageFeatureLevel"}) == level, "R2: the queue has another level");
+    holds(level > 0 && levels() == before, "JR1: a Broker has another level");
+    holds(kube::number_at(*site_.queue(), {"status", "activeStorageFeatureLevel"}) == level, "JR2: the queue has another level");
     site_.count(level > 1 ? "reinstalls that adopt a level" : "reinstalls at level 1");
   }
 
   std::string defect_of_call(const Tap::Request& call, const SeenPass&, const kube::Json&) override {
     const bool drains = call.target == "/v1/drain" && call.body.find(R"("enabled":true)") != call.body.npos;
-    return watches_ && drains ? "R3: it drains a Broker after the reinstall" : "";
+    return watches_ && drains ? "JR3: it drains a Broker after the reinstall" : "";
   }
 
  private:
@@ -67,7 +67,7 @@ class Reinstall final : public Part {
   bool uninstall_and_install(kube::Json spec) {
     for (const auto& [name, one] : site_.operators()) one->kill();
     site_.world().run_for(5 * kSecond);  // for their last requests
-    site_.trouble(troubled::kObjects);
+    site_.miss_objects();
     for (const std::string& pod : site_.broker_pods()) site_.on_strike(pod);
     site_.k8s().store().remove({&kind_named("RustQueue"), "default", std::string(kQueueName)}, {}, site_.as_user());
     spec.as_object().erase("storageFeatureLevel");
@@ -78,7 +78,7 @@ class Reinstall final : public Part {
       return std::ranges::all_of(std::array{"broker", "discovery", "proxy"},
                                  [this](const char* each) { return site_.pods(each).empty(); });
     };
-    if (!holds(site_.wait(is_gone, kStepNs), "its Pods stay")) return false;
+    if (!holds(site_.wait(is_gone, kStepNs), "JX1: its Pods stay")) return false;
     for (const auto& [name, one] : site_.operators()) one->boot();
     watches_ = true;
     site_.world().run_for(static_cast<std::int64_t>(site_.world().random("reinstall").below(40'000)) * kMillisecond);

@@ -1,8 +1,8 @@
 // What must hold when the clients have left:
 //
-//  Z1 Brokers and proxies hold no connection of a client, no message in flight and no byte of any budget.
-//  Z2 Every discovery Pod that is ready lists exactly the Brokers that serve, and for a Topic those that took its messages.
-//  Z3 The status counts the Brokers and names retained PVCs correctly, and its conditions say that all is well.
+//  JZ1 Brokers and proxies hold no connection of a client, no message in flight and no byte of any budget.
+//  JZ2 Every discovery Pod that is ready lists exactly the Brokers that serve, and for a Topic those that took its messages.
+//  JZ3 The status counts the Brokers and names retained PVCs correctly, and its conditions say that all is well.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -19,8 +19,10 @@ class RestState final : public Part {
 
   // The close of a connection, or the news of a Broker, may still be on its way.
   void audit() override {
-    for (const auto rule : {&RestState::brokers, &RestState::proxies, &RestState::discovery, &RestState::status})
-      if (!site_.wait([&] { return (this->*rule)().empty(); }, 90 * kSecond)) return site_.fail("at rest, " + (this->*rule)());
+    for (const auto& rule : {std::pair("JZ1", &RestState::brokers), std::pair("JZ1", &RestState::proxies),
+                             std::pair("JZ2", &RestState::discovery), std::pair("JZ3", &RestState::status)})
+      if (!site_.wait([&] { return (this->*rule.second)().empty(); }, 90 * kSecond))
+        return site_.fail(fmt::format("{}: at rest, {}", rule.first, (this->*rule.second)()));
   }
 
  private:

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "sim/kit/conclusion.h"
 #include "sim/operator/blunders.h"
 #include "sim/operator/runbook.h"
 #include "sim/operator/walk.h"
@@ -29,7 +30,7 @@ Plan plan_of(const World& world, const RunOptions& options) {
   if (!options.plain && !options.overrides.empty() && !only_the_level) plan.planned = plan.journal = 0;
   if (!options.overrides.empty() && options.overrides != "journal=1") {
     plan.declared = plan.linger = plan.reinstall = plan.secure = plan.external = plan.tail_s = plan.stall_ms = plan.held = 0;
-    plan.reap_ms = plan.fixed = plan.renew_ms = plan.users = 0;
+    plan.reap_ms = plan.fixed = plan.renew_ms = plan.users = plan.tune_ms = 0;
     if (plan.lost == 4) plan.lost = 0;
   }
   std::string error;
@@ -43,13 +44,13 @@ Plan plan_of(const World& world, const RunOptions& options) {
     plan.safety_ms = std::max<std::int64_t>(plan.safety_ms, 180'000);
     plan.spec_ms = plan.scale_ms = plan.blunder_ms = plan.node_ms = plan.pod_ms = plan.child_ms = plan.disk_ms = 0;
     plan.crash_ms = plan.sync_ms = plan.blackout_ms = plan.lost = plan.slip_ms = plan.surge_ms = plan.collide_ms = 0;
-    plan.raise_ms = plan.stall_ms = plan.reap_ms = plan.renew_ms = plan.fixed = 0;
+    plan.raise_ms = plan.stall_ms = plan.reap_ms = plan.renew_ms = plan.fixed = plan.tune_ms = 0;
     plan.declared = std::min<std::int64_t>(plan.declared, 1);
     plan.quiet_topic = std::min<std::int64_t>(plan.quiet_topic, 1);
   }
   if (plan.walk > 0) plan.lost = plan.bare = 0;  // either would block scale-downs for the rest of the walk
   if (plan.walk > 0) plan.slip_ms = plan.surge_ms = plan.reap_ms = 0;
-  if (plan.lost != 0) plan.network = plan.slip_ms = plan.blunder_ms = plan.rotate_ms = 0;
+  if (plan.lost != 0) plan.network = plan.slip_ms = plan.blunder_ms = plan.rotate_ms = plan.tune_ms = 0;
   if (plan.lost != 0 || (plan.linger > 0 && plan.secure > 0)) plan.held = plan.users = 0;  // Both need a whole, open cluster.
   if (plan.held != 0) plan.users = 0;
   if (plan.follow == 0) plan.external = 0;
@@ -74,9 +75,16 @@ class OperatorRun {
       if (!site_.failed()) (this->*phase)();
     site_.failed();
     const ClusterLedger& ledger = site_.ledger();
-    return {site_.failure(),   plan_.text(),          world_.trace_hash(), world_.events(),       world_.now().ns,
-            ledger.messages(), ledger.acknowledged(), ledger.deliveries(), world_.counts().kills, world_.counts().power_losses,
-            site_.figures};
+    RunResult result{.failure = site_.failure(),
+                     .plan = plan_.text(),
+                     .sends = ledger.messages(),
+                     .acknowledgements = ledger.acknowledged(),
+                     .deliveries = ledger.deliveries(),
+                     .kills = world_.counts().kills,
+                     .power_losses = world_.counts().power_losses,
+                     .figures = site_.figures};
+    conclude(world_, result);
+    return result;
   }
 
  private:
@@ -114,25 +122,25 @@ class OperatorRun {
       runbook_.follow();
       return runbook_.unsettled().empty();
     };
-    if (!site_.wait(settled, kSettleNs)) site_.fail("liveness: the cluster does not settle: " + runbook_.unsettled());
+    if (!site_.wait(settled, kSettleNs)) site_.fail("JX1: liveness: the cluster does not settle: " + runbook_.unsettled());
   }
 
   // Consumers get as much time as they need while they make progress.
   void drain() {
-    if (!site_.wait([this] { return traffic_.idle(); }, kStallNs)) return site_.fail("liveness: a publish gets no answer");
+    if (!site_.wait([this] { return traffic_.idle(); }, kStallNs)) return site_.fail("JX1: liveness: a publish gets no answer");
     const auto pods = site_.broker_pods();
     const std::set<std::string> running(pods.begin(), pods.end());
     for (std::uint64_t owed = site_.ledger().owed(running); owed > 0; owed = site_.ledger().owed(running))
       if (!site_.wait([&] { return site_.ledger().owed(running) < owed; }, kStallNs)) break;
     site_.ledger().audit(running, site_.k8s().now());
     if (plan_.lost == 0 && site_.replicas() < plan_.nodes) site_.count("seeds that end smaller");
-    // It is a finding only where Brokers follow the other owners (W0 in owner_rules.cc).
+    // It is a finding only where Brokers follow the other owners (JW0 in owner_rules.cc).
     if (!site_.ledger().missed().empty()) site_.count("seeds in which an absent Channel missed messages");
   }
 
   void rest() {
     if (!site_.wait([this] { return witness_.illusion().empty(); }, kStallNs))
-      return site_.fail("liveness: " + witness_.illusion());
+      return site_.fail("JX2: liveness: " + witness_.illusion());
     await_spec();
     world_.run_for(kSecond);  // for the last FINs
     traffic_.leave();
@@ -148,11 +156,11 @@ class OperatorRun {
       world_.run_for(kSecond);
       runbook_.follow();
       if (std::exchange(writes, witness_.writes()) == witness_.writes() || !site_.lost_broker.empty()) continue;
-      if (world_.now() > limit) return site_.fail("liveness: a needless write, " + witness_.last_write());
+      if (world_.now() > limit) return site_.fail("JX2: liveness: a needless write, " + witness_.last_write());
       end = world_.now() + kQuietNs;
     }
     if (const std::string how = runbook_.unsettled(); !how.empty())
-      site_.fail("liveness: the cluster does not stay settled: " + how);
+      site_.fail("JX1: liveness: the cluster does not stay settled: " + how);
   }
 
   World world_;

@@ -2,8 +2,9 @@
 // the end of a seed, because its clients have no credentials, and each edit of them meets a fault of its own. true_status.cc
 // judges the conditions meanwhile.
 //
-//  C1 If `rollout status` begins just after an edit and succeeds, every Broker has the users and the certificate of that edit,
+//  JQ1 If `rollout status` begins just after an edit and succeeds, every Broker has the users and the certificate of that edit,
 //     and both are usable.
+//  JQ2 Once the spec names no users any more, the Brokers ask for none, and the status no longer warns about them.
 #include <fmt/format.h>
 
 #include <optional>
@@ -53,7 +54,10 @@ class SecretEdits final : public Part {
       await_rollout(usable);
       if (!usable) of_users ? edit_users(true) : renew(true);
     }
-    settle();
+    if (!settle() || draws.chance(512)) return;
+    site_.patch(R"({"usersSecretName":null})");
+    if (settle() && (has_condition(*site_.queue(), "UsersUnguarded") || site_.broker("q-0")->config().security.users_file))
+      site_.fail("JQ2: the users outlive their removal from the spec");
   }
 
  private:
@@ -88,7 +92,7 @@ class SecretEdits final : public Part {
       return condition();
     };
     if (site_.wait(followed, kStepNs)) return true;
-    site_.fail(fmt::format("liveness: after an edit of a Secret, {}", otherwise));
+    site_.fail(fmt::format("JX1: liveness: after an edit of a Secret, {}", otherwise));
     return false;
   }
 
@@ -104,7 +108,7 @@ class SecretEdits final : public Part {
                   ended_ = true;
                   site_.count(result.ok ? "rollout status: succeeded" : "rollout status: failed");
                   const std::string untruth = !result.ok ? "" : usable ? lagging_broker() : "the Secret is unusable";
-                  if (!untruth.empty()) site_.fail("C1: rollout status has succeeded, and " + untruth);
+                  if (!untruth.empty()) site_.fail("JQ1: rollout status has succeeded, and " + untruth);
                 });
     wait([this] { return ended_; }, "rollout status does not end");
   }

@@ -1,10 +1,10 @@
 // A settled cluster gives up its last Broker and gets it back, with a Topic that only this Broker has. With `shrink = 2` a first
 // attempt is called off in the middle of the hand-over. With `shrink = 3` the Broker is frozen for a rollout when it has to go.
 //
-//  H1 The scale-down ends, and a remaining Broker has the Topic with its TTL, its pause and its Channel.
-//  H2 If that Channel is deleted then, the retained volume does not bring it back.
-//  H3 A Broker whose removal was called off takes messages and delivers them again.
-//  H4 A deletion of the hand-over that arrives after the Broker has taken a message is refused.
+//  JH1 The scale-down ends, and a remaining Broker has the Topic with its TTL, its pause and its Channel.
+//  JH2 If that Channel is deleted then, the retained volume does not bring it back.
+//  JH3 A Broker whose removal was called off takes messages and delivers them again.
+//  JH4 A deletion of the hand-over that arrives after the Broker has taken a message is refused.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -60,7 +60,7 @@ class ShrinkDrill final : public Part {
   HttpReply ask(const std::string& pod, const char* method, const std::string& target) {
     HttpReply answer;
     errands_->add({pod, method, target, [&answer](const HttpReply& reply) { answer = reply; }});
-    await([this] { return errands_->idle(); }, fmt::format("{} does not answer {}", pod, target));
+    await([this] { return errands_->idle(); }, fmt::format("JX1: {} does not answer {}", pod, target));
     errands_->abandon();
     return answer;
   }
@@ -86,27 +86,27 @@ class ShrinkDrill final : public Part {
     const Actor<Producer> producer =
         traffic_.add_producer({.host = ip, .topics = {traffic_.topics()[0]}, .defer_ms = publishes > 1 ? 20'000 : 0});
     producer->burst(publishes);
-    const bool answered = await([&] { return producer.get().idle(); }, "a publish gets no answer");
+    const bool answered = await([&] { return producer.get().idle(); }, "JX1: a publish gets no answer");
     producer->disconnect();  // or the Broker's removal would end its connection
-    return answered && holds(site_.ledger().acknowledged_by(last_) > before, "it takes no message");
+    return answered && holds(site_.ledger().acknowledged_by(last_) > before, "JX1: it takes no message");
   }
 
   bool refuses_late_deletion() {
     ask(last_, "POST", "/channel/create?topic=heirloom&channel=c");
-    return holds(ask(last_, "POST", late_deletion_).status == 409, "H4: it accepts the late " + late_deletion_);
+    return holds(ask(last_, "POST", late_deletion_).status == 409, "JH4: it accepts the late " + late_deletion_);
   }
 
   bool call_off() {
     ask_for_fewer();
-    if (!await([this] { return !late_deletion_.empty() || site_.replicas() < brokers_; }, "H1: the hand-over does not begin"))
+    if (!await([this] { return !late_deletion_.empty() || site_.replicas() < brokers_; }, "JH1: the hand-over does not begin"))
       return false;
     site_.patch(as_before_);
-    if (!await([this] { return serves(); }, "H3: it does not return to service") || !publish(1) || !refuses_late_deletion())
+    if (!await([this] { return serves(); }, "JH3: it does not return to service") || !publish(1) || !refuses_late_deletion())
       return false;
     site_.wait([this] { return site_.ledger().stranded(last_).empty(); }, kStepNs);
-    if (const std::string left = site_.ledger().stranded(last_); !holds(left.empty(), "H3: " + left)) return false;
+    if (const std::string left = site_.ledger().stranded(last_); !holds(left.empty(), "JH3: " + left)) return false;
     ask_for_fewer();
-    return await([this] { return drains(); }, "H1: it is not drained") && refuses_late_deletion();
+    return await([this] { return drains(); }, "JH1: it is not drained") && refuses_late_deletion();
   }
 
   // A rollout begins with the highest ordinal, which has deferred messages. The change is taken back before any Pod has it.
@@ -114,14 +114,14 @@ class ShrinkDrill final : public Part {
     if (!publish(kDeferringPublishes)) return false;
     const std::int64_t topics = kube::number_at(*site_.queue(), {"spec", "maxTopics"}).value();
     site_.patch(fmt::format(R"({{"maxTopics":{},"rollout":{{"paused":false}}}})", topics + 1));
-    if (!await([this] { return drains(); }, "the rollout does not begin")) return false;
+    if (!await([this] { return drains(); }, "JX1: the rollout does not begin")) return false;
     site_.patch(fmt::format(R"({{"maxTopics":{}}})", topics));
     return true;
   }
 
   bool shrink() {
     ask_for_fewer();
-    if (!await([this] { return site_.k8s().find("Pod", last_) == nullptr && site_.replicas() < brokers_; }, "H1: it stays"))
+    if (!await([this] { return site_.k8s().find("Pod", last_) == nullptr && site_.replicas() < brokers_; }, "JH1: it stays"))
       return false;
     bool inherited = false;
     for (const std::string& pod : site_.broker_pods()) {
@@ -129,7 +129,7 @@ class ShrinkDrill final : public Part {
       inherited |= kube::number_at(topic, {"message_ttl_seconds"}) == 9 && kube::flag_at(topic, {"paused"});
       ask(pod, "POST", "/channel/delete?topic=heirloom&channel=c");
     }
-    return holds(inherited, "H1: no Broker has its Topic with the TTL, the pause and the Channel");
+    return holds(inherited, "JH1: no Broker has its Topic with the TTL, the pause and the Channel");
   }
 
   bool serves() {
@@ -140,8 +140,8 @@ class ShrinkDrill final : public Part {
 
   bool grow() {
     site_.patch(as_before_);
-    return holds(site_.wait([this] { return serves(); }, kStepNs), "it does not come back") &&
-           holds(listed_by(last_).is_null(), "H2: it brings back a Channel that was deleted on every Broker");
+    return holds(site_.wait([this] { return serves(); }, kStepNs), "JX1: it does not come back") &&
+           holds(listed_by(last_).is_null(), "JH2: it brings back a Channel that was deleted on every Broker");
   }
 
   std::optional<Errands> errands_;

@@ -9,13 +9,16 @@
 #include "core/api/scale_down.h"
 #include "core/base/check.h"
 #include "core/base/crc32c.h"
+#include "io/sim/recorder.h"
+#include "sim/kit/conclusion.h"
 #include "sim/kube/json_edit.h"
 #include "sim/operator/pod_facts.h"
 
 namespace rq::sim::ops {
 
 Site::Site(World& world, const Plan& plan)
-    : world_(world),
+    : excuses(world.recorder(), "troubled"),
+      world_(world),
       plan_(plan),
       ledger_({.bootstrap_ns = plan.bootstrap_s * kSecond, .dead_letter_suffix = ".DLQ"}),
       timetable_(world, calm),
@@ -116,6 +119,7 @@ bool Site::merge(std::string_view kind, std::string_view name, std::string_view 
   const Outcome made = k8s_.store().merge({&known, known.in_namespace ? "default" : "", std::string(name)},
                                           boost::json::parse(view(patch)), as_user());
   RQ_CHECK(made.status == 200);
+  if (k8s_.store().version() != before) world_.recorder().fault(fmt::format("a user edits {} {}: {}", kind, name, patch));
   return k8s_.store().version() != before;
 }
 
@@ -165,7 +169,6 @@ bool Site::evict(std::string_view pod) {
 
 void Site::set_troubled(const std::string& part, bool on) {
   if (on ? !troubled_.insert(part).second : troubled_.erase(part) == 0) return;
-  world_.note(fmt::format("record: {} is {}", part, on ? "troubled" : "well"));
   on ? excuses.add(part, world_.now()) : excuses.end(part, world_.now());
 }
 
@@ -258,11 +261,13 @@ HttpReply Site::get(const std::string& address, const std::string& target) {
 
 bool Site::failed() {
   if (const std::string finding = ledger_.finding(); !finding.empty()) fail(finding);
+  if (const std::string excess = excess_of_turns(world_); !excess.empty()) fail(excess);
   return !failure_.empty();
 }
 
 void Site::fail(std::string_view what) {
   if (!failure_.empty()) return;
+  world_.recorder().mark_failure();
   std::string state =
       fmt::format("{}: {}", kube::text_at(*queue(), {"status", "phase"}), kube::text_at(*queue(), {"status", "message"}));
   for (const Object& pod : pods("broker"))
@@ -270,7 +275,7 @@ void Site::fail(std::string_view what) {
                          is_ready(*pod)         ? ""
                          : fails_to_start(*pod) ? " fails to start"
                                                 : " is not ready");
-  failure_ = fmt::format("{} (after {} ms; {})", what, world_.now().ns / kMillisecond, state);
+  failure_ = fmt::format("{} ({})", what, state);
 }
 
 }  // namespace rq::sim::ops

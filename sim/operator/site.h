@@ -65,6 +65,10 @@ class Site {
   bool delete_pod(std::string_view pod);  // False: nothing changed.
   bool evict(std::string_view pod);       // False: it was refused.
   void trouble(const std::string& part, std::int64_t ns = 0) { excuses.add(part, world_.now(), world_.now() + ns); }
+  void miss_objects() {
+    trouble(troubled::kDeletion);
+    trouble(troubled::kObjects);
+  }
   void set_troubled(const std::string& part, bool on);  // until the next call says otherwise
   bool was_troubled(std::string_view part, std::int64_t within_ns) const {
     return excuses.troubled(part, world_.now() + -within_ns, world_.now());

@@ -1,7 +1,7 @@
 // A person's slips: a PVC is deleted, the wrong Node loses its label, a volume is asked to grow beyond what its class can, or the
 // reserve exceeds the volume. The person takes each back as the manual says.
 //
-//  V1 The operator never deletes a Pod that keeps a deleted PVC alive.
+//  JV1 The operator never deletes a Pod that keeps a deleted PVC alive.
 #include <fmt/format.h>
 
 #include "sim/kube/json_edit.h"
@@ -45,7 +45,7 @@ class Slips final : public Part {
     const auto since = deleted_.find(std::string(deed.name()));
     if (deed.kind() != "Pod" || deed.method != "DELETE" || since == deleted_.end() || since->second >= deed.pass.began) return {};
     const Object pod = site_.k8s().find("Pod", deed.name());
-    return pod == nullptr || is_going(*pod) ? "" : "V1: " + deed.text() + " completes the deletion of its PVC";
+    return pod == nullptr || is_going(*pod) ? "" : "JV1: " + deed.text() + " completes the deletion of its PVC";
   }
 
  private:

@@ -1,10 +1,10 @@
 // Topics that spec.topics declares: one with a history that an administrator rewinds, one that refuses at its size limit, and one
-// that drops there. Each has a Channel whose consumer comes late. Their messages go through the ledgers, so C2, C3, L15 and L16
+// that drops there. Each has a Channel whose consumer comes late. Their messages go through the ledgers, so JC2, JC3, L15 and L16
 // judge refusals, drops, declared Channels and rewinds. Meanwhile somebody raises a limit, and sometimes mistypes it. The
 // consumer of a fourth Topic fails at some messages, whose dead letters then meet the seed's rollouts, scale-downs and faults.
 //
-//  T1 TopicsApplied is true only if every Broker has been given the limit of that generation, or a later one.
-//  T2 At rest it is true, and every Broker has the latest limit in force.
+//  JT1 TopicsApplied is true only if every Broker has been given the limit of that generation, or a later one.
+//  JT2 At rest it is true, and every Broker has the latest limit in force.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -58,19 +58,19 @@ class SpecTopics final : public Part {
     if (site_.plan().declared == 0) return;
     for (const std::string& pod : site_.broker_pods())
       site_.count("dead letters", static_cast<std::int64_t>(site_.ledger().of(pod).totals().letters));
-    if (!site_.wait([this] { return lack_at_rest().empty(); }, 120 * kSecond)) site_.fail("T2: " + lack_at_rest());
+    if (!site_.wait([this] { return lack_at_rest().empty(); }, 120 * kSecond)) site_.fail("JT2: " + lack_at_rest());
   }
 
   std::string defect_of(const Deed& deed, const kube::Json& queue) override {
     if (site_.plan().declared == 0 || deed.kind() != "RustQueue" || !has_condition(deed.body, "TopicsApplied")) return {};
     const auto wanted = declared::read_entries(queue.at("spec").at("topics"), {.spelling = declared::Reading::Spelling::object});
-    if (!wanted) return "T1: TopicsApplied is true of an invalid spec";
+    if (!wanted) return "JT1: TopicsApplied is true of an invalid spec";
     for (const Object& pod : deed.pass.brokers) {
       ProgramProcess* process = site_.k8s().process(kube::name_of(*pod));
       if (process == nullptr || !process->running()) continue;
       const auto given = service::parse_topics_file(process->process().disk().content("/etc/rustqueue/topics.toml"));
       if (!given || limit_in(*given) < limit_in(*wanted))
-        return fmt::format("T1: TopicsApplied is true, and {} has an earlier file", kube::name_of(*pod));
+        return fmt::format("JT1: TopicsApplied is true, and {} has an earlier file", kube::name_of(*pod));
     }
     return {};
   }

@@ -34,19 +34,19 @@ std::string defect_of_operation(const Json& queue, const Json& status, WallTime 
   const std::string_view is = kube::text_at(status, {"currentOperation", "phase"});
   const bool all_ready = kube::text_at(status, {"currentOperation", "message"}).ends_with(" Brokers are on the desired revision");
   if (was == "Failed" && is != was && !(is == "Completed" && all_ready))
-    return fmt::format("operation {} had failed and is {}", id, is);
+    return fmt::format("JS1: operation {} had failed and is {}", id, is);
   if (!waits_for_people(was) || waits_for_people(is) || is == "Completed") return {};
-  if (is == "Failed") return fmt::format("operation {} fails while it is {}", id, was);
+  if (is == "Failed") return fmt::format("JS2: operation {} fails while it is {}", id, was);
   if (parse_rfc3339(kube::text_at(status, {"currentOperation", "startedAt"})).value_or(0) < began.ns / kSecond)
-    return fmt::format("operation {} counts the time in which it was {}", id, was);
+    return fmt::format("JS2: operation {} counts the time in which it was {}", id, was);
   return {};
 }
 
 std::string defect_of_history(const boost::json::array& history) {
-  if (history.size() > 20) return fmt::format("the history has {} operations", history.size());
+  if (history.size() > 20) return fmt::format("JS3: the history has {} operations", history.size());
   for (std::size_t i = 1; i < history.size(); ++i)
     if (const std::string_view id = kube::text_at(history[i], {"id"}); id == kube::text_at(history[i - 1], {"id"}))
-      return fmt::format("the history has {} twice in a row", id);
+      return fmt::format("JS3: the history has {} twice in a row", id);
   return {};
 }
 
@@ -55,7 +55,7 @@ std::string defect_of_conditions(const Json& queue, const Json& status) {
     for (const Json& is : kube::list_at(status, {"conditions"})) {
       const auto same = [&](std::string_view member) { return kube::text_at(was, {member}) == kube::text_at(is, {member}); };
       if (same("type") && same("status") && same("reason") && !same("lastTransitionTime"))
-        return fmt::format("condition {} has a new time without a transition", kube::text_at(is, {"type"}));
+        return fmt::format("JS4: condition {} has a new time without a transition", kube::text_at(is, {"type"}));
     }
   return {};
 }
@@ -67,7 +67,7 @@ std::string defect_of_status(const Json& queue, const Json& status, WallTime beg
   const std::int64_t said = kube::number_at(status, {"observedGeneration"}).value_or(0);
   const bool halted = kube::text_at(queue, {"metadata", "annotations", "rustqueue.io/pause-reconciliation"}) == "true";
   if (said != (halted ? kube::number_at(queue, {"status", "observedGeneration"}).value_or(said) : read))
-    return fmt::format("it reports on generation {} and has read {}", said, read);
+    return fmt::format("JS5: it reports on generation {} and has read {}", said, read);
   if (std::string defect = defect_of_operation(queue, status, began); !defect.empty()) return defect;
   if (std::string defect = defect_of_history(kube::list_at(status, {"operationHistory"})); !defect.empty()) return defect;
   return defect_of_conditions(queue, status);

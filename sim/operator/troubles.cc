@@ -3,7 +3,9 @@
 //  I1 Every span needs a fault or a command. What a program does can shorten a span, and no status or metric opens one.
 //  I2 A fault of a Pod lasts until Kubernetes has started its container once more.
 //  I3 A command that was taken back lasts until the operator has had kObeyNs without a fault of the control plane.
-//  I4 A user's change gives each Broker one turn, of at most kTurnNs. The operator chooses only when it begins.
+//  I4 A user's change gives each Broker one turn, of at most kTurnNs. The operator chooses only when it begins. Only a
+//     further change or a fault can call it off and grant another.
+//  I5 A deleted object is back within kObeyNs, and serves within kStartNs more, unless a fault keeps the operator from that.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -19,12 +21,14 @@ class Troubles final : public Part {
   using Part::Part;
 
   void begin() override {
-    site_.trouble(troubled::kObjects);  // the installation
+    site_.miss_objects();  // the installation
     site_.on_strike = [this](const std::string& pod) { strike(pod); };
     site_.on_start.emplace_back([this](const std::string& pod, ProgramProcess&) { on_start(pod); });
     site_.on_change.emplace_back([this](const Change& change) { on_change(change); });
     site_.k8s().server().on_loss = [this](std::string_view agent) {
-      if (agent.starts_with("operator-")) site_.trouble(troubled::kReports);
+      if (!agent.starts_with("operator-")) return site_.trouble(troubled::kApi, kExitNs);
+      site_.trouble(troubled::kReports);
+      site_.trouble(troubled::kControl, kLookNs);
     };
     look();
   }
@@ -44,11 +48,13 @@ class Troubles final : public Part {
   static constexpr std::int64_t kLookNs = kSecond / 2;
   static constexpr std::int64_t kObeyNs = 40 * kSecond;   // an election, and a pass that waits for a silent Broker
   static constexpr std::int64_t kTurnNs = 120 * kSecond;  // the slowest consumer, and a new Pod
+  static constexpr std::int64_t kStartNs = 30 * kSecond;
   static constexpr std::int64_t kOnsetNs = 20 * kSecond;
   static constexpr std::int64_t kExitNs = 5 * kSecond;  // from a fault until the process ends of it
 
   struct Broker {
     Instant surplus_until{}, maintained_until{}, turn_until{}, unknown_until{};
+    Instant turn_began{};
     Instant replaced{};  // when its last turn deleted its Pod
     std::string address;
     std::uint64_t stalls = 0;  // of its volume, when that was last well
@@ -68,7 +74,16 @@ class Troubles final : public Part {
   void begin_turn(const std::string& pod) {
     if (pod.empty()) return;
     Broker& broker = brokers_[pod];
-    if (changed_ && *changed_ + kObeyNs > broker.replaced) broker.turn_until = now() + kTurnNs;
+    if (!changed_ || *changed_ + kObeyNs <= broker.replaced) return;
+    if (*changed_ + kObeyNs <= broker.turn_began && !may_be_called_off(now() - broker.turn_began)) return;
+    broker.turn_began = now();
+    broker.turn_until = now() + kTurnNs;
+  }
+
+  bool may_be_called_off(std::int64_t within_ns) {
+    return site_.was_troubled(troubled::kControl, within_ns) || std::ranges::any_of(brokers_, [&](const auto& each) {
+             return site_.was_troubled(each.first, within_ns) || site_.was_troubled(troubled::intake(each.first), within_ns);
+           });
   }
 
   // A new Pod has a new address, of which DNS and the API server tell as late as the plan says.
@@ -128,13 +143,13 @@ class Troubles final : public Part {
   void note_control() {
     ApiServer& api = site_.k8s().server();
     const Object queue = site_.queue();
-    const bool api_fails = !api.process().running() || api.faults.end_watch > 0;
+    const bool api_fails = !api.process().running();
     const bool down = std::ranges::any_of(site_.operators(), [](const auto& one) { return !one.second->running(); });
     const bool halted = kube::find(*queue, {"metadata", "annotations", "rustqueue.io/pause-reconciliation"}) != nullptr;
     site_.set_troubled(troubled::kApi, api_fails);
-    const bool idle = !api.process().running() || down || halted || site_.was_troubled(troubled::kOperators, kLookNs);
+    const bool idle = api_fails || down || halted || site_.was_troubled(troubled::kOperators, kLookNs);
     site_.set_troubled(troubled::kReports, idle);
-    site_.set_troubled(troubled::kControl, idle || api_fails || site_.was_troubled(troubled::kTokens, 0));
+    site_.set_troubled(troubled::kControl, idle || site_.was_troubled(troubled::kTokens, 0));
     const std::string secret = site_.secret_name();
     const bool maintains_nobody = kube::flag_at(*queue, {"spec", "maintenance", "enabled"}) &&
                                   site_.k8s().find("Pod", kube::text_at(*queue, {"spec", "maintenance", "broker"})) == nullptr;
@@ -240,8 +255,10 @@ class Troubles final : public Part {
         {"RoleBinding", "q-runtime"}, {"DaemonSet", "q-proxy"},        {"Deployment", "q-discovery"}};
     const bool missing =
         std::ranges::any_of(kNeeded, [this](const auto& one) { return site_.k8s().find(one.first, one.second) == nullptr; });
+    const bool excused = std::ranges::any_of(std::array{troubled::kDeletion, troubled::kControl, troubled::kSpec},
+                                             [&](const char* part) { return site_.was_troubled(part, kObeyNs + kStartNs); });
     site_.set_troubled(troubled::kObjects,
-                       missing || !services[troubled::kProxy].serves || !services[troubled::kDiscovery].serves);
+                       excused && (missing || !services[troubled::kProxy].serves || !services[troubled::kDiscovery].serves));
   }
 
   std::map<std::string, Broker> brokers_;  // all that were ever wanted

@@ -11,9 +11,10 @@ inline constexpr const char* kApi = "API server";
 inline constexpr const char* kControl = "control plane";  // either of them, or reconciliation is paused
 // No operator can write the status: it or the API server is down, reconciliation is paused, or a request was lost just now.
 inline constexpr const char* kReports = "reports";
-inline constexpr const char* kSpec = "spec";        // A user's mistake stops the operator.
-inline constexpr const char* kTokens = "tokens";    // New ones have not reached every Pod.
-inline constexpr const char* kObjects = "objects";  // Something that the Services or discovery need is missing.
+inline constexpr const char* kSpec = "spec";          // A user's mistake stops the operator.
+inline constexpr const char* kTokens = "tokens";      // New ones have not reached every Pod.
+inline constexpr const char* kObjects = "objects";    // Something that the Services or discovery need is missing.
+inline constexpr const char* kDeletion = "deletion";  // A user has just caused that.
 // A Service that may lead to a troubled Pod, or has no other.
 inline constexpr const char *kProxy = "proxy", *kDiscovery = "discovery", *kConsole = "console", *kGateway = "kodo-gateway";
 inline constexpr const char* kProxyConnections = "connections to the proxy";  // A user's change replaces a proxy Pod.

@@ -1,19 +1,19 @@
 // Holds the status against the simulated world. None of these may be false for kBehindNs while an operator can report:
 //
-//  Y1 Ready: every Broker runs, takes publishes, and has a ready Pod. If only a scale-down remains, the other Brokers run.
-//  Y2 Closed: after the rollout of requireCredentials every Broker requires TLS, unless Stalled says that it is open. External
+//  JY1 Ready: every Broker runs, takes publishes, and has a ready Pod. If only a scale-down remains, the other Brokers run.
+//  JY2 Closed: after the rollout of requireCredentials every Broker requires TLS, unless Stalled says that it is open. External
 //     access that is turned off has no Service.
-//  Y3 Upgraded: after a rollout every Broker has the image and the revision, unless the message says that it keeps its own.
-//  Y4 Reachable: with ExternalAccessReady, the lookup and every Broker have a load balancer. A refused one is no ReconcileError.
-//  Y5 Emptied: a volume with that mark has no Broker and no unfinished message. The message names a retained one without it.
-//  Y6 Degraded: it is true while a Broker that has served is down outside its turn, its start and its maintenance, while one
+//  JY3 Upgraded: after a rollout every Broker has the image and the revision, unless the message says that it keeps its own.
+//  JY4 Reachable: with ExternalAccessReady, the lookup and every Broker have a load balancer. A refused one is no ReconcileError.
+//  JY5 Emptied: a volume with that mark has no Broker and no unfinished message. The message names a retained one without it.
+//  JY6 Degraded: it is true while a Broker that has served is down outside its turn, its start and its maintenance, while one
 //     admits nobody, or lacks its name for the proxy. Without such a cause, only the phase makes it true.
-//  Y7 UsersApplied: it is true exactly while every Broker runs with the file in the Secret.
+//  JY7 UsersApplied: it is true exactly while every Broker runs with the file in the Secret.
 //
 // These two hold for every status that is written:
 //
-//  Y8 No Broker is called unavailable unless the record has a fault, or a container has exited. A planned restart is neither.
-//  Y9 A silent Broker opens no rollout, unless something has changed.
+//  JY8 No Broker is called unavailable unless the record has a fault, or a container has exited. A planned restart is neither.
+//  JY9 A silent Broker opens no rollout, unless something has changed.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -42,12 +42,12 @@ class TrueStatus final : public Part {
         std::ranges::none_of(deed.pass.brokers, has_exited) && std::ranges::none_of(site_.pods("broker"), has_exited))
       // The record is up to a look behind.
       site_.world().at(kSecond, [this] {
-        if (!has_had_fault(kSecond)) site_.fail("Y8: it calls a Broker unavailable without a fault");
+        if (!has_had_fault(kSecond)) site_.fail("JY8: it calls a Broker unavailable without a fault");
       });
     const auto phase_in = [](const kube::Json& object) { return kube::text_at(object, {"status", "currentOperation", "phase"}); };
     const bool opens = phase_in(queue) == "Completed" && phase_in(deed.body) == "Preflight";
     const bool changed = site_.world().now() - changed_ < lately_ns || !has_condition(queue, "Ready");
-    return opens && !changed && !site_.was_troubled(troubled::kControl, lately_ns) ? "Y9: it opens a rollout without a change"
+    return opens && !changed && !site_.was_troubled(troubled::kControl, lately_ns) ? "JY9: it opens a rollout without a change"
                                                                                    : "";
   }
 
@@ -124,19 +124,19 @@ class TrueStatus final : public Part {
       const std::string name = fmt::format("q-{}", i);
       const broker::Broker* broker = site_.broker(name);
       if (ready && (broker == nullptr || broker->draining() || !site_.k8s().ready(name)))
-        return "Y1: it is Ready without " + name;
-      if (broker == nullptr && i < site_.replicas() - 1) return "Y1: the rollout is complete without " + name;
+        return "JY1: it is Ready without " + name;
+      if (broker == nullptr && i < site_.replicas() - 1) return "JY1: the rollout is complete without " + name;
       if (broker == nullptr) continue;
       const bool open = kube::flag_at(queue, {"spec", "requireCredentials"}) && !broker->config().security.tls.required;
       if (open && reason_of(queue, "Stalled") != "BrokerOpen")
-        return fmt::format("Y2: the rollout is complete, and {} is open", name);
+        return fmt::format("JY2: the rollout is complete, and {} is open", name);
       const Object pod = site_.k8s().find("Pod", name);
       // After a reinstall, a Broker rightly keeps the configuration from before the queue adopted its level.
       const Object set = site_.k8s().find("StatefulSet", kQueueName);
       const bool outdated = site_.plan().reinstall == 0 ? site_.is_outdated(*pod)
                                                         : revision_in(*pod) != revision_in(set->at("spec").at("template"));
       if ((image_in(*pod) != site_.target_image() || outdated) && !says(queue, name + " keeps its old revision"))
-        return fmt::format("Y3: the rollout is complete, and {} is outdated", name);
+        return fmt::format("JY3: the rollout is complete, and {} is outdated", name);
     }
     return {};
   }
@@ -144,15 +144,15 @@ class TrueStatus final : public Part {
   std::string of_access(const kube::Json& queue) {
     if (site_.plan().external == 0) return {};
     if (kube::text_at(queue, {"status", "phase"}) == "ReconcileError" && says(queue, "exceeded quota"))
-      return "Y4: a quota stops the operator";
+      return "JY4: a quota stops the operator";
     for (std::int64_t i = -1; i < site_.replicas(); ++i) {
       const std::string name = i < 0 ? "q-ext-lookup" : fmt::format("q-ext-{}", i);
       const Object service = site_.k8s().find("Service", name);
       if (service != nullptr && !kube::flag_at(queue, {"spec", "externalAccess", "enabled"}))
-        return "Y2: external access is off, but not " + name;
+        return "JY2: external access is off, but not " + name;
       if (has_condition(queue, "ExternalAccessReady") &&
           (service == nullptr || kube::list_at(*service, {"status", "loadBalancer", "ingress"}).empty()))
-        return "Y4: it is ExternalAccessReady without a load balancer for " + name;
+        return "JY4: it is ExternalAccessReady without a load balancer for " + name;
     }
     return {};
   }
@@ -163,9 +163,9 @@ class TrueStatus final : public Part {
       const bool marked = kube::find(*claim, {"metadata", "annotations", "rustqueue.io/emptied"}) != nullptr;
       const bool used = std::stoll(pod.substr(2)) < site_.replicas();
       if (marked && (used || !site_.ledger().stranded(pod).empty()))
-        return fmt::format("Y5: {} is wrongly marked as emptied", name);
+        return fmt::format("JY5: {} is wrongly marked as emptied", name);
       if (!marked && !used && site_.k8s().disk(name) != nullptr && has_condition(queue, "Ready") && !says(queue, name))
-        return "Y5: the status does not name the retained " + name;
+        return "JY5: the status does not name the retained " + name;
     }
     return {};
   }
@@ -201,10 +201,10 @@ class TrueStatus final : public Part {
         reason_of(queue, "Degraded") == kube::text_at(queue, {"status", "phase"}) || site_.was_troubled(troubled::kTokens, 0);
     for (std::int64_t i = 0; i < site_.replicas(); ++i) {
       const std::string pod = fmt::format("q-{}", i), harm = harm_by(pod, queue);
-      if (!degraded && !harm.empty()) return fmt::format("Y6: it is not Degraded, and {} {}", pod, harm);
+      if (!degraded && !harm.empty()) return fmt::format("JY6: it is not Degraded, and {} {}", pod, harm);
       has_cause |= !harm.empty() || running(pod) == nullptr || !running(pod)->serving() || site_.was_troubled(pod, 0);
     }
-    return degraded && !has_cause ? "Y6: it is Degraded without a cause" : "";
+    return degraded && !has_cause ? "JY6: it is Degraded without a cause" : "";
   }
 
   std::string of_users(const kube::Json& queue) {
@@ -218,7 +218,7 @@ class TrueStatus final : public Part {
       if (broker == nullptr || !broker->serving() || broker->access_state().users_crc32c != wanted) lagging = pod;
     }
     if (has_condition(queue, "UsersApplied") == lagging.empty()) return {};
-    return lagging.empty() ? "Y7: every Broker has the users, and it denies that" : "Y7: it is UsersApplied without " + lagging;
+    return lagging.empty() ? "JY7: every Broker has the users, and it denies that" : "JY7: it is UsersApplied without " + lagging;
   }
 
   std::string untruth_;

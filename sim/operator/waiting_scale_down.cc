@@ -1,13 +1,13 @@
 // A settled cluster is to give up its last Broker, which has a message that nobody can take. Meanwhile `linger` events happen:
 // rollouts, evictions, maintenance, and crashes of Brokers and operators.
 //
-//  E1 A rollout reaches every other Broker, and then the leaving one if that has a Node.
-//  E2 Of two or more other Brokers, one can be evicted or maintained, and never two at once.
-//  E3 The leaving Broker is not returned to service, and takes no publish after a restart.
-//  E4 The condition Stalled reports the wait.
-//  E5 Once the message is gone, the Broker goes, even beside a paused rollout.
-//  E6 E1 also holds while the Node of its local volume is drained.
-//  E7 While it has no Node and its volume can move, no eviction costs another Broker its Node.
+//  JE1 A rollout reaches every other Broker, and then the leaving one if that has a Node.
+//  JE2 Of two or more other Brokers, one can be evicted or maintained, and never two at once.
+//  JE3 The leaving Broker is not returned to service, and takes no publish after a restart.
+//  JE4 The condition Stalled reports the wait.
+//  JE5 Once the message is gone, the Broker goes, even beside a paused rollout.
+//  JE6 JE1 also holds while the Node of its local volume is drained.
+//  JE7 While it has no Node and its volume can move, no eviction costs another Broker its Node.
 //
 // With `secure`, the user also requires credentials beside such a scale-down. That comes last, because the clients have none.
 #include <fmt/format.h>
@@ -38,12 +38,13 @@ class WaitingScaleDown final : public Part {
     traffic_.add_producer({.host = "q-proxy", .topics = {traffic_.topics()[0]}, .http = true, .pause_ms = 2'000});
     for (std::int64_t i = 0; well && i < site_.plan().linger; ++i) well = happen(i == 0 ? 0 : draws.below(8), draws) && rests();
     traffic_.stop_producers();
-    well = well && holds(site_.ledger().acknowledged_by(leaving_) == taken, "E3: it has taken a publish");
-    well = well && await([this] { return has_condition(*site_.queue(), "Stalled"); }, "E4: it is not Stalled");
+    well = well && holds(site_.ledger().acknowledged_by(leaving_) == taken, "JE3: it has taken a publish");
+    well = well && await([this] { return has_condition(*site_.queue(), "Stalled"); }, "JE4: it is not Stalled");
     holds_drain_ = false;
     if (well && (draws.chance(512) ? finish() : forget_message())) {
       site_.patch(as_before);
-      await([this] { return site_.is_observed() && has_condition(*site_.queue(), "Ready"); }, "it does not return to service");
+      await([this] { return site_.is_observed() && has_condition(*site_.queue(), "Ready"); },
+            "JX1: it does not return to service");
       site_.count("scale-downs that waited");
     }
   }
@@ -63,7 +64,7 @@ class WaitingScaleDown final : public Part {
     site_.on_start.emplace_back([this](const std::string& pod, ProgramProcess&) {
       if (!holds_drain_ || pod != leaving_) return;
       site_.world().at(kMillisecond,
-                       [this] { holds(site_.broker(leaving_) == nullptr || drains(leaving_), "E3: it starts in service"); });
+                       [this] { holds(site_.broker(leaving_) == nullptr || drains(leaving_), "JE3: it starts in service"); });
     });
   }
 
@@ -71,8 +72,8 @@ class WaitingScaleDown final : public Part {
     if (!holds_drain_ || call.target != "/v1/drain" || call.method != "POST" || site_.broker_at(call.host) != leaving_) return {};
     const auto is_behind = [this](const Object& pod) { return kube::name_of(*pod) != leaving_ && site_.is_outdated(*pod); };
     if (call.body.find(R"("freeze_deliveries":true)") != call.body.npos && std::ranges::any_of(site_.pods("broker"), is_behind))
-      return "E1: it freezes the leaving " + leaving_ + " before the others are done";
-    return call.body.find(R"("enabled":true)") == call.body.npos ? "E3: it returns the leaving " + leaving_ + " to service" : "";
+      return "JE1: it freezes the leaving " + leaving_ + " before the others are done";
+    return call.body.find(R"("enabled":true)") == call.body.npos ? "JE3: it returns the leaving " + leaving_ + " to service" : "";
   }
 
  private:
@@ -123,9 +124,9 @@ class WaitingScaleDown final : public Part {
   bool rests() {
     const auto at_rest = [this] { return is_in("Draining") && drains(leaving_) && others_serve(); };
     site_.world().run_for(10 * kSecond);
-    if (!await(at_rest, "E3: it is not drained beside Brokers that serve")) return false;
+    if (!await(at_rest, "JE3: it is not drained beside Brokers that serve")) return false;
     site_.world().run_for(10 * kSecond);
-    return await(at_rest, "E3: it does not stay drained");
+    return await(at_rest, "JE3: it does not stay drained");
   }
 
   bool begin_wait() {
@@ -164,8 +165,9 @@ class WaitingScaleDown final : public Part {
     const auto replaced = [&] {
       return std::ranges::none_of(site_.broker_pods(), [&](const std::string& pod) { return old.contains(uid_of(pod)); });
     };
-    return await(replaced, "E1: the rollout does not reach the others") &&
-           (node.empty() || !site_.eligible(node) || await([&] { return uid_of(leaving_) != before; }, "E1: it is not replaced"));
+    return await(replaced, "JE1: the rollout does not reach the others") &&
+           (node.empty() || !site_.eligible(node) ||
+            await([&] { return uid_of(leaving_) != before; }, "JE1: it is not replaced"));
   }
 
   bool roll_out_without_node() {
@@ -173,7 +175,7 @@ class WaitingScaleDown final : public Part {
     site_.merge("Node", node, R"({"spec":{"unschedulable":true}})");
     site_.evict(leaving_);
     const auto is_pending = [&] { return !uid_of(leaving_).empty() && uid_of(leaving_) != before; };
-    const bool well = await(is_pending, "E6: it cannot be evicted") && roll_out();
+    const bool well = await(is_pending, "JE6: it cannot be evicted") && roll_out();
     site_.merge("Node", node, R"({"spec":{"unschedulable":false}})");
     site_.count("rollouts beside a leaving Broker without a Node");
     return well;
@@ -185,7 +187,7 @@ class WaitingScaleDown final : public Part {
     site_.evict(leaving_);
     site_.wait([] { return false; }, 30 * kSecond);
     const auto is_back = [&] { return uid_of(staying) != before && site_.k8s().ready(staying); };
-    const bool well = !site_.evict(staying) || holds(site_.wait(is_back, 120 * kSecond), "E7: it takes the Node of " + staying);
+    const bool well = !site_.evict(staying) || holds(site_.wait(is_back, 120 * kSecond), "JE7: it takes the Node of " + staying);
     site_.merge("Node", node, R"({"spec":{"unschedulable":false}})");
     site_.count("evictions beside a leaving Broker without a Node");
     return well;
@@ -200,13 +202,13 @@ class WaitingScaleDown final : public Part {
   }
 
   bool evict(const std::string& first, const std::string& second) {
-    return await([&] { return site_.evict(first); }, "E2: the budget refuses the eviction of " + first) &&
-           holds(!site_.evict(second), "E2: the budget lets a second Broker go");
+    return await([&] { return site_.evict(first); }, "JE2: the budget refuses the eviction of " + first) &&
+           holds(!site_.evict(second), "JE2: the budget lets a second Broker go");
   }
 
   bool maintain(const std::string& pod) {
     site_.patch(fmt::format(R"({{"maintenance":{{"broker":"{}","enabled":true}}}})", pod));
-    if (!await([&] { return drains(pod); }, "E2: the maintenance does not begin")) return false;
+    if (!await([&] { return drains(pod); }, "JE2: the maintenance does not begin")) return false;
     site_.world().run_for(10 * kSecond);
     return site_.patch(R"({"maintenance":null})");
   }
@@ -216,8 +218,8 @@ class WaitingScaleDown final : public Part {
   bool finish() {
     site_.patch(
         fmt::format(R"({{"rollout":{{"paused":true,"allowLoneBrokerRestart":true,"restartNonce":"{}"}}}})", site_.next_nonce()));
-    return await([this] { return is_in("RolloutPaused"); }, "E1: the rollout is not paused") && forget_message() &&
-           await([this] { return uid_of(leaving_).empty(); }, "E5: it stays");
+    return await([this] { return is_in("RolloutPaused"); }, "JE1: the rollout is not paused") && forget_message() &&
+           await([this] { return uid_of(leaving_).empty(); }, "JE5: it stays");
   }
 
   std::optional<Errands> errands_;

@@ -1,6 +1,7 @@
 #include "sim/retention/runner.h"
 
 #include "sim/kit/chaos.h"
+#include "sim/kit/conclusion.h"
 #include "sim/plants/planted.h"
 #include "sim/retention/user.h"
 
@@ -21,9 +22,7 @@ RunResult run_seed(std::uint64_t seed, const RunOptions& options) {
   harness.world().net().fragment = false;
   plan.configure(harness.config());
   User(plan, random.split("user"), harness, result).run();
-  result.trace_hash = harness.world().trace_hash();
-  result.events = harness.world().events();
-  result.virtual_ns = harness.now().ns;
+  conclude(harness.world(), result);
   return result;
 }
 

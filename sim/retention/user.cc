@@ -16,7 +16,7 @@ void User::run() {
     if (well()) consume_from(name, true);
   if (well()) compare();
   if (well()) clean_up();
-  result_.failure = h_.running() ? stock_.finding : "the Broker has ended: " + h_.last_exit_reason();
+  result_.failure = h_.running() ? stock_.finding : "S10: the Broker has ended: " + h_.last_exit_reason();
 }
 
 void User::begin() {
@@ -36,7 +36,7 @@ void User::clean_up() {
   for (const auto& [channel, letters] : letters_) must("/topic/delete?topic=t." + channel + ".DLQ");
   h_.run_for(100);
   for (const std::string& path : h_.disk().files())
-    stock_.expect(path.find("/topics/") == path.npos, "a deletion leaves " + path);
+    stock_.expect(path.find("/topics/") == path.npos, "S10: a deletion leaves " + path);
 }
 
 void User::step() {
@@ -72,7 +72,7 @@ void User::step() {
 }
 
 void User::start_broker() {
-  stock_.expect(h_.start(), "the Broker does not start");
+  stock_.expect(h_.start(), "S10: the Broker does not start");
   h_.run_for(100);
   stock_.counts_gaps = h_.config().storage.feature_level < 3;
   dropped_ = 0;
@@ -81,7 +81,7 @@ void User::start_broker() {
 wire::TopicCounts User::look(const std::string& topic) {
   const std::string body = h_.http("GET", "/v1/stats?topic=" + topic).body;
   const auto topics = wire::read_topic_stats(bytes_of(body));
-  stock_.expect(topics && topics->size() == 1, "the statistics lack the Topic: " + body);
+  stock_.expect(topics && topics->size() == 1, "S10: the statistics lack the Topic: " + body);
   return well() ? topics->front() : wire::TopicCounts();
 }
 

@@ -128,7 +128,7 @@ void User::restart() {
   for (const wire::ChannelCounts& row : look().channels)
     if (row.provisional) stock_.channel_deleted(row.name);
   const std::uint64_t how = random_.below(3);
-  if (how == 0) stock_.expect(h_.stop(), "the Broker does not stop");
+  if (how == 0) stock_.expect(h_.stop(), "S10: the Broker does not stop");
   for (const std::string& path : h_.disk().files())
     stock_.expect(how != 0 || !path.ends_with(".tmp") || path.find("/topics/") == path.npos, "S9: a stop leaves " + path);
   if (how > 0) ++result_.kills;

@@ -3,11 +3,15 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cctype>
 #include <cstdio>
 #include <ctime>
 
 #include "core/base/check.h"
+#include "io/sim/recorder.h"
+#include "sim/table/coverage.h"
 #include "sim/table/minimise.h"
+#include "sim/table/rules.h"
 
 namespace rq::sim {
 namespace {
@@ -18,7 +22,20 @@ std::string g_replay;
 
 void on_check(const char* file, int line, const char* expression) {
   std::fflush(stdout);
-  fmt::print(stderr, "seed {}: {}:{}: check failed: {}\nreplay: {}\n", g_seed, file, line, expression, g_replay);
+  const Recorder* recorder = Recorder::newest();
+  fmt::print(stderr, "seed {}: {}:{}: check failed: {}\n{}replay: {}\n", g_seed, file, line, expression,
+             recorder != nullptr ? recorder->report() : "", g_replay);
+}
+
+// A failure names its rule in one of its words.
+void print_rule(std::string_view failure) {
+  const auto in_word = [](unsigned char letter) { return std::isalnum(letter) != 0 || letter == '_'; };
+  while (!failure.empty()) {
+    const std::string_view word(failure.begin(), std::ranges::find_if_not(failure, in_word));
+    if (const auto rule = std::ranges::find(rules(), word, &Rule::name); rule != rules().end())
+      return fmt::print("rule: {} ({})\n", rule->sentence, rule->place);
+    failure.remove_prefix(std::min(word.size() + 1, failure.size()));
+  }
 }
 
 RunOptions options_of(const Recipe& recipe) {
@@ -62,6 +79,7 @@ class SeriesRun {
     if (const std::string all = figures_text(sum_.figures); !all.empty()) fmt::print("{}\n", all);
     fmt::print("{} seeds ({} of them twice) in {:.1f} s, {:.1f} simulated hours, {} events: {}\n", seeds_, repeated_,
                cpu_seconds(), virtual_hours_, sum_.events, counts_text(sum_));
+    if (series_.probes) coverage_.print();
     return good;
   }
 
@@ -73,7 +91,9 @@ class SeriesRun {
   }
 
   bool passes(std::uint64_t seed) {
+    coverage_.begin_seed();
     const RunResult result = run(seed, series_.recipe, true);
+    coverage_.end_seed();
     ++seeds_;
     virtual_hours_ += static_cast<double>(result.virtual_ns) / 3.6e12;
     add(sum_, result);
@@ -115,12 +135,10 @@ class SeriesRun {
     if (alone())
       fmt::print("seed {}: hash {:016x}, {} events, {:.1f} virtual seconds\n", seed, result.trace_hash, result.events,
                  static_cast<double>(result.virtual_ns) / 1e9);
-    if (series_.figures) {
-      const std::string own = figures_text(result.figures);
-      fmt::print("seed {}: {}\n", seed, own.empty() ? counts_text(result) : own);
-    }
+    if (series_.figures) fmt::print("seed {}: {}, {}\n", seed, counts_text(result), figures_text(result.figures));
     const bool failed = !result.failure.empty();
     if (failed) fmt::print("seed {}: FAILED: {}\n", seed, result.failure);
+    print_rule(result.failure);
     if (failed || alone() || series_.first == series_.last) fmt::print("plan: {}\n{}", result.plan, result.report);
     if (failed) fmt::print("replay: {}\n", command(seed, series_.recipe));
   }
@@ -144,6 +162,7 @@ class SeriesRun {
   std::uint64_t seeds_ = 0, repeated_ = 0;
   double virtual_hours_ = 0;
   RunResult sum_;
+  Coverage coverage_;
 };
 
 }  // namespace

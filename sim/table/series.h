@@ -25,7 +25,7 @@ struct Series {
   // Without either limit, the first seed runs alone, twice, and is reported in full.
   std::optional<std::uint64_t> last;
   std::int64_t seconds = 0;  // of CPU time, so that a busy machine runs as many seeds as an idle one
-  bool trace = false, hashes = false, figures = false, keep_going = false, minimise = false;
+  bool trace = false, hashes = false, figures = false, probes = false, keep_going = false, minimise = false;
   std::function<bool(std::uint64_t seed, const RunResult& run)> export_directories;  // optional; false fails the seed
 };
 

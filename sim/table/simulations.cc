@@ -116,7 +116,7 @@ constexpr Simulation kSimulations[] = {
     {"life", kBroker, "life=1", 2, 5},
     {"liveness", kLiveness, "", 1, 20},
     {"retention", kRetention, "", 1, 100},
-    {"drills", kDrills, "", 1, 300},
+    {"drills", kDrills, "", 1, 400},
     {"gaps", kGaps, "", 1, 20},
     {"cluster", kCluster, "", 2, 100},
     {"cluster-kodo", kCluster, "kodo=1", 1, 20},

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "io/sim/recorder.h"
+
 namespace rq::sim::worker {
 namespace {
 
@@ -29,6 +31,7 @@ void Function::go_down(std::int64_t ns) {
 }
 
 void Function::refuse_all(int status, std::int64_t ns) {
+  world_.recorder().fault(fmt::format("the function answers {} to every job for {} s", status, ns / kSecond));
   outage_status_ = status;
   outage_until_ = world_.now() + ns;
 }
@@ -48,8 +51,19 @@ void Function::on_bytes(Conversation& conversation, Instant) {
   const std::string& input = conversation.input;
   const std::size_t head_end = input.find("\r\n\r\n");
   if (head_end == std::string::npos || std::ssize(input.substr(head_end + 4)) < number_behind(input, "Content-Length: ")) return;
+  if (plan_.headers_ms > 0) check_headers(input);
   begin({std::stoul(input.substr(head_end + 4)), 0, &conversation, 0}, number_behind(input, "X-RustQueue-Attempts: "));
   conversation.input.clear();
+}
+
+void Function::check_headers(const std::string& request) {
+  const auto has = [&](const std::string& text) { return request.find("\r\n" + text) != std::string::npos; };
+  if (!has("Content-Type: text/plain\r")) record_.object("K16: a request has another Content-Type", world_.now());
+  for (auto edit = record_.headers.rbegin(); edit != record_.headers.rend(); ++edit) {
+    if (edit->second == "none" ? !has("X-Edit") : has("X-Edit: " + edit->second + "\r")) return;
+    if (edit->first + 5 * kSecond < world_.now()) break;
+  }
+  record_.object("K16: a request has outdated headers", world_.now());
 }
 
 // As in many frameworks, the client's close cancels the work.
@@ -81,6 +95,11 @@ void Function::begin(Open open, std::int64_t attempts) {
   const Fate fate = fate_of(job);
   world_.note(fmt::format("function: job {}, attempt {}, status {}, does {}", open.job, attempts, fate.status,
                           static_cast<int>(fate.does)));
+  if (fate.end != Run::End::done && fate.end != Run::End::limited) {
+    constexpr const char* kDeeds[] = {"gets an error status", "hangs", "gets an unreadable response", "loses its connection",
+                                      "kills the function"};
+    world_.recorder().fault(fmt::format("job {} {}", open.job, kDeeds[static_cast<int>(fate.does)]));
+  }
   open_.emplace(++serials_, open);
   if (open.conversation != nullptr && streams(fate)) open.conversation->say(head(200));
   if (fate.does != Does::hang) world_.at(fate.after_ns, [this, serial = serials_, fate] { carry_out(serial, fate); });

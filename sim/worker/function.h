@@ -40,6 +40,7 @@ class Function final : public ScriptedServer {
 
   void on_bytes(Conversation& conversation, Instant now) override;
   void on_close(Conversation& conversation) override;
+  void check_headers(const std::string& request);
   void begin(Open open, std::int64_t attempts);
   Fate fate_of(const Job& job);
   bool admits();

@@ -46,7 +46,8 @@ void judge_attempts(const Plan& plan, Record& record, std::size_t number) {
     const Run& run = job.runs[i];
     if (run.attempts > (i == 0 ? 1 : job.runs[i - 1].attempts) &&
         !may_use_attempt(plan, record, job, std::span(job.runs).first(i), run))
-      record.object(fmt::format("K4: job {} has used attempt {} without a reason, after {} runs", number, run.attempts - 1, i));
+      record.object(fmt::format("K4: job {} has used attempt {} without a reason, after {} runs", number, run.attempts - 1, i),
+                    run.began);
   }
 }
 
@@ -68,7 +69,8 @@ void judge_progress(const Plan& plan, Record& record) {
   Instant last = record.began;
   for (const Instant at : successes_of(record)) {
     const std::int64_t gap_ns = std::min(at, record.healed) - last;
-    if (gap_ns > patience_ns) record.object(fmt::format("K3: no healthy job was done for {} s", gap_ns / kSecond));
+    if (gap_ns > patience_ns)
+      record.object(fmt::format("K3: no healthy job was done for {} s", gap_ns / kSecond), last + patience_ns);
     last = at;
   }
 }
@@ -94,6 +96,8 @@ void judge(const Plan& plan, Record& record, Figures& figures) {
   for (std::size_t job = 0; job < record.jobs.size(); ++job) judge_attempts(plan, record, job);
   if (plan.outage_s > 0) judge_outage(plan, record, figures);
   if (plan.pace > 0) judge_pace(plan, record, figures);
+  judge_idleness(plan, record);
+  judge_backoffs(plan, record);
 }
 
 void compare_with_twin(const Plan& plan, Record& record, const Record& twin, Figures& figures) {

@@ -17,6 +17,10 @@
 //  K11 No period of --rate has more runs than it allows.
 //  K12 A worker with enough jobs and places reaches nine tenths of its --rate.
 //  K13 No job that the worker has taken waits for --rate before its first run.
+//  K14 Soon after each trouble has ended, and for as long as new jobs wait, the worker uses all its places.
+//  K15 A failed job runs again no earlier than its backoff, and at once after that if the worker is idle.
+//  K16 Each request has the --content-type, and the headers of the last valid --header-file of five seconds ago or later.
+//  K17 With --count, the worker ends after exactly so many jobs.
 #pragma once
 
 #include "sim/kit/run.h"
@@ -31,5 +35,9 @@ void compare_with_twin(const Plan& plan, Record& record, const Record& twin, Fig
 // K9 to K13 (oracles_bounds.cc).
 void judge_outage(const Plan& plan, Record& record, Figures& figures);
 void judge_pace(const Plan& plan, Record& record, Figures& figures);
+
+// K14 and K15 (oracles_returns.cc).
+void judge_idleness(const Plan& plan, Record& record);
+void judge_backoffs(const Plan& plan, Record& record);
 
 }  // namespace rq::sim::worker

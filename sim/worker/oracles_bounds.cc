@@ -27,7 +27,8 @@ void judge_cost(const Plan& plan, Record& record, Figures& figures) {
     most = 500;
     figures.peaks["attempts lost in a long outage"] = lost;
   }
-  if (lost > most) record.object(fmt::format("K9: an outage of {} s has cost {} attempts", plan.outage_s, lost));
+  if (lost > most)
+    record.object(fmt::format("K9: an outage of {} s has cost {} attempts", plan.outage_s, lost), record.outage.to);
 }
 
 // The hold begins when the job's first run ends, and its end brings a last try.
@@ -42,7 +43,8 @@ void judge_holds(const Plan& plan, Record& record, Figures& figures) {
       if (plan.calm_but_for_outage() && plan.job_ms <= 8'000) peak_s = std::max(peak_s, beyond_ns / kSecond);
       if (beyond_ns > plan.timeout_ns() + 5 * kSecond)
         record.object(
-            fmt::format("K10: job {} is still held {} s after its --hold", &job - record.jobs.data(), beyond_ns / kSecond));
+            fmt::format("K10: job {} is still held {} s after its --hold", &job - record.jobs.data(), beyond_ns / kSecond),
+            sighting.at);
     }
   }
 }
@@ -53,7 +55,8 @@ void judge_waits(Record& record) {
       const auto first = std::ranges::find(job.runs, sighting.attempts, &Run::attempts);
       if (first != job.runs.end() && first->began > sighting.at + 100 * kMillisecond && record.unreachable.empty())
         record.object(fmt::format("K13: job {} was taken {} ms before its first run", &job - record.jobs.data(),
-                                  (first->began - sighting.at) / kMillisecond));
+                                  (first->began - sighting.at) / kMillisecond),
+                      first->began);
     }
   }
 }
@@ -76,7 +79,8 @@ void judge_pace(const Plan& plan, Record& record, Figures& figures) {
     const Instant from = starts[last - rate.runs];
     const auto new_worker = [&](const Span& stop) { return from <= stop.to && stop.to <= starts[last]; };
     if (starts[last] - from < rate.per_ns && std::ranges::none_of(record.stops, new_worker))
-      record.object(fmt::format("K11: {} runs began within {} ms", rate.runs + 1, (starts[last] - from) / kMillisecond));
+      record.object(fmt::format("K11: {} runs began within {} ms", rate.runs + 1, (starts[last] - from) / kMillisecond),
+                    starts[last]);
   }
   if (!plan.undisturbed()) return;
   judge_waits(record);

@@ -46,7 +46,7 @@ Plan with_pace(Plan plan, const PlanDraws& draws) {
   plan.twin = 0;
   plan.command = draws.maybe("command", 2, 1, 1);
   plan.pace = draws.one_of("pace", {30, 60, 500, 600, 3'000, 12'000});
-  plan.skewed = draws.maybe("skewed", 3, 1, 1);
+  plan.skewed = draws.maybe("skewed", 5, 1, 2);
   plan.job_ms = draws.one_of("pace_job_ms", {5, 50, plan.pace > 600 ? 50 : 700});
   plan.parallel = std::max(plan.parallel, 1 + plan.pace * (plan.job_ms + 20) / 30'000);
   plan.jobs = std::min<std::int64_t>(plan.pace * 5 / 4, 700);
@@ -72,6 +72,10 @@ std::span<const Plan::Key> Plan::keys() {
       {"command", &Plan::command},
       {"hold_s", &Plan::hold_s},
       {"pace", &Plan::pace},
+      {"backoff_ms", &Plan::backoff_ms},
+      {"count", &Plan::count},
+      {"headers_ms", &Plan::headers_ms},
+      {"secret_ms", &Plan::secret_ms},
       {"skewed", &Plan::skewed},
       {"jobs", &Plan::jobs},
       {"job_ms", &Plan::job_ms},
@@ -132,7 +136,13 @@ Plan Plan::draw(const Random& random) {
   plan.head_bytes = plan.jobs < 30 ? draws.maybe("head_bytes", 2, 1, 40'000) : 0;
   plan.bad_every = draws.one_of("bad_every", {2, 3, 10, 50});
   if (plan.bad_kind() == Bad::dies) plan.bad_every = draws.one_of("killers", {plan.jobs, 50}), plan.burst = 1;
-  if (draws.maybe("disturbed", 6, 1, 1) == 0) return plan;
+  plan.backoff_ms = draws.one_of("backoff_ms", {1'000, 1'000, 300, 4'000});
+  plan.headers_ms = draws.maybe("headers_ms", 2, 3'000, 20'000);
+  if (draws.maybe("disturbed", 6, 1, 1) == 0) {
+    if (plan.bad == 0) plan.count = draws.maybe("count", 6, plan.jobs / 4, plan.jobs / 2);
+    return plan;
+  }
+  plan.secret_ms = draws.maybe("secret_ms", 2, 10'000, 40'000);
   plan.flaky = draws.maybe("flaky", 2, 10, 100);
   plan.fault_ms = draws.maybe("fault_ms", 2, 3'000, 30'000);
   plan.admin_ms = draws.maybe("admin_ms", 2, 2'000, 20'000);

@@ -20,9 +20,12 @@ struct Plan : WrittenPlan<Plan> {
   std::int64_t brokers = 1, level = 1, unsynced_finishes = 0, rdy_max = 2'500;
   std::int64_t parallel = 1, command = 0, hold_s = 300;  // With `command`, the worker runs a program instead of posting.
   std::int64_t pace = 0;                                 // its --rate, for a minute
-  std::int64_t skewed = 0;                               // One Broker has all jobs.
-  std::int64_t jobs = 200, job_ms = 20, gap_ms = 0;      // Without a gap, all jobs are a backlog from the start.
-  std::int64_t streams = 0, head_bytes = 0;              // A streaming function sends its 200 before the work.
+  std::int64_t backoff_ms = 1'000, count = 0;        // With `count`, the worker ends after so many jobs, and is started again.
+  std::int64_t headers_ms = 0;                       // the mean time between edits of its --header-file; 0: it has none
+  std::int64_t secret_ms = 0;                        // the mean time between rotations of its secret; 0: the Brokers ask for none
+  std::int64_t skewed = 0;                           // One Broker has all jobs; 2: and the worker uses only that one.
+  std::int64_t jobs = 200, job_ms = 20, gap_ms = 0;  // Without a gap, all jobs are a backlog from the start.
+  std::int64_t streams = 0, head_bytes = 0;          // A streaming function sends its 200 before the work.
 
   // Troubles of single jobs.
   std::int64_t bad = 0, bad_every = 50, burst = 1;  // One job in `bad_every` is bad, and `burst` of them come in a row.
@@ -48,7 +51,9 @@ struct Plan : WrittenPlan<Plan> {
   std::int64_t job_ns() const { return job_ms * kMillisecond; }
   std::int64_t timeout_ns() const { return 2 * job_ns() + 6 * kSecond; }
   ctl::Rate worker_rate() const;
-  bool calm_but_for_outage() const { return flaky + rate + capacity + restart_ms + fault_ms + admin_ms + stop_ms == 0; }
+  bool calm_but_for_outage() const {
+    return flaky + rate + capacity + restart_ms + fault_ms + admin_ms + stop_ms + secret_ms == 0;
+  }
   bool undisturbed() const { return calm_but_for_outage() && outage_s == 0; }
 };
 

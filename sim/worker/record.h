@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -29,6 +30,7 @@ struct Job {
   bool acknowledged = false;
   bool discardable = false;  // An administrator has discarded messages since it was published.
   std::size_t broker = 0;
+  Instant published{};
   std::string letter_cause{};  // if it is a dead letter at the end
   std::vector<Run> runs{};
   std::vector<Sighting> sightings{};
@@ -43,15 +45,19 @@ struct Span {
 struct Record {
   std::vector<Job> jobs;  // A job's body is its index.
   Instant began, healed = Instant::never();
-  std::vector<Span> unreachable;             // The function did not listen.
-  Span outage{};                             // It served nothing.
-  bool outage_listens = true;                // ... but it accepted connections.
-  std::vector<Span> stops;                   // of the worker
-  std::vector<std::vector<Span>> disturbed;  // each Broker, by a fault or a command
-  std::string failure;                       // the first objection
+  std::vector<Span> unreachable;                                    // The function did not listen.
+  Span outage{};                                                    // It served nothing.
+  bool outage_listens = true;                                       // ... but it accepted connections.
+  std::vector<Span> stops;                                          // of the worker
+  std::vector<std::vector<Span>> disturbed;                         // each Broker, by a fault or a command
+  std::vector<std::pair<Instant, std::string>> headers{{{}, "0"}};  // each valid value of X-Edit in the file; "none" without one
+  std::string failure;                                              // the first objection
+  std::optional<Instant> failed_at;                                 // if that concerns one moment
 
-  void object(const std::string& text) {
-    if (failure.empty()) failure = text;
+  void object(const std::string& text, std::optional<Instant> at = {}) {
+    if (!failure.empty()) return;
+    failure = text;
+    failed_at = at;
   }
 };
 

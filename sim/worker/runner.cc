@@ -1,5 +1,7 @@
 #include "sim/worker/runner.h"
 
+#include "io/sim/recorder.h"
+#include "sim/kit/conclusion.h"
 #include "sim/plants/planted.h"
 #include "sim/worker/oracles.h"
 #include "sim/worker/scene.h"
@@ -15,7 +17,7 @@ RunResult run_seed(std::uint64_t seed, const RunOptions& options) {
   const Planted bugs(options.plants);
   Scene scene(seed, plan, options.trace);
   scene.play();
-  RunResult result{"", plan.text(), scene.world.trace_hash(), scene.world.events(), scene.world.now().ns};
+  RunResult result{"", plan.text()};
   judge(plan, scene.record, result.figures);
   if (plan.twin > 0 && plan.undisturbed() && scene.record.failure.empty()) {
     if (plan.bad_kind() >= Bad::drops) plan.retry_after_s = 0;  // A crash has no such header, so its twin gets none.
@@ -33,6 +35,8 @@ RunResult run_seed(std::uint64_t seed, const RunOptions& options) {
   result.kills = scene.world.counts().kills;
   result.power_losses = scene.world.counts().power_losses;
   result.failure = scene.record.failure;
+  if (scene.record.failed_at) scene.world.recorder().mark_failure(*scene.record.failed_at);
+  conclude(scene.world, result);
   return result;
 }
 

@@ -8,6 +8,8 @@
 
 #include "core/base/base64.h"
 #include "core/console/clients.h"
+#include "io/sim/recorder.h"
+#include "sim/worker/command_line.h"
 
 namespace rq::sim::worker {
 namespace {
@@ -43,7 +45,13 @@ Scene::Scene(std::uint64_t seed, const Plan& plan, bool trace)
   shell_.after_turn = [this](Now) { shell_output_ += ctl_of(shell_).terminal().take_output(); };
   worker_.after_turn = [this](Now) { serve_worker(); };
   worker_.on_end = [this](const io::End& end) {
-    if (record.stops.empty()) return record.object("the worker has ended: " + end.reason);
+    if (plan_.count > 0) {
+      record.stops.push_back({world.now(), world.now()});
+      const auto done = std::ranges::count_if(record.jobs, [](const Job& job) { return job.had(Run::End::done); });
+      if (done != std::ssize(record.stops) * plan_.count || end.status != 0)
+        record.object(fmt::format("K17: worker {} ends with {} after {} jobs in all", record.stops.size(), end.status, done));
+    }
+    if (record.stops.empty()) return record.object("K1: the worker has ended: " + end.reason);
     record.stops.back().to = world.now();
     world.at(kSecond, [this] { worker_.boot(); });
   };
@@ -80,6 +88,8 @@ void Scene::play() {
   if (plan_.admin_ms > 0) undo_administration();
   drain();
   read_letters();
+  if (plan_.count > 0 && std::ssize(record.stops) < (static_cast<std::int64_t>(published_) - 1) / plan_.count)
+    record.object("K17: a worker outlives its --count");
 }
 
 void Scene::set_up() {
@@ -98,6 +108,8 @@ void Scene::set_up() {
     config.security.admin_token_file = "token";  // Without one, a Broker shows no bodies.
     SimDisk& disk = world.make_disk(name);
     disk.put("token", "admin");
+    if (plan_.secret_ms > 0) config.security.users_file = "users";
+    if (plan_.secret_ms > 0) disk.put("users", users_text(0, 0));
     BrokerProcess& broker = brokers_.emplace_back(world, name, disk, config);
     world.name(name, {name});
     broker.boot();
@@ -105,6 +117,10 @@ void Scene::set_up() {
     for (const char* kind : {"topic", "channel"})
       RQ_CHECK(ask(brokers_.size() - 1, "POST", fmt::format("/{}/create?topic=jobs&channel=work", kind)).status == 200);
   }
+  worker_.process().disk().put("secret", secret(0));
+  worker_.process().disk().put("headers", "X-Edit: 0\n");
+  // Each free place goes from Broker to Broker ten times a second, which takes about 35 turns.
+  world.recorder().activity("worker").polling_turns = 100 * plan_.parallel;
   world.name("function", {"function"});
   record.disturbed.resize(brokers_.size());
 }
@@ -136,7 +152,17 @@ ctl::Command Scene::command_for(ctl::Action action) const {
     command.program = {"work"};
   } else {
     command.post = {.url = http::parse_url("http://function/").value(), .hold_ns = plan_.hold_s * kSecond};
+    if (plan_.headers_ms > 0) {
+      command.post->content_type = "text/plain";
+      command.post->header_file = "headers";
+      if (const std::string& value = record.headers.back().second; value != "none") command.post->headers.add("X-Edit", value);
+    }
   }
+  command.backoff_ms = plan_.backoff_ms;
+  if (plan_.count > 0) command.limit = static_cast<std::uint64_t>(plan_.count);
+  if (plan_.skewed == 2) command.broker = command.brokers[0];
+  if (plan_.secret_ms > 0) command.credentials = {.secret = secret(secrets_), .secret_file = "secret"};
+  note_flags(command);
   return command;
 }
 
@@ -172,7 +198,8 @@ void Scene::publish_due() {
       if (record.jobs[job].broker == broker) lines += fmt::format("{}\n", job);
     if (lines.empty() || ask(broker, "POST", "/mpub?topic=jobs", lines).status != 200) continue;
     for (std::size_t job = published_; job < end; ++job)
-      if (Job& each = record.jobs[job]; each.broker == broker) each.acknowledged = true, each.discardable = has_ttl_;
+      if (Job& each = record.jobs[job]; each.broker == broker)
+        each.acknowledged = true, each.published = world.now(), each.discardable = has_ttl_;
   }
   published_ = end;
 }

@@ -42,6 +42,10 @@ class Scene {
   void restart_function();
   void harm_broker();
   void stop_worker();
+  void edit_headers();
+  void rotate_secret();
+  static std::string secret(std::int64_t number) { return "secret-" + std::to_string(number); }
+  static std::string users_text(std::int64_t first_secret, std::int64_t last_secret);
   void administer();
   void undo_administration();
   std::int64_t up_to(std::int64_t most) { return static_cast<std::int64_t>(random_.below(static_cast<std::uint64_t>(most) + 1)); }
@@ -55,7 +59,8 @@ class Scene {
   ctl::Command shell_command_;
   std::string shell_output_;
   std::size_t published_ = 0;
-  bool has_ttl_ = false;
+  std::int64_t secrets_ = 0;  // the number of the one in the worker's file
+  bool has_ttl_ = false, rotating_ = false;
 };
 
 }  // namespace rq::sim::worker

@@ -1,6 +1,10 @@
 // What is done to the function, the Brokers and the worker. Each trouble enters the record, which is the only source of excuses.
 #include <fmt/format.h>
 
+#include <utility>
+
+#include "core/users/users.h"
+#include "io/sim/recorder.h"
 #include "sim/worker/scene.h"
 
 namespace rq::sim::worker {
@@ -9,6 +13,8 @@ void Scene::schedule_troubles() {
   now_and_then(plan_.restart_ms, &Scene::restart_function);
   now_and_then(plan_.fault_ms, &Scene::harm_broker);
   now_and_then(plan_.stop_ms, &Scene::stop_worker);
+  now_and_then(plan_.headers_ms, &Scene::edit_headers);
+  now_and_then(plan_.secret_ms, &Scene::rotate_secret);
   if (plan_.outage_s == 0) return;
   const std::int64_t early_ns = up_to(std::min(10 * kSecond, plan_.jobs * plan_.job_ns() / plan_.parallel));
   world.at(plan_.outage_at_s > 0 ? plan_.outage_at_s * kSecond : early_ns, [this] {
@@ -35,7 +41,40 @@ void Scene::restart_function() { function_.go_down(up_to(3 * kSecond)); }
 void Scene::stop_worker() {
   if (!worker_.running()) return;
   if (record.stops.empty() || record.stops.back().to != Instant::never()) record.stops.push_back({world.now(), Instant::never()});
+  world.recorder().fault("the worker gets SIGTERM");
   worker_.request_stop();
+}
+
+// The header gets a new value or goes, or the file becomes unusable after the worker has had time to read the last one.
+void Scene::edit_headers() {
+  const std::int64_t kind = up_to(record.headers.back().first + 5 * kSecond < world.now() ? 4 : 2);
+  const std::string value = kind < 2 ? std::to_string(record.headers.size()) : "none";
+  const std::string texts[] = {"X-Edit: " + value, "X-Edit: " + value + "\r\n", "X-Other: 1\n", "", "no header\n"};
+  world.recorder().fault("the header file is edited");
+  worker_.process().disk().put("headers", texts[kind]);
+  if (kind <= 2) record.headers.emplace_back(world.now(), value);
+}
+
+std::string Scene::users_text(std::int64_t first_secret, std::int64_t last_secret) {
+  users::User user{
+      .name = "worker", .tokens = {users::digest_of("admin")}, .publish = {"jobs"}, .subscribe = {"jobs/work"}, .admin = true};
+  for (std::int64_t number = first_secret; number <= last_secret; ++number)
+    user.secrets.push_back(users::digest_of(secret(number)));
+  return users::file_text({user});
+}
+
+// The Brokers learn the new secret, the worker's file gets it, and the removal of the old one ends the worker's connections.
+void Scene::rotate_secret() {
+  constexpr std::int64_t kReloadNs = 5 * kSecond;
+  if (std::exchange(rotating_, true)) return;
+  for (BrokerProcess& broker : brokers_) broker.process().disk().put("users", users_text(secrets_, secrets_ + 1));
+  world.at(kReloadNs, [this] {
+    world.recorder().fault("the worker's old secret is revoked");
+    worker_.process().disk().put("secret", secret(++secrets_));
+    for (BrokerProcess& broker : brokers_) broker.process().disk().put("users", users_text(secrets_, secrets_));
+    for (std::vector<Span>& spans : record.disturbed) spans.push_back({world.now(), world.now() + kReloadNs});
+    rotating_ = false;
+  });
 }
 
 void Scene::harm_broker() {
@@ -77,7 +116,7 @@ void Scene::administer() {
   if (has_ttl_ || action == empty || action == remove || action == letters_purge)
     for (Job& job : record.jobs) job.discardable = job.acknowledged;
   const Instant began = world.now();
-  world.note("administrator: " + run_ctl(std::move(command)));
+  world.recorder().fault("administrator: " + run_ctl(std::move(command)));
   if (has_ttl_ || (action >= empty && action <= letters_move))
     for (std::vector<Span>& spans : record.disturbed) spans.push_back({began, world.now()});
 }

@@ -5,8 +5,10 @@
 #include <map>
 #include <utility>
 
+#include "core/api/condition_types.h"
 #include "core/api/conditions.h"
 #include "core/base/bytes.h"
+#include "core/base/check.h"
 #include "core/base/crc32c.h"
 #include "core/base/utc.h"
 
@@ -25,6 +27,7 @@ bool is_rollout(const Json& operation) {
 }
 
 Object condition_of(const Json& was, const Condition& condition, std::int64_t generation, const std::string& time) {
+  RQ_VERIFY(std::ranges::count(api::kConditionTypes, condition.type) == 1);
   const std::string_view status = condition.unknown ? "Unknown" : condition.holds ? "True" : "False";
   std::string since = time;
   for (const Json& old : kube::list_at(was, {"conditions"}))
