@@ -143,7 +143,7 @@ def findings_and_alerts():
     sources = "".join(text(name) for name in cpp("core") if name.startswith(("core/diagnosis/", "core/ctl/inspect/doctor")))
     codes = set(re.findall(r'"(paused|[a-z]+(?:_[a-z]+)+)"', sources)) - NOT_FINDINGS | {"cluster_not_ready"}  # the Console's own
     alerts = re.findall(r"^- alert: (\w+)", text("helm/rustqueue/templates/_alerts.tpl"), re.M)
-    return differences(RUNBOOK, cured(RUNBOOK, "Findings and alerts") + cured("docs/operations/kodo.md", "Alerts"), [*codes, *alerts])
+    return differences(RUNBOOK, cured(RUNBOOK, "Findings and alerts") + cured("docs/reference/kodo.md", "Alerts"), [*codes, *alerts])
 
 if "--fix" in sys.argv[1:]:
     (ROOT / CONFIGURATION).write_text(configuration_page())
