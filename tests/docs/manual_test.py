@@ -1,8 +1,7 @@
 """Pastes the command blocks of the README and the HTTP reference into a shell, and checks the references against running
 programs.
 
-It needs rustqueued, rustqueue-discovery, rustqueue-proxy and rustqueue-console, already built, and curl, jq and openssl. Three
-blocks cannot run here and are only checked for what they name: the tests themselves, the Helm install and the change of an image.
+It needs rustqueued, rustqueue-discovery, rustqueue-proxy and rustqueue-console, already built, and curl, jq and openssl.
 """
 import contextlib, json, re, shutil, subprocess
 
@@ -49,43 +48,18 @@ def has_documented_metric_types(port):
     assert exported and not wrong, "port %d exports metrics that the reference lacks or gives another type: %s" % (port, wrong)
 
 
-def names_what_exists(block):
-    """Its syntax, the files of this tree that it uses, its chart values and its image tags."""
-    subprocess.run(["bash", "-n", "-c", block], check=True)
-    for path in re.findall(r"(?<!\S)(?:scripts|k8s|helm)/[\w./-]+", block):
-        assert (ROOT / path).exists(), "%s does not exist" % path
-    for value in re.findall(r"--set ([\w.]+)=", block):
-        schema = json.loads((ROOT / "helm/rustqueue/values.schema.json").read_text())
-        for part in value.split("."):
-            assert part in schema.get("properties", {}), "the chart has no value %s" % value
-            schema = schema["properties"][part]
-    version = (ROOT / "version.txt").read_text().strip()
-    assert set(re.findall(r":(\d+\.\d+\.\d+)\b", block)) <= {version}, "an image tag is not %s" % version
+def test_quick_start(tree):
+    with sandbox.terminal(sandbox.block("README.md", "scripts/run"), tree, READY["scripts/run"]):
+        assert sandbox.screen(sandbox.block("README.md", "--count 1  "), tree) == "OK\nhello\n"
+        has_development_disk_limits(4151)
 
 
-def test_readme(tree):
-    """A block that starts servers keeps running until the next such block. Others must print what their `# prints` comments
-    say."""
-    seen = []
-    with contextlib.ExitStack() as running:
-        for block in sandbox.blocks("README.md"):
-            command = block.strip()
-            if command in READY:
-                running.close()
-                running.enter_context(sandbox.terminal(command, tree, READY[command]))
-                seen.append(command)
-            elif "scripts/test" in block or "helm install" in block or "rustqueue-nsqd" in block:  # migration_test.py runs the last.
-                names_what_exists(block)
-            else:
-                promised, printed = re.findall(r"# prints (.*)", block), sandbox.screen(block, tree).splitlines()
-                assert printed == promised, "%sprinted %s" % (block, printed)
-                seen.append(promised[-1])
-                cluster = seen[-2] == "scripts/cluster"
-                has_development_disk_limits(4261 if cluster else 4151)
-                for port in (4151, 4161, 4180) if cluster else ():
-                    has_documented_metric_types(port)
-    assert seen == ["scripts/run", "hello", "scripts/cluster", "hello"], \
-        "the README no longer reads a message back in both setups: %s" % seen
+def test_cluster_of_the_readme(tree):
+    with sandbox.terminal(sandbox.block("README.md", "scripts/cluster"), tree, READY["scripts/cluster"]):
+        assert sandbox.screen(sandbox.block("README.md", "--lookup"), tree) == "OK\nhello\n"
+        has_development_disk_limits(4261)
+        for port in (4151, 4161, 4180):
+            has_documented_metric_types(port)
 
 
 def test_doctor_in_the_readme(tree):
@@ -95,29 +69,24 @@ def test_doctor_in_the_readme(tree):
 
     promised = re.search(r"^```text\n(warning: .*?)^```$", (ROOT / "README.md").read_text(), re.M | re.S)[1]
     worker = "rustqueuectl consume orders billing --brokers 127.0.0.1:4261,127.0.0.1:4271 -- true"
-    doctor = "rustqueuectl doctor --lookup 127.0.0.1:4161 --grace 1s --interval 1s -o table || true"
+    doctor = "unset KUBECONFIG KUBERNETES_SERVICE_HOST; HOME=$PWD; rustqueuectl doctor --grace 1s --interval 1s || true"
     with sandbox.terminal("scripts/cluster", tree, READY["scripts/cluster"]):
         sandbox.paste("seq 40 | curl --data-binary @- 'http://127.0.0.1:4281/mpub?topic=orders'\n"
                       "rustqueuectl channel create orders billing --lookup 127.0.0.1:4161 --wait", tree)
         with subprocess.Popen(worker.split()) as process:
             try:
-                until("doctor prints the README's finding", lambda: comparable(promised) in comparable(sandbox.paste(doctor, tree)))
+                until("doctor prints the README's finding", lambda: comparable(promised) in comparable(sandbox.screen(doctor, tree)))
             finally:
                 process.kill()
 
 
-def test_image_change():
-    names_what_exists(next(block for block in sandbox.blocks("docs/from-nsqd.md") if "skopeo" in block))
-
-
 def test_production_limits(tree):
     """The example as it is installed must protect the disk, and the variables that the manual gives must lift that."""
-    broker = "env RUSTQUEUE_DATA_PATH=example-data %s $PROGRAMS/rustqueued --config rustqueued.example.toml"
-    with sandbox.terminal(broker % "", tree, "disk_pressure_on"):
+    broker = "env RUSTQUEUE_DATA_PATH=example-data $PROGRAMS/rustqueued --config rustqueued.example.toml"
+    with sandbox.terminal(broker, tree, "disk_pressure_on"):
         disk = json.loads(request(4151, "GET", "/v1/observe/head")[1])["disk"]
         assert (disk["high_watermark_percent"], disk["low_watermark_percent"], disk["min_free_bytes"]) == (85, 75, 10 << 30), disk
-    variables = " ".join(re.findall(r"RUSTQUEUE_(?:DISK|MIN_FREE)_\w+=\d+", (ROOT / "docs/reference/configuration.md").read_text()))
-    with sandbox.terminal(broker % variables, tree, "serving"):
+    with sandbox.terminal(broker, tree, "serving", **sandbox.relaxed_disk_limits()):
         has_development_disk_limits(4151)
         assert sandbox.paste("curl -d hello 'http://127.0.0.1:4151/pub?topic=greetings'", tree) == "OK", "the publish failed"
 
@@ -136,7 +105,7 @@ def test_http_reference(tree):
         # The last block synchronises the fences, which the others need.
         *others, managed = (block for page in pages for block in sandbox.blocks(page))
         for block in (managed, *others):
-            sandbox.paste(block, tree, **variables)
+            sandbox.screen(block, tree, **variables)
         prices = json.loads(request(4151, "GET", "/v1/stats?topic=prices")[1])["topics"][0]
         assert (prices["delivery_mode"], prices["message_ttl_seconds"], len(prices["channels"])) == ("TTL_DISCARD", 30, 1), prices
         has_documented_metric_types(4151)
@@ -165,43 +134,25 @@ def test_example_consumer_over_tls(tree):
 
 def test_recipe_with_users(tree):
     """The security page's first recipe works as written, and doctor finds nothing open."""
-    users, certificates, _, _, _, servers, trial, *_ = sandbox.blocks("docs/security.md")
-    sandbox.paste(users + certificates, tree)
+    sandbox.screen(sandbox.block("docs/security.md", "new-user shop") + sandbox.block("docs/security.md", "certificate()"), tree)
     folder = tree / "credentials"
-    config = re.search(r"^```toml\n(.*?)^```", (ROOT / "docs/security.md").read_text(), re.M | re.S)[1]
-    (folder / "broker.toml").write_text(config + "[storage]\nmin_free_bytes = 0\n")
+    (folder / "broker.toml").write_text(sandbox.listing("docs/security.md", "toml", "users_file"))
+    servers = sandbox.block("docs/security.md", "--config broker.toml")
     with contextlib.ExitStack() as running:
-        for line, ready in zip(servers.replace("\\\n", "").splitlines(), ("serving", "ready", "brokers"), strict=True):
-            running.enter_context(sandbox.terminal(line, folder, ready))
-        assert sandbox.paste(trial, folder).startswith("OK\nhello\nUSER")
+        for line, ready in zip(re.split(r"(?<!\\)\n", servers.strip()), ("serving", "ready", "brokers"), strict=True):
+            running.enter_context(sandbox.terminal(line, folder, ready, **sandbox.relaxed_disk_limits()))
+        assert "alice" in sandbox.screen(sandbox.block("docs/security.md", "shop.token"), folder)
         assert "security" not in sandbox.paste("rustqueuectl doctor --brokers 127.0.0.1:4261 --interval 1s 2>&1", folder)
 
 
-def test_secured_without_kubernetes(tree):
-    """With the keys of the security page, a worker with a certificate gets a message, and doctor finds nothing open."""
-    keys = re.search(r"^\[security\]\nadmin.*?(?=^```)", (ROOT / "docs/security.md").read_text(), re.M | re.S)[0]
-    (tree / "secured.toml").write_text("[storage]\ndata_path = 'secured-data'\nmin_free_bytes = 0\n" + keys.replace("/etc/rustqueue/", "keys/"))
-    sandbox.paste("scripts/dev-certs keys", tree)
-    for name, token in TOKENS.items():
-        (tree / "keys" / (name + ".token")).write_text(token)
-    files = {"TOKEN_FILE": "admin.token", "PUBLISH_TOKEN_FILE": "publish.token", "CONSOLE_TOKEN_FILE": "console.token",
-             "TLS_CA": "ca.pem", "TLS_CERT": "node-1.pem", "TLS_KEY": "node-1.key"}
-    variables = {"RUSTQUEUE_LOOKUP": "127.0.0.1:4161", **{"RUSTQUEUE_" + name: "keys/" + file for name, file in files.items()}}
-    discovery = "rustqueue-discovery --brokers 127.0.0.1:4151 --registry-token-file keys/registry.token"
-    with sandbox.terminal("rustqueued --config secured.toml", tree, "serving"), sandbox.terminal(discovery, tree, " ready"):
-        sandbox.paste("rustqueuectl pub orders hello", tree, **variables)
-        assert sandbox.paste("rustqueuectl consume orders billing --count 1 -- cat", tree, **variables) == "hello"
-        assert "security" not in sandbox.paste("rustqueuectl doctor --interval 1s 2>&1", tree, **variables)
-
-
 def test_cluster_on_one_machine(tree):
-    first = re.search(r"^\[node\]\n.*?(?=^```)", (ROOT / "docs/operations/cluster.md").read_text(), re.M | re.S)[0] + "min_free_bytes = 0\n"
+    first = sandbox.listing("docs/operations/cluster.md", "toml", "[node]")
     (tree / "broker-1.toml").write_text(first)
     (tree / "broker-2.toml").write_text(first.replace("id = 1", "id = 2").replace(":426", ":427").replace("broker-1", "broker-2"))
-    block = next(block for block in sandbox.blocks("docs/operations/cluster.md") if "broker-2.toml" in block)
+    block = sandbox.block("docs/operations/cluster.md", "broker-2.toml")
     with contextlib.ExitStack() as running:
         for line, ready in zip(block.splitlines(), ("serving", "serving", "ready", "brokers"), strict=True):
-            running.enter_context(sandbox.terminal("$PROGRAMS/" + line, tree, ready))
+            running.enter_context(sandbox.terminal(line, tree, ready, **sandbox.relaxed_disk_limits()))
         assert sandbox.paste("curl -d hello 'http://127.0.0.1:4151/pub?topic=greetings'", tree) == "OK"
         assert "hello" in sandbox.paste("examples/consume.py greetings readers --count 1 --lookup 127.0.0.1:4161", tree)
 

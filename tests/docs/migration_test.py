@@ -10,7 +10,7 @@ from tests.support.waiting import until
 # NSQ is built outside, since the sandbox has no network.
 pytestmark = pytest.mark.namespaces(*sandbox.NAMESPACES, prepare=build.nsq_programs)
 
-PAGE, LISTENING = "docs/from-nsqd.md", "HTTP: listening on"
+LISTENING = "HTTP: listening on"
 
 
 @pytest.fixture
@@ -35,22 +35,23 @@ def create_channel(tree, port=4151):
 
 
 def test_readme_swap(tree):
-    block = next(block for block in sandbox.blocks("README.md") if "rustqueue-nsqd" in block)
-    before, after, check = block.splitlines()
+    before, after, check = sandbox.block("README.md", "rustqueue-nsqd").splitlines()
     with sandbox.terminal(before, tree, LISTENING):
         create_channel(tree)
         post(tree, "pub?topic=orders", "kept")
     with sandbox.terminal(after, tree, LISTENING):
-        assert re.search(r"\[mail +\] depth: 1 ", sandbox.paste(check, tree)), "the message is gone"
+        assert re.search(r"\[mail +\] depth: 1 ", sandbox.screen(check, tree)), "the message is gone"
 
 
 def test_migration_page(tree):
-    swap, _, _, other_volume, beside, forward = sandbox.blocks(PAGE)  # tests/k8s/swap.py runs the recipe for Helm.
+    swap = sandbox.block("docs/from-nsqd.md", "-data-path=nsq-data\n")
+    other_volume = sandbox.block("docs/from-nsqd.md", "--import-nsqd")
+    beside, forward = sandbox.block("docs/from-nsqd.md", "new-data"), sandbox.block("docs/from-nsqd.md", "nsq_to_nsq")
     nsqd = "nsqd -data-path=nsq-data"
     with sandbox.terminal(nsqd, tree, LISTENING):
         create_channel(tree)
         post(tree, "pub?topic=orders", "first")
-    sandbox.paste(other_volume, tree)
+    sandbox.screen(other_volume, tree)
     with sandbox.terminal("rustqueued --config nsq.toml", tree, " serving "):
         assert depth(tree) == 1 and not (tree / "nsq-data" / "rustqueue-data").exists(), "the other volume lacks the backlog"
     with sandbox.terminal(swap, tree, "nsqd_files_kept"):
@@ -65,7 +66,7 @@ def test_migration_page(tree):
         running.enter_context(sandbox.terminal("nsqlookupd", tree, LISTENING))
         running.enter_context(sandbox.terminal(nsqd + " -lookupd-tcp-address=127.0.0.1:4160", tree, LISTENING))
         prepare, start = beside.splitlines()
-        sandbox.paste(prepare, tree)
+        sandbox.screen(prepare, tree)
         running.enter_context(sandbox.terminal(start, tree, LISTENING))
         create_channel(tree, 5151)
         until("nsqlookupd lists both",

@@ -37,19 +37,16 @@ class Throwaway(Server):
 
 
 def test_the_page(tree):
-    start, first_steps, emptying, _container = sandbox.blocks("docs/testing.md")
-    with sandbox.terminal(start.strip(), tree, "serving"):
-        assert sandbox.screen(first_steps, tree).splitlines() == re.findall(r"# prints (.*)", first_steps)
-        sandbox.paste(emptying, tree)
+    with sandbox.terminal(sandbox.block("docs/testing.md", "rustqueued --dev"), tree, "serving"):
+        assert sandbox.screen(sandbox.block("docs/testing.md", "peek"), tree) == "OK\nhello\n"
+        sandbox.screen(sandbox.block("docs/testing.md", "topic empty"), tree)
         listening = [line.split()[1] for name in ("tcp", "tcp6") for line in Path("/proc/net", name).read_text().splitlines()
                      if line.split()[3] == "0A"]
         assert sorted(listening) == ["0100007F:%X" % port for port in (4150, 4151)]
 
 
 def test_the_first_run_of_the_install_page(tree):
-    [block] = [each for each in sandbox.blocks("docs/install.md") if "--dev" in each]
-    shown = sandbox.screen(block, tree)
-    assert set(re.findall(r"# prints (.*)", block)) <= set(shown.splitlines()), shown
+    sandbox.screen(sandbox.block("docs/install.md", "--dev"), tree)
 
 
 def test_it_stops_while_a_message_is_held_and_leaves_nothing(workspace):

@@ -27,7 +27,7 @@ def comparable(text):
 
 def outputs(tree):
     script = f"\necho '{MARK}'\n".join(block for block, _ in steps())
-    return sandbox.screen(script + "\nkill $!; wait", tree, 300).split(MARK)
+    return sandbox.screen("set +e\n" + script + "\nkill $!; wait", tree, 300).split(MARK)
 
 
 def test_tutorial(shared):

@@ -60,10 +60,11 @@ def a_ttl_topic_holds_behind_the_proxy(tree):
 
 
 def test_the_manual_works_on_the_local_cluster(tree):
-    start, commands = [block for block in sandbox.blocks("docs/operations/rustqueuectl.md") if "127.0.0.1:4161" in block or "--admin-token" in block][:2]
+    start = sandbox.block("docs/operations/rustqueuectl.md", "--admin-token")
+    commands = sandbox.block("docs/operations/rustqueuectl.md", "peek greetings")
     with sandbox.terminal("env RUSTQUEUE_WEBSOCKET_ENABLED=true " + start, tree, "stops everything"):
         until("discovery lists all Brokers", lambda: request("127.0.0.1:4151", "GET", "/v1/health")[1]["brokers"] == 3)
-        assert "\thello\n" in sandbox.paste(commands, tree), "peek did not show the body"
+        assert " hello" in sandbox.screen(commands, tree), "peek did not show the body"
         assert request("127.0.0.1:4261", "POST", "/topic/delete?topic=greetings")[0] == 401, "the Broker has no admin token"
         a_ttl_topic_holds_behind_the_proxy(tree)
 

@@ -47,17 +47,17 @@ def test_letters_tell_their_errors_and_the_runbook_redrives_those_with_one_statu
     assert all(row["BODY"] in row["ERROR"] and list(row)[-1] == "ERROR" for row in table(cluster.ctl(*listing)))
     assert screen_of(cluster, *listing).split()[:5] == ["ID", "AGE", "CAUSE", "ERROR", "BODY"]
 
-    [block] = [each for each in sandbox.blocks("docs/operations/runbook.md") if "--id -" in each]
+    block = sandbox.block("docs/operations/runbook.md", "--id -")
     variables = {"PATH": f"{cluster.workspace.programs}:{cluster.environment['PATH']}", "RUSTQUEUE_BROKERS": cluster.broker_list}
     for _ in range(2):
-        sandbox.paste(block, cluster.folder, **cluster.environment | variables)
+        sandbox.screen(block, cluster.folder, **cluster.environment | variables)
         assert cluster.depths("orders", "billing") == [1, 1, 1]
     first_ids = " ".join(each["first_id"] for each in rows(cluster, *listing) if each["cause"] == "rejected").encode()
     cluster.ctl("dead-letters", "purge", "orders", "billing", "--yes", "--id", "-", stdin=first_ids)
     cluster.brokers[0].restart()
     assert [row["BODY"] for row in table(cluster.ctl(*listing))] == ["500"] * 3
-    [block] = [each for each in sandbox.blocks("docs/operations/runbook.md") if "$NEW" in each]
-    sandbox.paste(block, cluster.folder, ID=rows(cluster, *listing)[0]["id"], **cluster.environment | variables)
+    block = sandbox.block("docs/operations/runbook.md", "$NEW")
+    sandbox.screen(block, cluster.folder, ID=rows(cluster, *listing)[0]["id"], **cluster.environment | variables)
     assert len(rows(cluster, *listing)) == 2 and b"visa" in cluster.ctl("peek", "orders", "billing").stdout
     screen = screen_of(cluster, "dead-letters", "redrive", "orders", "billing", "--yes")
     assert "--up-to" not in screen and sum(cluster.depths("orders", "billing")) == 6

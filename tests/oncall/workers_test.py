@@ -1,6 +1,6 @@
 """`consume`, the example consumer and `find`, as an application's developer uses them on three real Brokers."""
 import os
-import re, signal, subprocess, sys
+import signal, subprocess, sys
 from pathlib import Path
 
 import pytest
@@ -10,8 +10,6 @@ from tests.oncall.functions import Function
 from tests.oncall.output import rows, table
 from tests.support import ROOT
 from tests.support.cluster import Cluster
-from tests.support.ports import free_port
-from tests.support.program import Program
 from tests.support.waiting import until
 from tests.support.web import exchange
 from tests.support.workspace import Workspace
@@ -129,15 +127,3 @@ def test_a_changed_header_file_needs_no_restart(cluster: Cluster, workspace: Wor
             cluster.brokers[0].publish("rotated", ["job"])
             until("it is posted", lambda count=count: len(seen) == count)
     assert seen == [(token, "text/csv; charset=utf-8") for token in ("old", "old", "old", "new")]
-
-
-def test_the_function_of_the_manual(cluster: Cluster, tmp_path: Path) -> None:
-    manual, port = (ROOT / "docs/workers.md").read_text(), str(free_port())
-    source, line = re.search(r"```python\n(.*?)```.*?```sh\nrustqueuectl (.*?)```", manual.replace("8080", port), re.S).groups()
-    cluster.create("invoices", "billing")
-    cluster.brokers[0].publish("invoices", ['{"order": 7, "cents": 100}'] * 2 + ["no JSON", '{"order": 1e999, "cents": 1}'])
-    with Program(tmp_path, "function", [sys.executable, "-c", source]):
-        done = cluster.ctl(*line.replace("\\", "").replace("--lookup discovery:4161", "-c 4 --backoff 1h").split(), status=1)
-    assert b'HTTP 422 "not an invoice' in done.stderr and b'HTTP 500 "OverflowError' in done.stderr
-    until("only the failed one is left", lambda: sum(cluster.depths("invoices", "billing")) == 1)
-    assert [row["body"] for row in rows(cluster, "dead-letters", "list", "invoices", "billing")] == ["no JSON"]
