@@ -16,7 +16,7 @@ void check_arguments(std::string_view query) {
   for (const Route route : {Route::peek, Route::dead_letters})
     if (const auto peek = parse_peek(route, query))
       RQ_CHECK(rq::nsq::valid_name(peek->topic) && peek->limit >= 1 && peek->limit <= kPeekMessagesMax);
-  for (const Route route : {Route::letters_redrive, Route::letters_redrive_one, Route::letters_purge, Route::letters_move})
+  for (const Route route : {Route::letters_redrive, Route::letters_redrive_ids, Route::letters_purge, Route::letters_move})
     if (const auto transfer = parse_transfer(route, query))
       RQ_CHECK(rq::nsq::valid_name(transfer->channel) && transfer->limit >= 1 && transfer->limit <= kRedriveMessagesMax);
   if (const auto find = parse_find(query)) RQ_CHECK(rq::nsq::valid_name(find->topic));

@@ -158,7 +158,8 @@ def test_each_broker_incident_gets_its_diagnosis(cluster):
     undrained = apply_fix(cluster, found[expected[0]])
     assert b"no longer draining or frozen" in undrained.stdout + undrained.stderr, undrained
     assert request(expected[0][1], "GET", "/v1/health")[0] == 200, "the frozen Broker is not back"
-    until("discovery drops the dead Broker", lambda: len(request(cluster.lookup, "GET", "/v1/brokers")[1].get("producers", [0] * 3)) < 3)
+    until("discovery drops the dead Broker, and the one whose token it lacks",
+          lambda: len(request(cluster.lookup, "GET", "/v1/brokers")[1].get("producers", [])) == 1)
     for command in ("topic pause stranded", "topics", "brokers", "clients", "doctor --interval 1s"):
         done = cluster.ctl(*command.split(), "--lookup", cluster.lookup, status=1)
         assert expected[1][1].encode() in done.stdout + done.stderr and b"unlisted" not in done.stdout + done.stderr, done
