@@ -26,15 +26,16 @@ def shares_of(outputs: Mapping[str, str]) -> Shares:
         for count, name in LINE.findall(output):
             counts[name] += int(count)
         for name, count in counts.items():
-            # One hit in a sample of twenty seeds says little, so a small sample counts as a hundred.
-            best[name] = max(best.get(name, (0, "")), (count / max(total, 100), f"{count} of {total} seeds of {simulation}"))
+            best[name] = max(best.get(name, (0, "")), (count / total, f"{count} of {total} seeds of {simulation}"))
     return best
 
 
 def guarding_data() -> set[str]:
-    code = "".join(path.read_text() for pattern in GUARDS_DATA for path in seeds.ROOT.glob(pattern) if path.suffix in (".cc", ".h"))
-    return ({"probe " + name for name in re.findall(r'RQ_SOMETIMES\([^;]*?"([^"]+)"\);', code)}
-            | {"forced " + name for name in re.findall(r'buggify\([^"]*"([^"]+)"', code)})
+    def code(*patterns: str) -> str:
+        return "".join(path.read_text() for each in patterns for path in seeds.ROOT.glob(each) if path.suffix in (".cc", ".h"))
+    sites = code(*GUARDS_DATA, "core/queue/topic/publisher*", "core/queue/topic/topic.cc")
+    return ({"probe " + name for name in re.findall(r'RQ_SOMETIMES\([^;]*?"([^"]+)"\);', code(*GUARDS_DATA))}
+            | {"forced " + name for name in re.findall(r'buggify\([^"]*"([^"]+)"', sites)})
 
 
 def objections(shares: Shares, guarding: set[str], scenarios: set[str], exceptions: list[str]) -> Iterator[str]:

@@ -4,7 +4,6 @@
 #include "core/wire/topic_stats.h"
 #include "sim/drills/disk_watch.h"
 #include "sim/drills/scene.h"
-#include "sim/kit/web_server.h"
 
 namespace rq::sim::drills {
 
@@ -45,7 +44,6 @@ class BrokerScene : public Scene {
   broker::Config& config;
   SimDisk& disk;
   DiskWatch io;
-  std::optional<WebServer> auth_server;
 
  private:
   void check_disk_calls();

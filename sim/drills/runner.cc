@@ -145,7 +145,11 @@ namespace rq::sim::drills {
   X(BrokerScene, the_users_file_applies_in_both_directions) \
   X(BrokerScene, token_files_apply_in_both_directions) \
   X(BrokerScene, plain_clients_are_refused_only_where_tls_is_required) \
-  X(BrokerScene, ephemeral_topics_keep_their_budget_and_get_it_back)
+  X(BrokerScene, ephemeral_topics_keep_their_budget_and_get_it_back) \
+  X(ProxyScene, clients_that_leave_cost_the_others_no_response) \
+  X(BrokerScene, a_message_is_cancelled_or_a_letter_and_never_both) \
+  X(ProxyScene, a_hang_in_a_large_commit_has_a_deadline) \
+  X(SecuredScene, plain_clients_hide_no_outage_of_tls)
 // clang-format on
 
 #define RQ_DECLARE_DRILL(Stage, name) void name(Stage& s);

@@ -12,6 +12,7 @@
 #include "sim/broker/broker_process.h"
 #include "sim/kit/client.h"
 #include "sim/kit/http_text.h"
+#include "sim/kit/web_server.h"
 
 namespace rq::sim::drills {
 
@@ -70,6 +71,7 @@ class Scene {
 
   World& world;
   SimDisk& spare_disk;
+  std::optional<WebServer> auth_server;
   std::vector<std::string> log;  // "<process> <event> <fields>"
   std::uint64_t checks = 0;
 

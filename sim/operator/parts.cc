@@ -18,6 +18,7 @@ MakePart kodo_migration;
 MakePart kodo_rules;
 MakePart lease_rules;
 MakePart load_spread;
+MakePart loss_beside_work;
 MakePart maintenance_drill;
 MakePart neighbours;
 MakePart node_pool;
@@ -73,6 +74,7 @@ Parts make_parts(Site& site, Traffic& traffic) {
            tuning,
            waiting_scale_down,
            held_trial,
+           loss_beside_work,
        })
     parts.push_back(make(site, traffic));
   // clang-format on

@@ -265,6 +265,7 @@ void Scene::diagnose() {
     return run.end == Run::End::done && run.ended + kSecond < asked && asked < run.ended + 45 * kSecond;
   };
   if (std::ranges::none_of(record.jobs, [&](const Job& job) { return std::ranges::any_of(job.runs, is_recent); })) return;
+  if (!record.stops.empty() && record.stops.back().to + 2 * kSecond > asked) return;  // It has reached its --count.
   const std::string_view why = kube::text_at(page, {"why"});
   if (why != "flowing" && why != "clients_busy" && why != "empty" && why != "only_deferred")
     record.object(fmt::format("K6: the Console says {} of a worker that makes progress", why));

@@ -1,0 +1,107 @@
+// Two things at once: a second client or command meets the first at any of its steps, or a fault meets work in progress.
+#include <fmt/format.h>
+
+#include "sim/broker/auth_server.h"
+#include "sim/drills/broker_scene.h"
+#include "sim/drills/refusals.h"
+#include "sim/drills/secured_scene.h"
+
+namespace rq::sim::drills {
+
+// Behind the proxy, clients with the same secret share one request to a slow auth server, and there is room for few requests.
+void clients_that_leave_cost_the_others_no_response(ProxyScene& s) {
+  static constexpr Number kLate = 200, kSecrets = 6;
+  WebServer& server = s.auth_server.emplace(s.world, s.spare_disk, "auth", "0.0.0.0:80");
+  server.answer = [](const std::string&) { return AuthServer::grant(R"(["publish"])", ".*", R"([".*"])"); };
+  server.late_ns = [] { return kLate * kMillisecond; };
+  server.start();
+  s.add_brokers(1);
+  s.nodes[0].process.config.security.auth_http_addresses = {server.process().ip() + ":80"};
+  s.nodes[0].process.config.limits.auth_memory_bytes = s.one_of({8, 16, 256}) << 20;
+  s.options.tcp.opaque = true;
+  s.start();
+  std::vector<Client*> clients(20), staying;
+  for (Client*& client : clients)
+    client = &s.dial("proxy:4150", "  V2" + auth_with(fmt::format("secret-{}", s.draw(1, kSecrets))));
+  for (Client* client : clients) {
+    s.pass(s.draw(1, 40));
+    if (s.coin()) {
+      staying.push_back(client);
+      continue;
+    }
+    s.world.net().reset = 300;  // A Broker still answers a client that has merely closed its side.
+    client->nop();
+    s.pass(1);
+    s.world.net().reset = 0;
+    client->close();
+  }
+  s.pass(kSecrets * kLate);
+  // A reset may also have met a response for another client.
+  for (Client* client : staying) s.expect(!client->frames().empty() || client->closed(), "a response for each client that stays");
+  for (Number secret = 1; secret <= kSecrets; ++secret)
+    s.answers(s.dial("proxy:4150", "  V2" + auth_with(fmt::format("secret-{}", secret))), "identity", 0, kLate + kAtOnce);
+}
+
+// A letter is made by hand, by a rejection or by the last attempt, and a cancel arrives at any disk call of that move.
+void a_message_is_cancelled_or_a_letter_and_never_both(BrokerScene& s) {
+  constexpr Number kCallUs = 500;
+  s.config.queue.max_delivery_attempts = 2;
+  s.start();
+  s.fix_latency(kCallUs);
+  Client& consumer = s.consumer(10, R"({"feature_negotiation":true,"reject":true})");
+  for (int round = 0; round < 12; ++round) {
+    s.publish(s.draw(1, 3));
+    const std::vector<Message> messages = s.take(consumer);
+    const Number way = s.draw(0, 2);
+    for (const Message& each : messages) {
+      if (way == 0) s.request("broker", "POST", "/v1/dead-letters/move?topic=t&channel=c&id=" + each.id);
+      if (way > 0) consumer.send(fmt::format("{} {} 0\n", way == 1 ? "REJ" : "REQ", each.id));
+    }
+    s.pass_us(s.draw(0, 20 * kCallUs));
+    const std::string& id = messages.at(static_cast<std::size_t>(s.draw(0, std::ssize(messages) - 1))).id;
+    const std::string result = s.must("broker", "POST", "/topic/cancel?topic=t&id=" + id);
+    s.pass(500);
+    const bool is_letter = s.must("broker", "GET", "/v1/find?topic=t&id=" + id).find(R"("dead_letter")") != Text::npos;
+    s.has(result, is_letter ? R"("result":"dead_letter")" : R"("result":"cancelled")", "a response");
+  }
+}
+
+// The manual gives a publish 10 s beside a healthy Broker, and 4 s more for each MiB of the commit.
+void a_hang_in_a_large_commit_has_a_deadline(ProxyScene& s) {
+  s.start(2);
+  Client& client = s.producer("{}");
+  DiskFaults& disk = s.publish(&client).process.process().disk().faults;
+  const Number kib = s.one_of({1, 300, 1'024, 2'048}), patience = 10'000 + 4'000 * kib / 1'024;
+  disk.stall = 1'024;
+  disk.stall_ns_max = 70 * kSecond;
+  client.pub("t", s.body(kib << 10));
+  s.answers(client, "E_AMBIGUOUS", patience - kAtOnce, patience + 5'000);
+  ++s.ambiguous;
+  disk = {};
+  s.publish(&s.producer());
+  s.pass(70'000);
+}
+
+// Every handshake at the Broker or at the proxy fails for more than a minute. Plain clients come and go all the time.
+void plain_clients_hide_no_outage_of_tls(SecuredScene& s) {
+  s.start(1, {.users = false});
+  const bool at_proxy = s.coin();
+  const std::string host = at_proxy ? "proxy" : s.nodes[0].name;
+  const auto is_reported = [&] {
+    const wire::AccessState state = at_proxy ? static_cast<proxy::Proxy&>(s.proxy.program()).tcp().access_state()
+                                             : s.nodes[0].process.broker().access_state();
+    return state.refused_in_a_row + state.partly_refused > 0;
+  };
+  for (const bool broken : {true, false, true, false}) {
+    for (const Number end = s.now() + (broken ? 80'000 : 1); s.now() < end; s.pass(s.draw(3'000, 9'000))) {
+      Client& secured = s.connect(host, SecuredScene::kWantsTls);
+      broken ? secured.send("no handshake, but long enough to be taken for one\n") : secured.start_tls();
+      s.expect((secured.answer().payload == "OK" && is_accepted(secured)) != broken, "a publish only after a good handshake");
+      s.expect(is_accepted(s.connect(host, "{}")), "a publish without TLS");
+      s.close_clients();
+    }
+    s.expect(is_reported() == broken, "a report of failing handshakes exactly while they last");
+  }
+}
+
+}  // namespace rq::sim::drills
