@@ -19,6 +19,7 @@ void check_arguments(std::string_view query) {
   for (const Route route : {Route::letters_redrive, Route::letters_redrive_ids, Route::letters_purge, Route::letters_move})
     if (const auto transfer = parse_transfer(route, query))
       RQ_CHECK(rq::nsq::valid_name(transfer->channel) && transfer->limit >= 1 && transfer->limit <= kRedriveMessagesMax);
+  if (const auto cancel = parse_cancel(query)) RQ_CHECK(rq::nsq::valid_name(cancel->topic) && !cancel->ids.empty());
   if (const auto find = parse_find(query)) RQ_CHECK(rq::nsq::valid_name(find->topic));
   if (const auto policy = parse_policy(query)) RQ_CHECK(policy->policy.valid());
 }

@@ -44,6 +44,7 @@ void Availability::on_reset(std::string_view one, std::string_view other, Instan
   const Instant noticed_by = now + (4 * plan_.net_us * kMicrosecond + kMillisecond);
   for (const auto& [end, peer] : {std::pair(one, other), std::pair(other, one)}) {
     if (end.starts_with("consumer")) faults.add(kConsumersConnection, now, noticed_by);
+    if (end.starts_with("auth")) faults.add("auth", now, noticed_by);
     if (end.starts_with("proxy") && !peer.starts_with("discovery")) faults.add(connection_of(end), now, noticed_by);
   }
 }

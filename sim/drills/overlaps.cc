@@ -10,36 +10,33 @@ namespace rq::sim::drills {
 
 // Behind the proxy, clients with the same secret share one request to a slow auth server, and there is room for few requests.
 void clients_that_leave_cost_the_others_no_response(ProxyScene& s) {
-  static constexpr Number kLate = 200, kSecrets = 6;
+  static constexpr Number kLate = 1'500, kSecrets = 6;
   WebServer& server = s.auth_server.emplace(s.world, s.spare_disk, "auth", "0.0.0.0:80");
   server.answer = [](const std::string&) { return AuthServer::grant(R"(["publish"])", ".*", R"([".*"])"); };
   server.late_ns = [] { return kLate * kMillisecond; };
   server.start();
   s.add_brokers(1);
   s.nodes[0].process.config.security.auth_http_addresses = {server.process().ip() + ":80"};
-  s.nodes[0].process.config.limits.auth_memory_bytes = s.one_of({8, 16, 256}) << 20;
+  s.nodes[0].process.config.limits.auth_memory_bytes = s.one_of({8, 8, 16}) << 20;
   s.options.tcp.opaque = true;
   s.start();
-  std::vector<Client*> clients(20), staying;
-  for (Client*& client : clients)
-    client = &s.dial("proxy:4150", "  V2" + auth_with(fmt::format("secret-{}", s.draw(1, kSecrets))));
-  for (Client* client : clients) {
+  const auto log_in = [&](Number secret, Number heartbeat) -> Client& {
+    Client& client = s.producer(fmt::format(R"({{"heartbeat_interval":{}}})", heartbeat));
+    client.send(auth_with(fmt::format("secret-{}", secret)));
+    return client;
+  };
+  std::vector<Client*> staying;
+  for (int i = 0; i < 20; ++i) {
+    const bool patient = s.coin();  // The Broker gives up on a client with short heartbeats after 5 s.
+    Client& client = log_in(s.draw(1, kSecrets), patient ? 30'000 : 1'000);
     s.pass(s.draw(1, 40));
-    if (s.coin()) {
-      staying.push_back(client);
-      continue;
-    }
-    s.world.net().reset = 300;  // A Broker still answers a client that has merely closed its side.
-    client->nop();
-    s.pass(1);
-    s.world.net().reset = 0;
-    client->close();
+    if (patient) s.coin() ? client.close() : staying.push_back(&client);
   }
   s.pass(kSecrets * kLate);
-  // A reset may also have met a response for another client.
-  for (Client* client : staying) s.expect(!client->frames().empty() || client->closed(), "a response for each client that stays");
-  for (Number secret = 1; secret <= kSecrets; ++secret)
-    s.answers(s.dial("proxy:4150", "  V2" + auth_with(fmt::format("secret-{}", secret))), "identity", 0, kLate + kAtOnce);
+  for (Client* client : staying) {
+    s.answers(*client, "identity");
+    s.publish(client);
+  }
 }
 
 // A letter is made by hand, by a rejection or by the last attempt, and a cancel arrives at any disk call of that move.

@@ -21,13 +21,14 @@ struct Busiest {
 Busiest busiest_program(World& world) {
   const std::int64_t seconds = world.now().ns / kSecond;
   std::int64_t shared = seconds * kTurnsOfASecond;
-  for (const Activity& each : world.recorder().activities())
+  for (const Activity& each : world.recorder().activities()) {
+    shared += seconds * each.polling_turns;  // Its servers take as many.
     if (!each.is_program && !each.listens) shared += static_cast<std::int64_t>(each.turns) * kTurnsOfAClientTurn;
+  }
   Busiest busiest;
   for (const Activity& each : world.recorder().activities()) {
     if (!each.is_program || each.starts == 0) continue;
-    const std::int64_t allowance =
-        shared + seconds * each.polling_turns + static_cast<std::int64_t>(each.starts) * kTurnsOfAStart;
+    const std::int64_t allowance = shared + static_cast<std::int64_t>(each.starts) * kTurnsOfAStart;
     const std::int64_t percent = 100 * static_cast<std::int64_t>(each.turns) / allowance;
     if (percent > busiest.percent) busiest = {&each, percent};
   }

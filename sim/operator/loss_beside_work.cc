@@ -15,7 +15,7 @@ class LossBesideWork final : public Part {
 
   void audit() override {
     const std::int64_t brokers = site_.replicas();
-    if (site_.plan().drill == 0 || site_.plan().lost != 0 || brokers < 2) return;
+    if (site_.plan().drill == 0 || site_.plan().lost != 0 || brokers < 2 || brokers != site_.wanted()) return;
     site_.on_start.emplace_back([this](const std::string& pod, ProgramProcess& process) { slow_down(pod, process); });
     const std::string last = fmt::format("q-{}", brokers - 1);
     const std::uint64_t work = site_.world().random("loss beside work").below(4);

@@ -251,7 +251,7 @@ class OwnerRules final : public Part {
       post(pod, "/channel/empty" + channel + tail);
       publish(pod, topic_, "new");
       post(pod, "/channel/empty" + channel + tail, {}, 2 * kSecond);
-      expect(pod, "/v1/peek" + channel, {"new"}, "W3");
+      expect(pod, "/v1/peek" + channel, {"new"}, "JW3");
     });
   }
 
@@ -262,8 +262,8 @@ class OwnerRules final : public Part {
     with_tail(pod, [=, this](const std::string& tail) {
       errands_.add({pod, "POST", "/pub?topic=" + letters, [=, this](const HttpReply&) { crash_soon(pod); }, "newer"});
       post(pod, "/v1/dead-letters/redrive" + channel + tail);
-      expect(pod, "/v1/peek" + channel, {"a", "b", "c"}, "W4");
-      expect(pod, "/v1/dead-letters" + channel, {"newer"}, "W4");
+      expect(pod, "/v1/peek" + channel, {"a", "b", "c"}, "JW4");
+      expect(pod, "/v1/dead-letters" + channel, {"newer"}, "JW4");
     });
   }
 
