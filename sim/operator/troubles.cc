@@ -115,7 +115,7 @@ class Troubles final : public Part {
   // A proxy whose DaemonSet somebody has deleted keeps its connections until after the new ones serve.
   void note_ending_proxy(const std::string& pod) {
     if (site_.was_troubled(troubled::kObjects, 0)) orphans_.insert(pod);
-    if (changed_ || orphans_.contains(pod)) site_.trouble(troubled::kProxyConnections, kOnsetNs);
+    if (changed_ || orphans_.contains(pod)) site_.trouble(troubled::kProxyConnections, kExitNs);
   }
 
   void note_commands() {
@@ -239,6 +239,7 @@ class Troubles final : public Part {
       const auto at = services.find(label_of(*pod, "app.kubernetes.io/component"));
       if (at == services.end()) continue;
       const std::string name(kube::name_of(*pod));
+      if (at->first == troubled::kProxy && is_going(*pod)) note_ending_proxy(name);
       const bool is = note_pod(name, pod, false) || site_.was_troubled(name, 0);
       at->second.troubled |= is;
       at->second.misleads |= is && is_ready(*pod);

@@ -12,7 +12,8 @@
 //
 // These two hold for every status that is written:
 //
-//  JY8 No Broker is called unavailable unless the record has a fault, or a container has exited. A planned restart is neither.
+//  JY8 No Broker is called unavailable unless the record has a fault, or a container has exited. A planned restart is neither,
+//      until its rollout has run out of time. JF5 judges that timeout.
 //  JY9 A silent Broker opens no rollout, unless something has changed.
 #include <fmt/format.h>
 
@@ -38,13 +39,13 @@ class TrueStatus final : public Part {
   std::string defect_of(const Deed& deed, const kube::Json& queue) override {
     if (deed.kind() != "RustQueue") return {};
     const std::int64_t lately_ns = site_.world().now() - deed.pass.began + kBehindNs;
-    if (reason_of(deed.body, "Degraded") == "BrokerUnavailable" && !has_had_fault(lately_ns) &&
+    const auto phase_in = [](const kube::Json& object) { return kube::text_at(object, {"status", "currentOperation", "phase"}); };
+    if (reason_of(deed.body, "Degraded") == "BrokerUnavailable" && phase_in(queue) != "Failed" && !has_had_fault(lately_ns) &&
         std::ranges::none_of(deed.pass.brokers, has_exited) && std::ranges::none_of(site_.pods("broker"), has_exited))
       // The record is up to a look behind.
       site_.world().at(kSecond, [this] {
         if (!has_had_fault(kSecond)) site_.fail("JY8: it calls a Broker unavailable without a fault");
       });
-    const auto phase_in = [](const kube::Json& object) { return kube::text_at(object, {"status", "currentOperation", "phase"}); };
     const bool opens = phase_in(queue) == "Completed" && phase_in(deed.body) == "Preflight";
     const bool changed = site_.world().now() - changed_ < lately_ns || !has_condition(queue, "Ready");
     return opens && !changed && !site_.was_troubled(troubled::kControl, lately_ns) ? "JY9: it opens a rollout without a change"
@@ -74,10 +75,18 @@ class TrueStatus final : public Part {
       served_on_[change.place.name] = claim_of(change.place.name);
     const bool edited =
         kind == "RustQueue" && (change.before == nullptr || change.before->at("spec") != change.after->at("spec"));
+    if (kind == "RustQueue" && !edited) trace_status(*change.after);
     if (edited || kind == "Secret" || kind == "ConfigMap") changed_ = now;
     if (kind != "StatefulSet" || change.place.name != kQueueName) return;
     const auto count = [](const Object& set) { return set == nullptr ? 0 : kube::number_at(*set, {"spec", "replicas"}).value(); };
     for (std::int64_t i = count(change.before); i < count(change.after); ++i) added_[fmt::format("q-{}", i)] = now;
+  }
+
+  void trace_status(const kube::Json& queue) {
+    const auto operation = [&](std::string_view member) { return kube::text_at(queue, {"status", "currentOperation", member}); };
+    site_.world().note(fmt::format("status: {}: {} ({} {} {})", kube::text_at(queue, {"status", "phase"}),
+                                   kube::text_at(queue, {"status", "message"}), operation("kind"), operation("phase"),
+                                   operation("currentBroker")));
   }
 
   std::string claim_of(const std::string& pod) {

@@ -33,7 +33,7 @@ WORKS = (("pub-1", "gp3", 0.25), ("pub-16", "local", 0.5), ("pub-64", "local", 0
 # Topics x Channels, messages per second, and the server.
 VOLUMES = (*((shape, rate, name) for shape, rate in (("1x1", 10_000), ("500x2", 2000), ("500x2", 10_000), ("50x3", 2000))
              for name in ("rustqueued", "redis-always")), ("50x3", 2000, "level1"))
-CLIFFS = ("consumers", "collect", "drain", "crash", "stop", "due", "deflate", "reconnect", "large")
+CLIFFS = ("consumers", "collect", "drain", "crash", "stop", "due", "deflate", "reconnect", "large", "cancel")
 OUTAGES = {"rustqueued": "RustQueue", "letters": "RustQueue with dead letters", "nsqd": "`nsqd`"}
 
 
