@@ -174,11 +174,14 @@ void Router::advance(Instant now) {
   if (current_ == nullptr && auth_reply_ && shunned_.denial().empty()) move_at_ = std::min(move_at_, now + kRoundNs);
   // A move by age keeps using the old connection until the new one is ready, so an unreachable Broker delays nobody.
   // So does a move from a sick Broker that has failed before, because a hanging auth server would be worse than a slow disk.
-  const bool leaving = next_ != nullptr && (next_->ready() || departed_ || (repelled_ && !shunned_.any()) || !voluntary_);
+  const bool leaving = next_ != nullptr && (next_->ready() || departed_ || !voluntary_);
+  const bool escaping = next_ != nullptr && repelled_ && !shunned_.any();
   for (Publish& publish : queue_) {
     if (publish.state != State::waiting) continue;
     if (trial_ == Trial::running ? outstanding_ > 0 : begin_trial(publish, now)) return;
-    if (!leaving && accepts(publish)) {
+    // A publish that the next Broker has rejected would come straight back, and the connection would move to and fro.
+    const bool waits = leaving || (escaping && std::ranges::count(publish.tried, next_->broker()) == 0);
+    if (!waits && accepts(publish)) {
       send(publish, now);
     } else if (next_ != nullptr || search(&publish, now)) {
       return;

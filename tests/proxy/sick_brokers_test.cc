@@ -74,6 +74,26 @@ TEST_F(SickBrokers, ASlowBrokerTakesWhatTheOtherRejects) {
   EXPECT_EQ(status().avoided.at(0).reason, "slow");
 }
 
+// The other Broker is not avoided for that, so the connection is free to move there at once.
+TEST_F(SickBrokers, ASlowBrokerTakesATopicThatIsFullOnTheOther) {
+  real[1].process().disk().put("topics.toml", "[[topics]]\nname = 'full'\nmax_backlog_bytes = 1000\n");
+  real[1].config.queue.topics_file = "topics.toml";
+  real[1].kill();
+  real[1].boot();
+  world.run_for(10 * kSecond);
+  sim::Client& client = connect();
+  keep_publishing(client, 1);
+  delay_disk(0, 100 * kMillisecond);
+  keep_publishing(client, 20);
+  const std::uint64_t before = published(0);
+  for (int i = 0; i < 10; ++i) {
+    client.pub("full", std::string(300, 'm'));
+    ASSERT_EQ(client.answer(3'000).payload, "OK") << i;
+  }
+  EXPECT_GT(published(0), before + 5);
+  EXPECT_EQ(status().avoided.at(0).reason, "slow");
+}
+
 TEST_F(SickBrokers, AStallIsFoundWithoutDiscoveryAndARejectionIsNotRetriedThere) {
   sim::Client& client = connect();
   keep_publishing(client, 1);
