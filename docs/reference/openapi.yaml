@@ -889,7 +889,8 @@ components:
         result:
           type: string
           description: >-
-            One of `cancelled`, `finished`, `dead_letter`, `redriven` and `unknown`, or from the proxy `unresolved` and `refused`.
+            One of `cancelled`, `finished`, `dead_letter`, `redriven`, `finished_or_letter` and `unknown`, or from the proxy
+            `unresolved` and `refused`.
         detail: {type: string}
         channels: {type: array, description: The states before the cancel., items: {$ref: "#/components/schemas/Fate"}}
     Fate:

@@ -112,6 +112,24 @@ TEST_P(Cancel, ALetterIsReportedAndStays) {
   EXPECT_EQ(drain(h, "t", "c"), Texts{});
 }
 
+TEST_P(Cancel, ALetterWhoseOriginIsForgottenIsNotCalledFinished) {
+  const auto fail_one = [&] {
+    publish("t", {"failed"});
+    const std::string id = ids("t").back();
+    EXPECT_EQ(post("/v1/dead-letters/move?topic=t&channel=c&id=" + id), "200");
+    return id;
+  };
+  const std::string forgotten = fail_one();
+  ASSERT_TRUE(h.stop());
+  h.disk().remove("data/dead-letters.origins");
+  ASSERT_TRUE(h.start());
+  publish("t", {"newer"});
+  const std::string newer = ids("t").back(), known = fail_one();
+  EXPECT_EQ(cancel({newer}), Texts{"cancelled c=waiting d=waiting"});
+  EXPECT_EQ(cancel({forgotten, newer, known}), (Texts{"finished_or_letter c=finished_or_letter d=waiting",
+                                                      "finished c=finished d=finished", "dead_letter c=dead_letter d=waiting"}));
+}
+
 TEST_P(Cancel, ALetterOfOneChannelDoesNotHideARedrivenCopyInAnother) {
   publish("t", {"failed"});
   const std::string id = ids("t").at(0);

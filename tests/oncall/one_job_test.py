@@ -59,6 +59,8 @@ def test_letters_tell_their_errors_and_the_runbook_redrives_those_with_one_statu
     block = sandbox.block("docs/operations/runbook.md", "$NEW")
     sandbox.screen(block, cluster.folder, ID=rows(cluster, *listing)[0]["id"], **cluster.environment | variables)
     assert len(rows(cluster, *listing)) == 2 and b"visa" in cluster.ctl("peek", "orders", "billing").stdout
+    one = rows(cluster, *listing)[0]["id"]
+    assert "it has 1 dead letter now" in screen_of(cluster, "dead-letters", "redrive", "orders", "billing", "--yes", "--id", one)
     screen = screen_of(cluster, "dead-letters", "redrive", "orders", "billing", "--yes")
     assert "--up-to" not in screen and sum(cluster.depths("orders", "billing")) == 6
     assert any("(all)" in line and "6" in line.split() for line in screen_of(cluster, "topics", "orders").splitlines())

@@ -57,6 +57,18 @@ TEST_F(Cancelling, AnIdOfAnUnlistedBrokerIsUnresolvedWhileOneIsMissing) {
   EXPECT_EQ(cancel(both), "200 cancelled cancelled");
 }
 
+TEST_F(Cancelling, WhileDiscoveryIsStaleOnlyAnIdOfAnUnknownBrokerIsUnresolved) {
+  Inventory inventory(1, Inventory::WhenStale::remember);
+  inventory.learn(0, 1, brokers, brokers, {}, 3);
+  inventory.end_round({});
+  inventory.end_round(Instant{} + 60 * kSecond);
+  ASSERT_TRUE(inventory.stale());
+  const std::string query = "topic=t&id=" + both + ",0009000000000001";
+  const CancelPlan plan = plan_cancel({.path = "/topic/cancel", .query = query}, inventory).value();
+  EXPECT_EQ(plan.parts.size(), 2u);
+  EXPECT_EQ(plan.results.at(2).result, "unresolved");
+}
+
 TEST_F(Cancelling, ARefusalStandsForTheRequestOnlyIfEveryBrokerGivesIt) {
   says[1] = reply(404, R"({"message":"CHANNEL_NOT_FOUND"})");
   EXPECT_EQ(cancel(both), "409 E_REFUSED cancelled refused");

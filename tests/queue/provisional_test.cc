@@ -233,6 +233,17 @@ TEST_F(Provisional, ItHoldsNothingThatHasExpired) {
   EXPECT_EQ(topic_row("t").segment_bytes, 0u);
 }
 
+TEST_F(Provisional, ACancelMakesItOrdinarySoThatARestartKeepsTheMessageFinished) {
+  must(Admin::create_channel, "a");
+  list({"a", "b"});
+  publish(2);
+  ASSERT_EQ(depths(), "a=2 b?=2");
+  w.engine().cancel_messages({.topic = "t", .ids = {w.engine().tail()}}, kAdministrator);
+  run(1);
+  w.restart(true);
+  EXPECT_EQ(depths(), "a=1 b=1");
+}
+
 TEST_F(Provisional, ItsFiguresAreThoseOfAnOrdinaryChannel) {
   must(Admin::create_channel, "a");
   list({"a", "b"});

@@ -178,12 +178,16 @@ void Cancel::finish() {
   if (has(CancelResult::kUnresolved)) left.emplace_back("an unresolved message may still be delivered, so run the command again");
   if (has(CancelResult::kRefused)) left.emplace_back("a refused message is not cancelled");
   if (letters_stay_) left.emplace_back("a dead letter stays until `dead-letters purge TOPIC CHANNEL --id ID`");
+  if (has(CancelResult::kFinishedOrLetter))
+    left.emplace_back("a message may be one of the letters whose first ids are unknown, so look for it with `find --contains`");
   if (has(CancelResult::kRedriven)) left.emplace_back("a redriven message has a new id, so cancel that one too");
   if (brokers_lack_)
     left.emplace_back("an id of another Broker is not cancelled, so name all Brokers of the cluster");
   else if (has(CancelResult::kUnknown))
-    left.push_back(fmt::format("an unknown message is of another Topic than {}, or was finished and is no longer stored",
-                               command_.argument));
+    left.push_back(
+        fmt::format("an unknown message is of another Topic than {}, or was finished and is no longer stored, or the id is "
+                    "that of a dead letter, which `dead-letters purge` removes",
+                    command_.argument));
   session_.end(left.empty() ? 0 : 1, fmt::format("{}", fmt::join(left, "; ")));
 }
 

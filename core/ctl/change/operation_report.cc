@@ -116,7 +116,8 @@ std::string Operation::summary() const {
     return target + " has no dead letters";
   std::uint64_t left = 0;
   for (const Share& share : shares_) left += share.letters_left.value_or(0);
-  if (left > 0 && command_.format == Format::table) where += fmt::format("; it has {} now", count_of(left, "dead letter"));
+  if (left > 0 && command_.format == Format::table && std::ranges::none_of(shares_, &Share::failed))
+    where += fmt::format("; it has {} now", count_of(left, "dead letter"));
   switch (command_.action) {
     case Action::create:
       return creation_summary() + (command_.since ? rewind_summary() : "");
@@ -223,6 +224,7 @@ void Operation::finish() {
   if (needs_tail(command_) && !without_tail.empty())
     terminal.complain(
         fmt::format("On {}, the resumed command also affects messages that arrive until then.", fmt::join(without_tail, ", ")));
+  if (command_.ids) terminal.complain("Give the resumed command the same ids. It names those that are done as not found.");
   session_.end(1, fmt::format("not done on {}; resume with: {}", fmt::join(failed, ", "), resume_command()));
 }
 

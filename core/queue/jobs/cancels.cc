@@ -76,6 +76,8 @@ bool Cancels::step(Task& task, Now now) {
     Letter& letter = task.letters.back();
     if (!trace(letter, task.done.results[letter.result].channels[letter.fate])) return false;
   }
+  for (; !task.doubts.empty(); task.doubts.pop_back())
+    if (!resolve(task.doubts.back(), task.done.results[task.doubts.back().result])) return false;
   if (task.awaited > 0) return false;
   conclude(task);
   return true;
@@ -112,7 +114,7 @@ bool Cancels::prepare(Task& task, Topic& topic, Now now) {
   }
   RQ_SOMETIMES(task.done.cancelled > task.lookup.found().size(), "cancel: a message is finished in several Channels");
   shared_.metrics.cancelled_messages += task.done.cancelled;
-  work_ += task.lookup.found().size() * lanes.size();
+  work_ += task.lookup.found().size() * lanes.size() + task.doubts.size();
   return task.finished = true;
 }
 
@@ -166,7 +168,9 @@ void Cancels::note_letters(Task& task, const Lanes& lanes) const {
     const std::vector<wire::Fate>& fates = task.done.results[i].channels;
     if (fates.empty() || std::ranges::count(fates, "finished", &wire::Fate::state) > 0) settled.push_back(ids[i]);
   }
+  if (settled.empty()) return;
   const LetterOrigins::Newest origins = origins_.newest_of(std::move(settled));
+  note_doubts(task, lanes, origins);
   for (auto lane = lanes.begin(); lane != lanes.end() && !origins.empty(); ++lane) {
     const std::string& channel = (*lane)->channel().name();
     const std::string target = dead_letter_target(task.request.topic, channel, shared_.options.dead_letters.suffix);
@@ -201,6 +205,38 @@ bool Cancels::trace(Letter& letter, wire::Fate& fate) {
   return true;
 }
 
+void Cancels::note_doubts(Task& task, const Lanes& lanes, const LetterOrigins::Newest& origins) const {
+  const std::vector<MessageId>& ids = task.request.ids;
+  std::optional<std::map<std::uint32_t, std::vector<MessageId>>> known;
+  for (const ChannelLane* lane : lanes) {
+    const std::string& channel = lane->channel().name();
+    const std::string target = dead_letter_target(task.request.topic, channel, shared_.options.dead_letters.suffix);
+    Topic* letters = topics_.live(target);
+    for (std::size_t i = 0; letters != nullptr && i < ids.size(); ++i) {
+      const std::vector<wire::Fate>& fates = task.done.results[i].channels;
+      const auto fate = std::ranges::find(fates, channel, &wire::Fate::channel);
+      if (fate != fates.end() && fate->state != "finished") continue;
+      if (origins.contains({ids[i], LetterOrigins::key_of(target)}) || wire::node_of(ids[i]) != shared_.options.node_id) continue;
+      if (!known) known = origins_.letters_after(std::ranges::min(ids));
+      const std::vector<MessageId>& own = (*known)[LetterOrigins::key_of(target)];
+      task.doubts.push_back({i, channel, target, IdSearch(ids[i]), letters->id(), letters->log()->durable_position(),
+                             static_cast<std::uint64_t>(own.end() - std::ranges::upper_bound(own, ids[i]))});
+    }
+  }
+}
+
+bool Cancels::resolve(Doubt& doubt, CancelResult& result) {
+  Topic* letters = topics_.live(doubt.topic);
+  if (letters == nullptr || letters->id() != doubt.searched) return true;
+  const std::optional<Position> before = doubt.search.advance(*letters->log());
+  if (!before) return false;
+  if (letters->log()->stored_after(*before) <= doubt.explained + letters->log()->stored_after(doubt.durable)) return true;
+  auto fate = std::ranges::find(result.channels, doubt.channel, &wire::Fate::channel);
+  if (fate == result.channels.end()) fate = result.channels.insert(fate, {.channel = doubt.channel});
+  fate->state = CancelResult::kFinishedOrLetter;
+  return true;
+}
+
 void Cancels::conclude(Task& task) const {
   const std::uint64_t node_id = shared_.options.node_id;
   for (std::size_t i = 0; i < task.done.results.size(); ++i) {
@@ -209,6 +245,7 @@ void Cancels::conclude(Task& task) const {
     const bool known = !result.result.empty() || !result.channels.empty();
     result.result = any(CancelResult::kRedriven)                                              ? CancelResult::kRedriven
                     : any(CancelResult::kDeadLetter)                                          ? CancelResult::kDeadLetter
+                    : any(CancelResult::kFinishedOrLetter)                                    ? CancelResult::kFinishedOrLetter
                     : std::ranges::any_of(result.channels, is_unfinished, &wire::Fate::state) ? CancelResult::kCancelled
                     : known                                                                   ? CancelResult::kFinished
                                                                                               : CancelResult::kUnknown;

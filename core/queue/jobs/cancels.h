@@ -45,6 +45,15 @@ class Cancels final : public Job {
     IdLookup lookup;
     TopicId searched = TopicId::none;
   };
+  // A message without a known letter, beside dead letters. It may be one of the newer ones, unless all their origins are known.
+  struct Doubt {
+    std::size_t result = 0;
+    std::string channel, topic;
+    IdSearch search;
+    TopicId searched = TopicId::none;
+    Position durable = 0;         // of the letters, when `explained` was counted
+    std::uint64_t explained = 0;  // the newer letters whose origins are known
+  };
   struct Task final : Requester {
     Task(CancelRequest asked, WaiterId waiter) : request(std::move(asked)), done{.waiter = waiter}, lookup(request.ids) {}
     void on_answer(const Outcome& outcome, bool changed) override;
@@ -55,6 +64,7 @@ class Cancels final : public Job {
     TopicId topic = TopicId::none;  // once it was found
     bool looked_up = false, finished = false;
     std::vector<Letter> letters;  // that are left to trace
+    std::vector<Doubt> doubts;    // that are left to resolve
     std::uint32_t awaited = 0;    // answers to its own requests
   };
   using Lanes = std::vector<ChannelLane*>;
@@ -63,12 +73,14 @@ class Cancels final : public Job {
   bool step(Task& task, Now now);
   bool prepare(Task& task, Topic& topic, Now now);
   bool trace(Letter& letter, wire::Fate& fate);
+  bool resolve(Doubt& doubt, wire::CancelResult& result);
 
   static bool refuse(Task& task, Outcome outcome);
   bool is_moving(const Task& task, const Lanes& lanes) const;
   Outcome refusal(const Task& task, Topic& topic, const Lanes& lanes, Now now);
   void describe(Task& task, const Lanes& lanes, Now now) const;
   void note_letters(Task& task, const Lanes& lanes) const;
+  void note_doubts(Task& task, const Lanes& lanes, const LetterOrigins::Newest& origins) const;
   void conclude(Task& task) const;
 
   Shared& shared_;

@@ -69,6 +69,13 @@ LetterOrigins::Newest LetterOrigins::newest_of(std::vector<MessageId> first_ids)
   return letters;
 }
 
+std::map<std::uint32_t, std::vector<MessageId>> LetterOrigins::letters_after(MessageId id) const {
+  std::map<std::uint32_t, std::vector<MessageId>> letters;
+  for (auto at = std::ranges::upper_bound(origins_, id, {}, &Origin::letter_id); at != origins_.end(); ++at)
+    letters[at->target].push_back(at->letter_id);
+  return letters;
+}
+
 // --- the file
 
 bool LetterOrigins::take_stored(ConstBuf content) {

@@ -37,6 +37,8 @@ class LetterOrigins final : public RecordFile {
   // The newest letters of these messages, by the first id and key_of(). It takes one pass, however many there are.
   using Newest = std::map<std::pair<MessageId, std::uint32_t>, Origin>;
   Newest newest_of(std::vector<MessageId> first_ids) const;
+  // The ids of the letters that are newer than a message, in ascending order, by key_of().
+  std::map<std::uint32_t, std::vector<MessageId>> letters_after(MessageId id) const;
   static std::uint32_t key_of(std::string_view target);
 
  private:
