@@ -236,7 +236,7 @@ void Ctl::tell_progress(const Progress& progress, Now now) {
     stuck_since_ = now.mono;
   }
   const bool once = !command_.wait_ns;
-  const bool failed = progress.state == State::failed || (stuck_since_ && now.mono - *stuck_since_ >= kStuckNs);
+  const bool failed = progress.state == State::failed || (stuck_since_ && now.mono - *stuck_since_ >= progress.patience_ns);
   if (!once && progress.state != State::done && !failed && now.mono < wait_until_) return look_again(now);
   if (command_.format == Format::json) terminal_.print(queue_text());
   if (failed) return end(1, "manual action is needed: " + progress.text);

@@ -48,7 +48,6 @@ class Ctl final : public io::Program {
 
  private:
   static constexpr std::int64_t kLookNs = kSecond;          // between two looks at the status
-  static constexpr std::int64_t kStuckNs = 30 * kSecond;    // then it is taken for a failure
   static constexpr std::int64_t kProgressNs = 2 * kSecond;  // between two lines of progress
 
   enum class Step : std::uint8_t { queue, others, secret, pods, proxies, patch, status, observed_secret };

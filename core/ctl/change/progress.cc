@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "core/api/names.h"
 #include "core/api/phase.h"
 #include "core/api/scale_down.h"
@@ -87,9 +89,14 @@ Progress progress_of(const Json& queue, Action action, std::string_view argument
     if (lacks_names) out.text += "; " + printable(kube::text_at(*degraded, {"message"}));
   } else if (phase && api::outlook_of(*phase) == api::Outlook::blocked) {
     out.state = State::failed;
-  } else if (phase &&
-             (api::is_degraded(*phase) || (phase == Phase::preflight && holds(stalled, generation) && !is_timed(queue)))) {
+  } else if (phase && api::is_degraded(*phase)) {
     out.state = State::stuck;
+  } else if (phase == Phase::preflight && holds(stalled, generation) && !is_timed(queue)) {
+    // A Node that reboots, or that an autoscaler has yet to add, gets the time of a rollout.
+    out.state = State::stuck;
+    out.patience_ns =
+        std::clamp<std::int64_t>(kube::number_at(queue, {"spec", "rollout", "timeoutSeconds"}).value_or(600), 1, INT32_MAX) *
+        kSecond;
   }
   return out;
 }

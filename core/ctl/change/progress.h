@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "core/api/conditions.h"
+#include "core/base/time.h"
 #include "core/ctl/common/command.h"
 #include "core/kube/json.h"
 
@@ -19,7 +20,8 @@ struct Progress {
     failed,  // somebody has to do something
   };
   State state = State::going;
-  std::string text;  // one line
+  std::string text;                         // one line
+  std::int64_t patience_ns = 30 * kSecond;  // So long `stuck` is taken for a failure.
 };
 
 // Of `action` with `argument`. What the operator wrote before it saw `generation` of the object does not count.

@@ -378,8 +378,10 @@ void Pass::roll_out() {
   const bool ails = std::ranges::any_of(seen_.brokers, [&](const Pod& pod) {
     return !pod.ready && !pod.terminating && pod.name != leaver_.name && !says_it_is_ready(seen_, pod);
   });
-  const bool rests = api::operation_phase_of(seen_.queue) == OperationPhase::completed &&
-                     kube::text_at(seen_.queue, {"status", "currentOperation", "id"}) == operation.id;
+  // Neither does a new Broker whose Pod has yet to appear.
+  const bool rests = kube::text_at(seen_.queue, {"status", "currentOperation", "kind"}) == "ScaleUp" ||
+                     (api::operation_phase_of(seen_.queue) == OperationPhase::completed &&
+                      kube::text_at(seen_.queue, {"status", "currentOperation", "id"}) == operation.id);
   if (done || ails || !rests || is_outdated()) report_.operation = std::move(operation);
   switch (choice_.outcome) {
     case Outcome::completed:
