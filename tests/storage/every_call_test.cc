@@ -195,17 +195,23 @@ class Salvaging : public OnMachine {
   using OnMachine::OnMachine;
   void start() { process_ = &start_salvage(machine_); }
   bool ended() { return run().done(); }
-  std::string report() { return run().report(); }
+  std::string report() {
+    hid_a_topic_ = run().ok() && run().report().find(": left alone") != std::string::npos;
+    return run().report();
+  }
   // A read that fails is tried again in smaller pieces, or by the next look at the Topic.
   bool may_ignore(const Interruption& failed) const { return is_dispensable(failed) || failed.is_read(); }
   // Salvage gives up a file that the device cannot read, and says so. It still keeps every byte of it.
   std::string losses(const Interruption& failed) {
+    if (hid_a_topic_) return "it succeeds without having checked a Topic";
     if (const Salvaged again = salvage(machine_); !again.ok) return "the next salvage fails: " + again.report;
     return losses_at_next_start(failed.reported && failed.error.code == io::Errc::io && failed.is_read());
   }
 
  private:
   Salvage& run() { return static_cast<SalvageShard*>(process_->shard())->salvage; }
+
+  bool hid_a_topic_ = false;
 };
 
 template <class Procedure>

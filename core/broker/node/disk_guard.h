@@ -36,8 +36,9 @@ class DiskGuard {
 
   DiskGuard(io::Host& host, const Config::Storage& storage);
 
-  // The data directory exists. Each call starts a new reading, and known() waits for it.
-  void begin() { begun_ = true, readings_ = 0, next_at_ = {}; }
+  // The data directory exists. Each call starts a new reading, and known() waits for it. Earlier pressure does not count, so the
+  // grace before an eviction begins only when consumers can connect.
+  void begin() { begun_ = true, pressure_ = false, readings_ = 0, next_at_ = {}; }
   bool known() const { return readings_ > 0; }  // a first reading is there, good or bad
   bool failed() const { return failed_; }       // the latest reading failed
   bool pressure() const { return pressure_; }

@@ -34,7 +34,7 @@ const Opener::Impl::Step Opener::Impl::kReading[] = {
 const Opener::Impl::Step Opener::Impl::kWriting[] = {
     {"findings", &Impl::log_findings},
     {"cut the marker", &Impl::cut_lock, &Impl::take_lock_cut},
-    {"cut it on the reserve", &Impl::cut_lock_on_reserve, &Impl::take_script},
+    {"cut it on the reserve", &Impl::cut_lock_on_reserve, &Impl::take_script},  // It reads the error of the row above.
     {"process id", &Impl::write_lock, &Impl::take_lock_call},
     {"sync the lock", &Impl::sync_lock, &Impl::take_lock_call},  // From here on, a crash counts as an unclean stop.
     {"root files", &Impl::write_root_files, &Impl::take_script},

@@ -237,6 +237,7 @@ Progress Salvage::take_topic() {
   if (progress == Progress::wait) return progress;
   if (progress == Progress::refuse || topic_->clean() || ++looks_ > kLooksMax) {
     for (const Fault& complaint : topic_->complaints()) line(complaint.file, complaint.what);
+    left_alone_ = left_alone_ || progress == Progress::refuse;
     looks_ = 0;
     ++topic_at_;
     return next_topic();
@@ -288,7 +289,7 @@ Progress Salvage::start_verify() {
 void Salvage::settle() {
   if (state_ != State::verify || !opener_->done()) return;
   for (const Fault& fault : opener_->faults()) report_ += "cannot be repaired: " + fault.message() + "\n";
-  ok_ = opener_->faults().empty();
+  ok_ = opener_->faults().empty() && !left_alone_;
   report_ += fmt::format("{}: {} repairs, {} Topics\n", ok_ ? "ok" : "FAILED", repaired_, topics_.size());
   state_ = State::done;
 }

@@ -34,7 +34,7 @@ class Salvage {
 
   // After the end: lines, each ended by a newline; the last one starts with "ok" or "FAILED".
   const std::string& report() const { return report_; }
-  bool ok() const { return ok_; }  // the directory opens
+  bool ok() const { return ok_; }  // The directory opens, and every Topic was checked.
 
  private:
   enum class State : std::uint8_t {
@@ -114,7 +114,7 @@ class Salvage {
 
   std::uint64_t repaired_ = 0;
   std::string report_;
-  bool ok_ = false;
+  bool ok_ = false, left_alone_ = false;
 };
 
 }  // namespace rq::storage
