@@ -131,7 +131,9 @@ void Availability::tick(Instant now, bool publishing) {
   for (const std::uint64_t proxy : numbers_below(plan_.proxies)) {
     if (!is_told_nothing(proxy, now)) heard_at_[proxy] = now;
     if (publishing) ++ticks;
-    if (publishing && demands(proxy, now, now) && !may_exceed_a_budget(proxy, now, now) && !met_a_reset(proxy, now, now))
+    constexpr Load::Sum kOnePublish{1, 32};  // whose refusal would have to fail the seed
+    if (publishing && demands(proxy, now, now) && !may_exceed_a_budget(proxy, now, now, true, kOnePublish) &&
+        !met_a_reset(proxy, now, now))
       ++demanding_ticks;
   }
 }
@@ -164,21 +166,24 @@ bool Availability::met_a_limit(const Publish& publish, Instant now) const {
   if (!publish.refused && (plan_.kodo == 0 || publish.error != "a close"))  // That is how a Gateway refuses.
     return client_ids_.contains(publish.producer) && !clear("volumes", publish.sent_at, now) &&
            now - publish.sent_at >= 2 * plan_.heartbeat_ms * kMillisecond;
+  const bool throttled = plan_.kodo > 0 || publish.error.find("E_THROTTLED") != std::string_view::npos;
   return for_any(plan_.proxies, [&](std::uint64_t proxy) {
-    return publish.proxy.value_or(proxy) == proxy && may_exceed_a_budget(proxy, publish.sent_at, now);
+    return publish.proxy.value_or(proxy) == proxy && may_exceed_a_budget(proxy, publish.sent_at, now, throttled);
   });
 }
 
 // A Broker charges a publish in units of 4 KiB, and also a client that is just connecting. The proxy charges each piece of a
 // copy, and the network may cut a body into single bytes. Without room for that copy, the refusal of one troubled Broker is
-// final.
-bool Availability::may_exceed_a_budget(std::uint64_t proxy, Instant sent_at, Instant now) const {
+// final. So only a troubled Broker explains another error than E_THROTTLED.
+bool Availability::may_exceed_a_budget(std::uint64_t proxy, Instant sent_at, Instant now, bool throttled, Load::Sum more) const {
   constexpr std::int64_t kUnitBytes = 4'096, kPieceBytes = 100, kHeldNs = 70 * kSecond;
   if (plan_.budget_kib + plan_.retry_bytes == 0) return false;
   const Instant from = sent_at + -kSettleNs;
   const bool troubled = any_fault_behind(proxy, from, now) ||
                         for_any(plan_.brokers, [&](std::uint64_t broker) { return !clear(broker_name(broker), from, now); });
-  const Load::Sum load = load_.since(sent_at, troubled || !clear("volumes", from, now) ? kHeldNs : 2 * kSecond);
+  if (!throttled && !troubled) return false;
+  Load::Sum load = load_.since(sent_at, troubled || !clear("volumes", from, now) ? kHeldNs : 2 * kSecond);
+  load = {load.messages + more.messages, load.bytes + more.bytes};
   if (plan_.budget_kib > 0 && (load.messages + 1) * kUnitBytes + load.bytes > plan_.budget_kib * 1'024) return true;
   return plan_.retry_bytes > 0 && troubled && (load.messages + 1 + load.bytes) * kPieceBytes > plan_.retry_bytes;
 }

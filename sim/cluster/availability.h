@@ -92,7 +92,7 @@ class Availability {
   bool remembers(std::uint64_t proxy, std::uint64_t broker, Instant from, Instant until) const;
   bool demands(std::uint64_t proxy, Instant sent_at, Instant now) const;
   bool met_a_limit(const Publish& publish, Instant now) const;
-  bool may_exceed_a_budget(std::uint64_t proxy, Instant sent_at, Instant now) const;
+  bool may_exceed_a_budget(std::uint64_t proxy, Instant sent_at, Instant now, bool throttled, Load::Sum more = {}) const;
   bool met_a_reset(std::uint64_t proxy, Instant sent_at, Instant now) const;
   bool met_a_crash(const Publish& publish) const;
   std::vector<Fault*> faults_in_its_time(const Publish& publish, Instant now);

@@ -123,11 +123,11 @@ class DeskRun {
     site_->calm = true;
     site_->heal();
     if (const std::string open = wait([this] { return journal_->pending(); }, kEndNs); !open.empty())
-      return site_->fail("liveness: an operation does not end: " + open);
+      return site_->fail("MR2: an operation does not end: " + open);
     site_->quiet = true;
     const Instant since = world_.now() + kClientsNs;
     const std::string other = wait([&] { return auditor_->difference(since); }, kAgreeNs + plan_.tombstone_s * kSecond);
-    if (!other.empty()) site_->fail("liveness: objects and Brokers differ: " + other);
+    if (!other.empty()) site_->fail("MR2: objects and Brokers differ: " + other);
   }
   static constexpr std::int64_t kClientsNs = 2 * kSecond;  // for what is on its way
 

@@ -68,13 +68,13 @@ Site::Site(World& world, const Plan& plan)
     disk.faults.latency_ns_max = std::max(disk.faults.latency_ns_min, plan.disk_us * kMicrosecond);
     disk.put(kDeskToken, "secret");
     brokers_.push_back({name, disk, std::make_unique<BrokerProcess>(world, name, disk, desk_broker_config(i))});
-    brokers_.back().process->on_end = [this, name](const io::End& end) { fail(name + " ended: " + end.reason); };
+    brokers_.back().process->on_end = [this, name](const io::End& end) { fail("MR1: " + name + " ended: " + end.reason); };
     world.name(name, {name});
   }
   console_ = std::make_unique<ProgramProcess>(world, "console", disk_, [this](io::Host& host, io::Turn&) {
     return std::make_unique<console::Console>(host, console_options(api_.process().ip(), plan_.tombstone_s, host.random));
   });
-  console_->on_end = [this](const io::End& end) { fail("the Console ended: " + end.reason); };
+  console_->on_end = [this](const io::End& end) { fail("MR1: the Console ended: " + end.reason); };
   world.name("console", {"console"});
 }
 
@@ -101,7 +101,7 @@ void Site::put(std::string_view kind, const std::string& name, boost::json::obje
   RQ_CHECK(api_.store().create(place, members, {.now = wall()}).status == 201);
   const kube::Json patch = boost::json::object{{"status", status}};
   const Outcome made = api_.store().merge(place, patch, {.subresource = "status", .now = wall()});
-  if (made.status != 200) fail(boost::json::serialize(made.body));
+  if (made.status != 200) fail("MR1: " + boost::json::serialize(made.body));
 }
 
 void Site::write_objects() {

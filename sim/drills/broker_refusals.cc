@@ -109,6 +109,29 @@ void the_publish_budget_returns_after_stalled_uploads(BrokerScene& s) {
   check_that_it_ends(s, {.cause = held_by(units, upload), .serves = [&] { return is_accepted(producer); }, .longest = 20'000});
 }
 
+// A disk call that has stalled takes its time, also after the cause has gone.
+void a_publish_worker_returns_after_a_slow_commit(BrokerScene& s) {
+  constexpr Number kStallMs = 3'000;
+  s.vary_storage();
+  s.config.queue.max_publish_workers = 1;
+  s.start();
+  Client& other = s.connect("broker");
+  s.expect(is_accepted(other, "u"), "a publish to the other Topic");
+  const auto stall = [&](bool on) {
+    s.disk.faults.stall = on ? 1'024 : 0;
+    s.disk.faults.stall_ns_max = kStallMs * kMillisecond;
+    if (on) other.pub("u", "m");
+  };
+  const auto serves = [&] { return admits(s, pub_command("t", "m")); };  // This refusal closes the connection.
+  check_that_it_ends(s, {.cause = stall, .serves = serves, .bound = kStallMs + 500, .longest = 1'500});
+}
+
+void connections_are_accepted_once_there_are_descriptors(BrokerScene& s) {
+  s.start();
+  const auto serves = [&] { return s.coin() ? admits(s, pub_command("t", "m")) : status_of(s, "broker", "GET", "/ping") == 200; };
+  check_that_it_ends(s, {.cause = [&](bool on) { s.world.net().no_handles = on ? 1'024 : 0; }, .serves = serves, .bound = 200});
+}
+
 void publishes_return_after_a_drain_or_disk_pressure(BrokerScene& s) {
   s.start();
   Client& producer = s.connect("broker");

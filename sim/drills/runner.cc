@@ -149,7 +149,9 @@ namespace rq::sim::drills {
   X(ProxyScene, clients_that_leave_cost_the_others_no_response) \
   X(BrokerScene, a_message_is_cancelled_or_a_letter_and_never_both) \
   X(ProxyScene, a_hang_in_a_large_commit_has_a_deadline) \
-  X(SecuredScene, plain_clients_hide_no_outage_of_tls)
+  X(SecuredScene, plain_clients_hide_no_outage_of_tls) \
+  X(BrokerScene, a_publish_worker_returns_after_a_slow_commit) \
+  X(BrokerScene, connections_are_accepted_once_there_are_descriptors)
 // clang-format on
 
 #define RQ_DECLARE_DRILL(Stage, name) void name(Stage& s);

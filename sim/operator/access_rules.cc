@@ -54,7 +54,9 @@ std::string defect_of_access(Site& site, const Deed& deed, const Json& queue) {
     if (deed.method == "POST" && !has_three_tokens(deed.body)) return "JA3: it makes a Secret without three tokens";
   }
   const bool reports = deed.kind() == "Event" || deed.asked.subresource == "status";
-  const bool protects = (deed.method == "DELETE" && deed.name().starts_with("q-ext-")) ||
+  const bool closed_to_producers =
+      deed.name() == "q-external" && kube::text_at(queue, {"spec", "proxyService", "type"}) != "LoadBalancer";
+  const bool protects = (deed.method == "DELETE" && (deed.name().starts_with("q-ext-") || closed_to_producers)) ||
                         (deed.method == "PATCH" && deed.kind() == "PodDisruptionBudget") ||
                         deed.body == boost::json::object{{"data", {{"leaving-broker", nullptr}}}};
   if (!reports && !protects && names_bad_secret(site, queue)) return "JA4: " + deed.text() + " without three tokens";

@@ -27,7 +27,7 @@ class Troubles final : public Part {
     site_.on_change.emplace_back([this](const Change& change) { on_change(change); });
     site_.k8s().server().on_loss = [this](std::string_view agent) {
       if (!agent.starts_with("operator-")) return site_.trouble(troubled::kApi, kExitNs);
-      site_.trouble(troubled::kReports);
+      site_.trouble(troubled::kRequest);
       site_.trouble(troubled::kControl, kLookNs);
     };
     look();

@@ -9,8 +9,9 @@ namespace rq::sim::ops::troubled {
 inline constexpr const char* kOperators = "operators";
 inline constexpr const char* kApi = "API server";
 inline constexpr const char* kControl = "control plane";  // either of them, or reconciliation is paused
-// No operator can write the status: it or the API server is down, reconciliation is paused, or a request was lost just now.
+// The status may stand still: an operator or the API server is down, or reconciliation is paused.
 inline constexpr const char* kReports = "reports";
+inline constexpr const char* kRequest = "request";    // One of an operator was lost just now.
 inline constexpr const char* kSpec = "spec";          // A user's mistake stops the operator.
 inline constexpr const char* kTokens = "tokens";      // New ones have not reached every Pod.
 inline constexpr const char* kObjects = "objects";    // Something that the Services or discovery need is missing.

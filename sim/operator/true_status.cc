@@ -40,7 +40,10 @@ class TrueStatus final : public Part {
     if (deed.kind() != "RustQueue") return {};
     const std::int64_t lately_ns = site_.world().now() - deed.pass.began + kBehindNs;
     const auto phase_in = [](const kube::Json& object) { return kube::text_at(object, {"status", "currentOperation", "phase"}); };
-    if (reason_of(deed.body, "Degraded") == "BrokerUnavailable" && phase_in(queue) != "Failed" && !has_had_fault(lately_ns) &&
+    const bool overdue = phase_in(queue) == "Failed" && std::ranges::any_of(added_, [&](const auto& each) {
+                           return site_.was_troubled(troubled::turn(each.first), lately_ns);
+                         });
+    if (reason_of(deed.body, "Degraded") == "BrokerUnavailable" && !overdue && !has_had_fault(lately_ns) &&
         std::ranges::none_of(deed.pass.brokers, has_exited) && std::ranges::none_of(site_.pods("broker"), has_exited))
       // The record is up to a look behind.
       site_.world().at(kSecond, [this] {
@@ -58,12 +61,14 @@ class TrueStatus final : public Part {
   static constexpr std::int64_t kStartNs = 120 * kSecond;  // of a Broker that is added
 
   void look() {
-    const bool judges = site_.is_observed() && !site_.was_troubled(troubled::kReports, kRetryNs);
+    const bool can_report = site_.is_observed() && !site_.was_troubled(troubled::kReports, kRetryNs);
+    const bool judges = can_report && !site_.was_troubled(troubled::kRequest, kRetryNs);
     if (!site_.calm) site_.count("seconds of faults", 2);
     if (!site_.calm && judges) site_.count("seconds of faults with the rules of the status", 2);
-    const std::string untruth = judges ? first_untruth() : "";
-    if (std::exchange(untruth_, untruth) != untruth) since_ = site_.world().now();
-    if (!untruth.empty() && site_.world().now() - since_ >= kBehindNs) site_.fail(untruth);
+    const std::string untruth = can_report ? first_untruth() : "";
+    // A lost request only stops the clock, so losses that recur cannot excuse an untruth for ever.
+    untrue_ns_ = std::exchange(untruth_, untruth) != untruth ? 0 : untrue_ns_ + (judges ? 2 * kSecond : 0);
+    if (!untruth.empty() && untrue_ns_ >= kBehindNs) site_.fail(untruth);
     site_.world().at(2 * kSecond, [this] { look(); });
   }
 
@@ -231,7 +236,7 @@ class TrueStatus final : public Part {
   }
 
   std::string untruth_;
-  Instant since_{};
+  std::int64_t untrue_ns_ = 0;
   Instant changed_{};                             // the spec, a Secret or the configuration
   std::map<std::string, Instant> added_;          // when the StatefulSet last got each Broker
   std::map<std::string, std::string> served_on_;  // the uid of the PVC with which each Broker was last ready

@@ -38,7 +38,6 @@ std::vector<Knob> all_knobs(const Plan& plan) {
       {"websocket",
        R"({"enabled":true,"maxConnections":77,"maxConnectionsPerTopic":7,"frameInflightBytes":134217777,"allowedOrigins":["https://a.example"]})",
        "websocket.max_connections", "77"},
-      {"imagePullPolicy", R"("Always")", "StatefulSet/q", R"("imagePullPolicy":"Always")"},
       {"imagePullSecrets", R"([{"name":"pull"}])", "StatefulSet/q"},
       {"brokerScheduling.tolerations", R"([{"key":"tuned-storage","operator":"Exists"}])", "StatefulSet/q", "tuned-storage"},
       {"brokerResources.cpuLimit", R"("1777m")", "StatefulSet/q"},
@@ -59,7 +58,9 @@ std::vector<Knob> all_knobs(const Plan& plan) {
     knobs.push_back({of + "tolerations", R"([{"key":"tuned-taint","operator":"Exists"}])", place, "tuned-taint"});
     knobs.push_back({of + "priorityClassName", R"("tuned-priority")", place});
   }
-  if (plan.webhook == 0) knobs.push_back({"brokerResources.cpuRequest", R"("77m")", "StatefulSet/q"});  // One may raise it.
+  if ((plan.webhook & 2) != 0) return knobs;  // That webhook sets these two fields itself.
+  knobs.push_back({"imagePullPolicy", R"("Always")", "StatefulSet/q", R"("imagePullPolicy":"Always")"});
+  knobs.push_back({"brokerResources.cpuRequest", R"("77m")", "StatefulSet/q"});
   return knobs;
 }
 

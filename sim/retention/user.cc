@@ -107,7 +107,7 @@ void User::compare() {
 
 void User::must(const std::string& target) {
   const HttpReply reply = h_.http("POST", target);
-  stock_.expect(reply.status == 200, target + " is refused: " + reply.body);
+  stock_.expect(reply.status == 200, "S10: " + target + " is refused: " + reply.body);
 }
 
 void User::list_channel() {
