@@ -31,7 +31,7 @@ def install(test: Any) -> None:
 @row("T2", "a message of one's own is published and shown", machine=True)
 def own_message(_: Any) -> None:
     said = paste("ctl()")
-    need("hello" in said, said)
+    need(said.splitlines()[-1] == "hello", said)
 
 
 @row("T3", "a changed setting restarts the lone Broker, and a mistyped one is refused", machine=True)
