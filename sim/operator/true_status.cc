@@ -157,7 +157,7 @@ class TrueStatus final : public Part {
 
   std::string of_access(const kube::Json& queue) {
     if (site_.plan().external == 0) return {};
-    if (kube::text_at(queue, {"status", "phase"}) == "ReconcileError" && says(queue, "exceeded quota"))
+    if (kube::text_at(queue, {"status", "phase"}) == "ReconcileError" && says(queue, "exceeded quota") && says(queue, "q-ext-"))
       return "JY4: a quota stops the operator";
     for (std::int64_t i = -1; i < site_.replicas(); ++i) {
       const std::string name = i < 0 ? "q-ext-lookup" : fmt::format("q-ext-{}", i);

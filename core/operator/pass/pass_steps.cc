@@ -156,11 +156,12 @@ void Pass::apply_front(const Blueprint& from) {
   apply_topology(from, true, kServices, discovery_service(from));
   apply_topology(from, true, kServices, lookupd_service(from));
   apply(kServices, proxy_service(from));
-  apply_if(from.spec.proxy_service.external() && !from.topology.profile, kServices, external_service(from));
   apply_topology(from, true, kDeployments, discovery_deployment(from));
   apply_topology(from, true, kDaemonSets, proxy_set(from));
   apply(kBudgets, discovery_budget(from));
   apply_gateways(from);
+  // A quota may refuse this one. That ends the pass with the cause, and must not keep the proxy or discovery away.
+  apply_if(from.spec.proxy_service.external() && !from.topology.profile, kServices, external_service(from));
 }
 
 // With the image and revision that the Brokers have: nothing new gets out by it.
