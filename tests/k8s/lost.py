@@ -1,12 +1,14 @@
 """The README's installation in `prod` loses Nodes, is scaled, and is secured. The manual's blocks run as they are printed."""
-import base64, json, os, pathlib, subprocess, time
+import base64, json, subprocess, time
 from typing import Any
 
 from tests.docs.sandbox import blocks
+from tests.k8s import manual
 from tests.k8s.base import consume
 from tests.k8s.images import ARCHIVE, run
 from tests.k8s.incidents import backlog_on
 from tests.k8s.kube import at, need, until
+from tests.k8s.manual import clone
 from tests.k8s.multi import BROKERS, ELIGIBLE
 from tests.k8s.pods import Ledger
 from tests.k8s.rows import row
@@ -21,22 +23,10 @@ def block(page: str, words: str) -> str:
     return str(next(text for text in blocks(page) if words in text))
 
 
-def clone(test: Any) -> pathlib.Path:
-    """What the blocks use of a clone, in a directory where they may leave keys."""
-    top = pathlib.Path(test.folder, "clone")
-    top.mkdir(exist_ok=True)
-    for name in ("helm", "k8s", "version.txt"):
-        if not (top / name).exists():
-            (top / name).symlink_to(ROOT / name)
-    return top
-
-
 def paste(test: Any, script: str, folder: str = ".") -> str:
-    path = "%s:%s" % (pathlib.Path(test.queue.program).resolve().parent, os.environ["PATH"])
-    done = subprocess.run(["timeout", "900", "bash", "-e", "-o", "pipefail", "-c", script], cwd=clone(test) / folder,
-                          env={**os.environ, "PATH": path}, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False)
-    need(done.returncode == 0 and "WARNING" not in done.stdout, (done.stdout + done.stderr)[-1500:])
-    return done.stdout
+    shown = manual.paste(test, script, folder)
+    need("WARNING" not in shown, shown[-1500:])
+    return shown
 
 
 def broker_on(test: Any, node: str) -> str:

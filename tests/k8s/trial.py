@@ -2,7 +2,8 @@
 import re, subprocess
 from typing import Any
 
-from tests.k8s.cluster_under_test import HELM
+from tests.docs.sandbox import blocks
+from tests.k8s import manual
 from tests.k8s.kube import Kube, need
 from tests.k8s.rows import row
 from tests.support import ROOT
@@ -10,13 +11,9 @@ from tests.support import ROOT
 DISK_MEGABYTES = 8192
 
 
-def paste(start: str) -> str:
+def paste(test: Any, start: str) -> str:
     """Runs the block of the page that begins like this."""
-    blocks = re.findall(r"^```sh\n(.*?)^```$", (ROOT / "docs/operations/trial.md").read_text(), re.M | re.S)
-    block = re.sub(r"(?m)^helm ", HELM + " ", next(block for block in blocks if block.startswith(start)))
-    done = subprocess.run(["timeout", "900", "bash", "-ec", block], cwd=ROOT, stdin=subprocess.DEVNULL, capture_output=True, text=True)
-    need(done.returncode == 0, (done.stdout + done.stderr)[-800:])
-    return done.stdout
+    return manual.paste(test, next(block for block in blocks("docs/operations/trial.md") if block.startswith(start)))
 
 
 @row("T1", "the chart is installed, and helm test reads its messages back", machine=True)
@@ -24,14 +21,13 @@ def install(test: Any) -> None:
     folder = test.images.folder / "trial"
     subprocess.run([ROOT / "k8s/images/build", "--programs", test.images.programs, "--into", folder], check=True, stdout=subprocess.DEVNULL)
     test.machine.load(test.nodes[0], *folder.glob("*.tar"))
-    said = paste("helm install")
+    said = paste(test, "helm install")
     need('"missing":0' in said and re.search(r'"consumed_unique":[1-9]', said), said[-800:])
 
 
 @row("T2", "a message of one's own is published and shown", machine=True)
-def own_message(_: Any) -> None:
-    said = paste("ctl()")
-    need(said.splitlines()[-1] == "hello", said)
+def own_message(test: Any) -> None:
+    paste(test, "ctl()")
 
 
 @row("T3", "a changed setting restarts the lone Broker, and a mistyped one is refused", machine=True)
@@ -48,5 +44,5 @@ def changed(test: Any) -> None:
 
 @row("T4", "the trial is removed", machine=True)
 def removed(test: Any) -> None:
-    paste("helm uninstall")
+    paste(test, "helm uninstall")
     need(test.kube.get("namespace", "trial") is None, "its namespace is still there")

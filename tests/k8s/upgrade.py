@@ -1,9 +1,9 @@
 """From the last release to this tree and back, by the commands of the manual, with a backlog and a ledger throughout."""
-import re, shlex, subprocess
+import re
 from typing import Any
 
+from tests.k8s import manual
 from tests.k8s.base import SMALL, consume
-from tests.k8s.cluster_under_test import HELM
 from tests.k8s.images import NEWER
 from tests.k8s.incidents import apply_definitions, backlog_on, chart_of
 from tests.k8s.kube import at, need, until
@@ -16,13 +16,11 @@ LAST_RELEASE, LAST = "e4d89bc6", "rustqueue:last"
 
 
 def paste(test: Any, heading: str) -> None:
-    """Runs the first block under a heading of the manual, with this test's namespace, images and programs."""
+    """Runs the first block under a heading of the manual, with this test's namespace and images."""
     page = (ROOT / "docs/operations/kubernetes.md").read_text().partition("# %s\n" % heading)[2]
     block = re.findall(r"^```sh\n(.*?)^```$", page, re.M | re.S)[0].replace("-n prod", "-n " + test.kube.namespace)
     block = re.sub(r"REGISTRY/rustqueue:\S+", NEWER + " --set operator.image.tag=newer", block).replace("REVISION", "1")
-    block = block.replace("helm ", HELM + " ").replace("rustqueuectl ", shlex.quote(test.queue.program) + " ")
-    done = subprocess.run(["timeout", "900", "bash", "-ec", block], cwd=ROOT, stdin=subprocess.DEVNULL, capture_output=True, text=True)
-    need(done.returncode == 0, (done.stdout + done.stderr)[-800:])
+    manual.paste(test, block)
 
 
 def runs(test: Any, image: str, brokers: int = 3) -> None:

@@ -11,7 +11,8 @@ from tests.support.report import Report
 
 ALL = ""
 KUBERNETES, RUNBOOK, SECURITY = "docs/operations/kubernetes.md", "docs/operations/runbook.md", "docs/security.md"
-# The tests that find their blocks in another way. Those of tests/k8s and tests/install use a pipe, and their own namespace and images.
+# The tests that find their blocks in another way. Those of tests/k8s have no registry, so they use their own images. base.py, secure.py,
+# swap.py and tests/install use a pipe. base.py, secure.py and upgrade.py use their own namespace, because they can run on any cluster.
 PASTED = {
     "tests/docs/tutorial_test.py": {"docs/tutorial.md": [ALL]},
     "tests/docs/manual_test.py": {"docs/reference/http-api.md": [ALL]},
