@@ -151,7 +151,10 @@ namespace rq::sim::drills {
   X(ProxyScene, a_hang_in_a_large_commit_has_a_deadline) \
   X(SecuredScene, plain_clients_hide_no_outage_of_tls) \
   X(BrokerScene, a_publish_worker_returns_after_a_slow_commit) \
-  X(BrokerScene, connections_are_accepted_once_there_are_descriptors)
+  X(BrokerScene, connections_are_accepted_once_there_are_descriptors) \
+  X(ProxyScene, a_grant_lasts_exactly_its_time_for_every_client) \
+  X(ProxyScene, a_cancel_is_unresolved_for_as_long_as_its_broker_is_away) \
+  X(BrokerScene, discovery_offers_each_replaced_token_for_five_minutes)
 // clang-format on
 
 #define RQ_DECLARE_DRILL(Stage, name) void name(Stage& s);

@@ -46,6 +46,7 @@ class User {
   void watch_briefly();
   void add_letters(const std::string& channel);
   void redrive();
+  void redrive_channel(const std::string& name);
   void rewind();
   void rewind_to(const std::string& name, std::int64_t since_ms, bool must_fit);
 

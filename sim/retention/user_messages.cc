@@ -107,8 +107,13 @@ void User::add_letters(const std::string& channel) {
   h_.http("POST", "/mpub?topic=t." + channel + ".DLQ", lines);
 }
 
+// After an outage, people redrive one Channel after another, and often rewind one for what it has missed.
 void User::redrive() {
-  const std::string name = any_channel();
+  for (std::uint64_t left = one_to(3); left > 0 && well(); --left) redrive_channel(any_channel());
+  if (well() && plan_.rewinds > 0 && random_.chance(512)) rewind();
+}
+
+void User::redrive_channel(const std::string& name) {
   if (name.empty()) return;
   std::deque<std::string>& letters = letters_[name];
   add_letters(name);

@@ -31,6 +31,7 @@ bool may_use_attempt(const Plan& plan, const Record& record, const Job& job, std
   const Span widest{first == earlier.begin() ? record.began : std::prev(first)->began, next.began};
   const bool missed = touches(record.unreachable, widest);
   if (touches(record.disturbed[job.broker], widest)) return true;
+  if (plan.lease_s > 0 && widest.to - widest.from >= plan.lease_s * kSecond) return true;
   if (seen && earlier.back().end == End::failed) return true;
   if (!missed && (!seen || earlier.back().end == End::done)) return false;
   const Span held = missed ? widest : Span{first->began, next.began};

@@ -4,7 +4,8 @@
 //  K2 Beside one bad job in fifty, healthy jobs keep nine tenths of the rate that they have when the bad ones get a 500.
 //     With --hold 0, they also keep it behind a row.
 //  K3 Beside more bad jobs, healthy jobs go on.
-//  K4 A job uses an attempt only if it failed, was held for --hold, met a stop or a Broker's fault, or kept being refused itself.
+//  K4 A job uses an attempt only if it failed, was held for --hold, met a stop or a Broker's fault, kept being refused itself,
+//     or outlasted the Broker's limit on a delivery.
 //  K5 There are at most --parallel runs at once, and a worker without a free place asks for no message.
 //  K6 `doctor` and the Console find no fault in a worker that makes progress.
 //  K7 A rejected job runs once, and becomes a dead letter with that cause.

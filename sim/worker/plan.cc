@@ -1,6 +1,7 @@
 #include "sim/worker/plan.h"
 
 #include <algorithm>
+#include <array>
 
 #include "sim/kit/plan_draws.h"
 
@@ -55,6 +56,17 @@ Plan with_pace(Plan plan, const PlanDraws& draws) {
   return plan;
 }
 
+// Every job outlasts the Broker's limit on a delivery, and some of them then fail.
+Plan with_short_lease(Plan plan, const PlanDraws& draws) {
+  plan.twin = plan.bad = 0;
+  plan.command = draws.maybe("command", 2, 1, 1);
+  plan.lease_s = draws.one_of("lease_s", {3, 7});
+  plan.job_ms = 8'000;
+  plan.jobs = draws.one_of("lease_jobs", {1, 2, 4}) * plan.parallel;
+  plan.flaky = 300;
+  return plan;
+}
+
 }  // namespace
 
 ctl::Rate Plan::worker_rate() const {
@@ -82,6 +94,7 @@ std::span<const Plan::Key> Plan::keys() {
       {"gap_ms", &Plan::gap_ms},
       {"streams", &Plan::streams},
       {"head_bytes", &Plan::head_bytes},
+      {"lease_s", &Plan::lease_s},
       {"bad", &Plan::bad},
       {"bad_every", &Plan::bad_every},
       {"burst", &Plan::burst},
@@ -119,8 +132,9 @@ Plan Plan::draw(const Random& random) {
   plan.burst = draws.one_of("burst", {1, 1, 2, 6});
   plan.slow_refusals = draws.maybe("slow_refusals", 3, 1, 1);
   plan.retry_after_s = draws.one_of("retry_after_s", {0, 0, 0, 2, 120});
-  const std::int64_t theme = draws.one_of("theme", {1, 2, 3, 0, 0, 0, 0, 0, 0, 0});
-  if (theme > 0) return (theme == 1 ? with_row : theme == 2 ? with_long_outage : with_pace)(plan, draws);
+  const std::int64_t theme = draws.one_of("theme", {1, 2, 3, 4, 0, 0, 0, 0, 0, 0});
+  constexpr std::array kThemes{with_row, with_long_outage, with_pace, with_short_lease};
+  if (theme > 0) return kThemes[static_cast<std::size_t>(theme - 1)](plan, draws);
   if (plan.twin > 0) {
     plan.hold_s = plan.bad_kind() == Bad::dies ? 300 : draws.one_of("twin_hold_s", {0, 300, 300, 300});
     plan.jobs = 800;

@@ -28,6 +28,7 @@ struct Plan : WrittenPlan<Plan> {
   std::int64_t streams = 0, head_bytes = 0;          // A streaming function sends its 200 before the work.
 
   // Troubles of single jobs.
+  std::int64_t lease_s = 0;  // The Brokers take a message back after so long, however it is touched; 0: their default.
   std::int64_t bad = 0, bad_every = 50, burst = 1;  // One job in `bad_every` is bad, and `burst` of them come in a row.
   std::int64_t row = 0, row_at = 0;                 // Instead, only so many are bad, from this job on.
   std::int64_t slow_refusals = 0, retry_after_s = 0;
@@ -52,7 +53,7 @@ struct Plan : WrittenPlan<Plan> {
   std::int64_t timeout_ns() const { return 2 * job_ns() + 6 * kSecond; }
   ctl::Rate worker_rate() const;
   bool calm_but_for_outage() const {
-    return flaky + rate + capacity + restart_ms + fault_ms + admin_ms + stop_ms + secret_ms == 0;
+    return lease_s + flaky + rate + capacity + restart_ms + fault_ms + admin_ms + stop_ms + secret_ms == 0;
   }
   bool undisturbed() const { return calm_but_for_outage() && outage_s == 0; }
 };

@@ -105,6 +105,8 @@ void Scene::set_up() {
     config.limits.connection_delivery_inflight_bytes = 100 << 20;
     config.limits.max_rdy_count = static_cast<std::uint64_t>(plan_.rdy_max);
     config.queue.unsynced_finishes = static_cast<std::uint64_t>(plan_.unsynced_finishes);
+    if (plan_.lease_s > 0)
+      config.queue.message_timeout_ms = config.queue.max_message_timeout_ms = static_cast<std::uint64_t>(plan_.lease_s) * 1'000;
     config.security.admin_token_file = "token";  // Without one, a Broker shows no bodies.
     SimDisk& disk = world.make_disk(name);
     disk.put("token", "admin");
