@@ -11,7 +11,7 @@ LINE = re.compile(r"^ +(\d+) seeds +[\d.]+ % (.+)$", re.M)
 EXCEPTIONS = "sim/table/unreached.toml"
 # The code that decides what is stored, kept and recovered.
 GUARDS_DATA = ("core/storage/**/*", "core/queue/jobs/compaction*", "core/queue/jobs/dead_letters*", "core/queue/jobs/cancels*",
-               "core/queue/channel/checkpoint*", "core/queue/topic/channel_lane*", "core/queue/topic/fetch*",
+               "core/queue/channel/checkpoint_encoder*", "core/queue/topic/channel_lane*", "core/queue/topic/fetch*",
                "core/queue/topic/early_rotation*")
 SHARE_MIN = 0.01
 

@@ -3,7 +3,7 @@
 //
 //  I1 What was paused or unpaused stays so once that was answered. Where an answer was lost nothing is said.
 //  I2 A Channel or Topic that was removed starts anew; while that is under way, and for ever if its answer was lost, nothing is
-//  said.
+//     said.
 #pragma once
 
 #include <boost/json/fwd.hpp>

@@ -9,9 +9,12 @@
 namespace rq::sim::cluster {
 namespace {
 
+constexpr std::int64_t kBackoffNsMax = 8 * kSecond;  // for which the manual lets a proxy avoid a Broker after a failure
 constexpr const char* kConsumersConnection = "a connection of a consumer";
 
 std::string connection_of(std::string_view proxy) { return fmt::format("a connection of {}", proxy); }
+
+std::string backoff_of(std::string_view proxy) { return fmt::format("a backoff of {}", proxy); }
 
 // The numbers of so many programs.
 std::vector<std::uint64_t> numbers_below(std::int64_t count) {
@@ -46,6 +49,7 @@ void Availability::on_reset(std::string_view one, std::string_view other, Instan
     if (end.starts_with("consumer")) faults.add(kConsumersConnection, now, noticed_by);
     if (end.starts_with("auth")) faults.add("auth", now, noticed_by);
     if (end.starts_with("proxy") && !peer.starts_with("discovery")) faults.add(connection_of(end), now, noticed_by);
+    if (end.starts_with("proxy") && peer.starts_with("broker")) faults.add(backoff_of(end), now, noticed_by + kBackoffNsMax);
   }
 }
 
@@ -168,7 +172,11 @@ bool Availability::met_a_limit(const Publish& publish, Instant now) const {
            now - publish.sent_at >= 2 * plan_.heartbeat_ms * kMillisecond;
   const bool throttled = plan_.kodo > 0 || publish.error.find("E_THROTTLED") != std::string_view::npos;
   return for_any(plan_.proxies, [&](std::uint64_t proxy) {
-    return publish.proxy.value_or(proxy) == proxy && may_exceed_a_budget(proxy, publish.sent_at, now, throttled);
+    // A troubled Broker has rejected it, and the way to the other one has just had a reset.
+    const bool has_no_retry =
+        faults.troubled(backoff_of(proxy_name(proxy)), publish.sent_at, now) && any_fault_behind(proxy, publish.sent_at, now);
+    return publish.proxy.value_or(proxy) == proxy &&
+           (has_no_retry || may_exceed_a_budget(proxy, publish.sent_at, now, throttled));
   });
 }
 

@@ -126,6 +126,8 @@ def outside(name):
             continue        # Pods are configured by the programs' own option parsing
         elif top[0] == "sim" and path in ("services/program/topics_file.h", "services/program/users_file.h"):
             continue        # It turns text into values, and simulated Brokers read the same TOML as real ones.
+        elif name == "sim/worker/command_line.cc" and path == "services/rustqueuectl/completion.h":
+            continue        # It only lists the flags, which the seeds must draw.
         elif top[0] == "sim" and (to[:2] == ["io", "real"] or to[0] == "services"):
             yield at + ": the simulator never sees the real world"
         elif name.startswith("sim/kit/") and (to[0] == "core" and to[1] not in KIT or to[0] == "ledger" or to[0] == "sim" and to[1] != "kit"):
