@@ -108,9 +108,9 @@ TEST_F(SecretWaits, ACertificateWithoutTheNamesFailsTheStatus) {
 
 TEST_F(Waits, TheStatusFailsForABrokerThatStaysSilentOutsideARollout) {
   later(1, phase("Preflight", "rustqueue-1 is not responding") + R"(,"conditions":[{"type":"Stalled","status":"True"}])");
-  const Result status = run("rollout status --timeout 15m");
+  const Result status = run("rollout status --timeout 20m");
   EXPECT_NE(status.err.find("manual action is needed"), std::string::npos) << status.err;
-  EXPECT_GE(world.now().ns, 600 * kSecond) << "a Node may take minutes to come";
+  EXPECT_GE(world.now().ns, 900 * kSecond) << "A Node gets rollout.timeoutSeconds to come.";
 }
 
 TEST_F(Waits, AFailedRolloutIsAFailure) {

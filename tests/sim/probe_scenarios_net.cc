@@ -186,8 +186,10 @@ void publishing_to_a_full_disk() {
   ASSERT_TRUE(message);
   h.disk().fill_up();
   consumer.fin(message->id);
-  ASSERT_TRUE(h.run_until([&] { return h.broker().engine().metrics().finished_messages == 1; }, 10'000));
-  h.run_for(1'000);  // The FIN is counted before it is written.
+  // The other program takes whatever the Broker frees, until the FIN has met the full volume.
+  const std::uint64_t refused = h.world().counts().full;
+  ASSERT_TRUE(h.run_until([&] { return h.disk().fill_up(), h.world().counts().full > refused; }, 10'000));
+  h.run_for(1'000);
   h.disk().make_room();
   h.disk().capacity = plenty;
   ASSERT_TRUE(h.run_until([&] { return !h.broker().disk_pressure(); }, 10'000));

@@ -2,6 +2,7 @@
 #include "tests/support/every_call.h"
 
 #include <memory>
+#include <sstream>
 
 #include "core/storage/format/new_data.h"
 #include "core/storage/format/outbox.h"
@@ -196,7 +197,10 @@ class Salvaging : public OnMachine {
   void start() { process_ = &start_salvage(machine_); }
   bool ended() { return run().done(); }
   std::string report() {
-    hid_a_topic_ = run().ok() && run().report().find(": left alone") != std::string::npos;
+    // The final verification reads every other file again, but no sealed segment.
+    std::istringstream lines(run().report());
+    for (std::string line; std::getline(lines, line);)
+      hid_a_topic_ |= run().ok() && line.find("/segments") != line.npos && line.ends_with(": left alone");
     return run().report();
   }
   // A read that fails is tried again in smaller pieces, or by the next look at the Topic.

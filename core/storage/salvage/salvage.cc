@@ -237,7 +237,7 @@ Progress Salvage::take_topic() {
   if (progress == Progress::wait) return progress;
   if (progress == Progress::refuse || topic_->clean() || ++looks_ > kLooksMax) {
     for (const Fault& complaint : topic_->complaints()) line(complaint.file, complaint.what);
-    left_alone_ = left_alone_ || progress == Progress::refuse;
+    left_alone_ = left_alone_ || (progress == Progress::refuse && !topic_->complaints().empty());
     looks_ = 0;
     ++topic_at_;
     return next_topic();
