@@ -13,11 +13,13 @@ BROKER_ROUTES = (*NSQ_ROUTES, "/stats?format=json", "/v1/stats", "/v1/drain", "/
 
 
 def help_words(program, *command):
-    """The flags, variables and subcommands that --help shows, down through the subcommands."""
+    """The flags, variables and subcommands that the help shows, down through the subcommands."""
     text = output(program, *command, "--help")
+    if "--help-all" in text:
+        text = output(program, *command, "--help-all")
     names = [name for option in re.findall(r"^  (-[\w-]+(?:, ?-[\w-]+)*)", text, re.M) for name in re.split(", ?", option)]
     words = {(*command, word) for word in names + re.findall(r"(?:Env:|\(default: (?=RUSTQUEUE_))(\w+)", text)}
-    listed = re.findall(r"^  ([a-z][a-z-]*) ", "".join(re.findall(r"^[A-Z].*ommands.*:\n((?:  .*\n)*)", text, re.M)), re.M)
+    listed = re.findall(r"^  ([a-z][a-z-]*) ", "".join(re.findall(r"^(?!Examples|Options|Positionals)[A-Z].*:\n((?:  .*\n)*)", text, re.M)), re.M)
     return words.union(*(help_words(program, *command, name) for name in listed if len(command) < 2))
 
 
