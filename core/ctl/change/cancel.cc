@@ -18,7 +18,7 @@ namespace {
 
 using wire::CancelResult;
 
-std::string detail_of(const wire::Fate& fate) {
+std::string remark_on(const wire::Fate& fate) {
   if (fate.state == "in_flight") return "a consumer has it, and its work goes on";
   if (!fate.letter_id.empty()) return "it stays as the letter " + fate.letter_id;
   if (!fate.redriven_id.empty()) return "it goes on as the message " + fate.redriven_id;
@@ -29,7 +29,7 @@ Table table_of(std::span<const CancelResult> results, Format format) {
   Table table(format, {{"ID"}, {"RESULT"}, {"CHANNEL"}, {"STATE BEFORE"}, {"DETAIL"}});
   for (const CancelResult& each : results) {
     if (each.channels.empty()) table.add({each.id, each.result, "", "", each.detail});
-    for (const wire::Fate& fate : each.channels) table.add({each.id, each.result, fate.channel, fate.state, detail_of(fate)});
+    for (const wire::Fate& fate : each.channels) table.add({each.id, each.result, fate.channel, fate.state, remark_on(fate)});
   }
   return table;
 }
