@@ -1,13 +1,14 @@
 """Bare Debian systems in chroots. The caller must be root in a mount namespace of its own."""
-import fcntl, os, pathlib, re, shutil, subprocess, sys
+import fcntl, os, pathlib, re, shlex, shutil, subprocess, sys
 
+from tests.docs import sandbox
 from tests.support import ROOT
 from tests.support.report import Report
 from tests.support.waiting import need
 
 BASES = ROOT / "build" / "install"
 PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
-SECONDS = 3600
+SECONDS, OFFLINE_SECONDS = 3600, 120
 TRUSTED = "/etc/host-certificates.crt"     # npm, pip and conda trust what this machine trusts, such as the certificate of a mirror
 
 
@@ -89,8 +90,17 @@ class Chroot:
     def close(self):
         run(["umount", "--recursive", "--lazy", self.memory])
 
-    def paste(self, block, folder="/", offline=False, **variables):
-        """Runs a block of the manual whole. Offline, it has only a loopback interface of its own."""
-        environment = self.environment(offline) | variables
-        apart = ["unshare", "--net", "--pid", "--fork", "--kill-child", "sh", "-c", 'ip link set lo up && exec timeout 120 "$@"', "-"] if offline else []
-        return run([*apart, "chroot", self.root, "bash", "-e", "-o", "pipefail", "-c", "cd %s\n%s" % (folder, block)], env=environment)
+    def shell(self, commands, folder):
+        return ["chroot", str(self.root), "bash", "-e", "-o", "pipefail", "-c", "cd %s\n%s" % (folder, commands)]
+
+    def paste(self, commands, folder="/"):
+        """Runs a test's own commands with a pipe, and returns their output."""
+        return run(self.shell(commands, folder), env=self.environment())
+
+    def screen(self, block, folder="/", offline=False, **variables):
+        """Pastes a block of the manual into a terminal, as sandbox.screen does. Offline, it has only a loopback interface of its own."""
+        apart = ["unshare", "--net", "--pid", "--fork", "--kill-child", "sh", "-c", 'ip link set lo up && exec "$@"', "-"] if offline else []
+        # A failure prints the script, so the variables are in a file. The URL of a proxy may have a password.
+        (self.memory / "environment").write_text("\0".join(map("=".join, (self.environment(offline) | variables).items())))
+        script = 'mapfile -d "" variables <environment\nexec env -i "${variables[@]}" ' + shlex.join(apart + self.shell(block, folder))
+        return sandbox.screen(script, self.memory, OFFLINE_SECONDS if offline else SECONDS)

@@ -57,15 +57,14 @@ def use(system, programs, folder, user="root"):
     inside = "chroot --userspec=%s %s %s/" % (user, system.root, programs)
     survives_sigkill(inside + "rustqueued", folder / "work")
     finds_its_page(inside + "rustqueue-console")
-    printed = system.paste(BLOCKS["First run"], offline=True)
-    need("hello" in printed.splitlines(), "the first run prints no message: " + printed[-1000:])
+    system.screen(BLOCKS["First run"], offline=True)
 
 
 def archive(suite):
     def install(assets, folder):
         with contextlib.closing(chroot.Chroot(suite, folder)) as system:
             system.share(assets)
-            system.paste(BLOCKS["Archive"], assets, offline=True)
+            system.screen(BLOCKS["Archive"], assets, offline=True)
             use(system, "/opt/rustqueue/bin", folder)
     return install
 
@@ -73,7 +72,7 @@ def archive(suite):
 def debian_package(assets, folder):
     with contextlib.closing(chroot.Chroot("bookworm", folder)) as system:
         system.share(assets)
-        system.paste(BLOCKS["Debian package"], assets)
+        system.screen(BLOCKS["Debian package"], assets)
         unit = (system.root / "lib/systemd/system/rustqueued.service").read_text()
         need("ExecStart=/usr/bin/rustqueued --config /etc/rustqueue/rustqueue.toml" in unit and "User=rustqueue" in unit, unit)
         need(system.paste("stat -c '%U %a' /var/lib/rustqueue").split() == ["rustqueue", "700"], "the data directory is not the Broker's alone")
@@ -89,7 +88,7 @@ def source(_, folder):
         cache.mkdir(exist_ok=True)
         system.share(cache)
         ccache = {name: value for name, value in os.environ.items() if name.startswith("CCACHE_")} | {"CCACHE_BASEDIR": "/src"}
-        system.paste(BLOCKS["From source"], "/src", CMAKE_BUILD_PARALLEL_LEVEL=str(os.cpu_count()), **ccache)
+        system.screen(BLOCKS["From source"], "/src", CMAKE_BUILD_PARALLEL_LEVEL=str(os.cpu_count()), **ccache)
         system.paste("rm -r /src")
         use(system, "/usr/local/bin", folder)
 

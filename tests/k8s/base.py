@@ -1,6 +1,7 @@
 """One Broker, from `helm install` to `helm uninstall`."""
-import json, pathlib, re, shlex, subprocess, tempfile
+import json, pathlib, shlex
 
+from tests.k8s import manual
 from tests.k8s.cluster_under_test import HELM_4
 from tests.k8s.images import NEWER, RENAMED
 from tests.k8s.kube import Failed, at, need, until
@@ -92,13 +93,10 @@ def console_token(test):
 
 @row("A6b", "the runbook's commands verify and salvage the Broker's volume")
 def repaired(test):
-    page = (RELEASED.parents[2] / "docs/operations/runbook.md").read_text().partition("### A Broker's Pod refuses")[2]
-    begin, end = re.findall(r"^```sh\n(.*?)^```$", page, re.M | re.S)[:2]
-    begin = begin.replace("=prod", "=" + test.kube.namespace).replace("kubectl", shlex.join(["kubectl", *test.kube.flags()]))
-    with tempfile.TemporaryDirectory() as folder:
-        done = subprocess.run(["timeout", "400", "bash", "-eo", "pipefail", "-c", begin + "on_volume salvage\n" + end], cwd=folder,
-                              stdin=subprocess.DEVNULL, capture_output=True, text=True)
-    need(done.returncode == 0 and "topic greetings" in done.stdout and "ok: 0 repairs" in done.stdout, (done.stdout + done.stderr)[-800:])
+    begin, end = (manual.block("docs/operations/runbook.md", words) for words in ("on_volume verify", "k delete pod $POD"))
+    context = 'kubectl() { command %s "$@"; }\n' % shlex.join(["kubectl", *test.kube.flags()])
+    shown = manual.paste(test, context + begin.replace("NAMESPACE=prod", "NAMESPACE=" + test.kube.namespace) + "on_volume salvage\n" + end)
+    need("topic greetings" in shown and "ok: 0 repairs" in shown, shown[-800:])
     until("the Broker is back", lambda: test.queue.broker_ready("rustqueue-0"), 120)
     test.queue.settled(1)
 

@@ -8,19 +8,15 @@ from tests.k8s.base import consume
 from tests.k8s.images import ARCHIVE, run
 from tests.k8s.incidents import backlog_on
 from tests.k8s.kube import at, need, until
-from tests.k8s.manual import clone
+from tests.k8s.manual import block, clone
 from tests.k8s.multi import BROKERS, ELIGIBLE
 from tests.k8s.pods import Ledger
 from tests.k8s.rows import row
 from tests.k8s.secure import ctl
 from tests.support import ROOT
 
-NODES, NAMESPACE = "worker-1 worker-2 worker-3 worker-4", "prod"
+NODES = "worker-1 worker-2 worker-3 worker-4"
 GUIDE, SECURITY = "docs/operations/kubernetes.md", "docs/security.md"
-
-
-def block(page: str, words: str) -> str:
-    return str(next(text for text in blocks(page) if words in text))
 
 
 def paste(test: Any, script: str, folder: str = ".") -> str:

@@ -6,7 +6,12 @@ from tests.docs import sandbox
 from tests.k8s.cluster_under_test import HELM
 from tests.support import ROOT
 
-SECONDS = 900
+SECONDS, NAMESPACE = 900, "prod"
+
+
+def block(page: str, words: str) -> str:
+    """The first command block of the page that has these words."""
+    return str(next(text for text in sandbox.blocks(page) if words in text))
 
 
 def clone(test: Any) -> pathlib.Path:

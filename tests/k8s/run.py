@@ -17,7 +17,7 @@ One line a row; logs and objects of what failed are kept; a last line `N passed,
 import argparse, contextlib, os, pathlib, shutil, subprocess, sys, time
 
 from tests.compat import build
-from tests.k8s import base, declared, external, incidents, kodo, leaving, levels, lost, multi, secure, trial, upgrade, users  # noqa: F401  They hold the rows.
+from tests.k8s import base, declared, external, incidents, kodo, leaving, levels, lost, manual, multi, secure, trial, upgrade, users  # noqa: F401  They hold the rows.
 from tests.k8s.cluster_under_test import Queue
 from tests.k8s.images import OLDER, OLDER_RELEASE, Images
 from tests.k8s.kube import Kube, until
@@ -28,6 +28,7 @@ from tests.support import ROOT
 from tests.support.report import Report
 
 WITH_POLICIES = ("kodo", "secure", "external")
+AS_PRINTED = ("lost", "secure", "upgrade", "levels")  # They paste blocks that name the manual's namespace.
 
 
 class Test:
@@ -122,7 +123,7 @@ def main():
         print("skipped: %s\n%s" % (refused(), Report(skipped=1)))
         return
     machine = None if line.context else Machine(nodes, policies=line.which in WITH_POLICIES)
-    name = lost.NAMESPACE if line.which == "lost" and machine else "acceptance-%d" % (time.time() % 1e6)
+    name = manual.NAMESPACE if line.which in AS_PRINTED and machine else "acceptance-%d" % (time.time() % 1e6)
     kube = Kube(line.context, name)
     if line.context:
         check_context(kube, 1 if line.which in ("base", "multi") else len(nodes))

@@ -1,6 +1,7 @@
 """queue.requireCredentials on Nodes that enforce NetworkPolicies: what is open without it, and that nothing is with it. Each row needs those before it."""
 import json, re, subprocess
 
+from tests.k8s import manual
 from tests.k8s.base import SMALL
 from tests.k8s.cluster_under_test import HELM_4
 from tests.k8s.images import NEWER
@@ -11,7 +12,6 @@ from tests.k8s.pods import Ledger, pod
 from tests.k8s.policies import CONTROL_PLANE
 from tests.k8s.rows import row
 from tests.k8s.strangers import BODY, CHANNEL, FEED, TOPIC, Stranger
-from tests.support import ROOT
 
 SECRET, PASSWORD = "the-clients-secret", "the-auth-servers-password"
 GRANT = json.dumps({"ttl": 3600, "identity": "member", "identity_url": "http://auth/member?key=" + PASSWORD,
@@ -133,16 +133,16 @@ def open_without(test):
 
 @row("S3", "the command of the security page switches it on, unless the CRD would drop the field", machine=True)
 def switched_on(test):
-    page = (ROOT / "docs" / "security.md").read_text().replace("\\\n", "")
-    command = re.search(r"^helm upgrade rustqueue helm/rustqueue -n prod (.*requireCredentials=true.*require-verify)", page, re.M)[1].split()
     field = "/spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/requireCredentials"
     test.kube.run("patch", "crd", "rustqueues.rustqueue.io", "--type", "json", "-p", json.dumps([{"op": "remove", "path": field}]))
     said = test.queue.refusal("upgrade", {"queue": {"requireCredentials": True}})
     test.kube.run("apply", "--server-side", "--force-conflicts", "-f", str(test.chart / "crds"))
     need("requires the CRDs of this chart" in said, said)
-    notes = test.queue.run_helm("upgrade", "rustqueue", str(test.chart), *command, *["--wait"] * HELM_4)
-    need(not HELM_4 or test.queue.condition("Ready").get("status") == "True", "Helm 4 did not wait for the rollout")
+    notes = manual.paste(test, manual.block("docs/security.md", "require-verify"))
     need("WARNING" not in notes, notes)
+    if HELM_4:
+        test.queue.helm("upgrade", {}, "--wait")
+        need(test.queue.condition("Ready").get("status") == "True", "Helm 4 did not wait for the rollout")
     test.queue.settled(3)
 
 

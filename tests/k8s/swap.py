@@ -2,12 +2,11 @@
 
     python3 -m tests.k8s.swap [--programs build/release/bin]      on a cluster of one Node that it starts on this machine
 """
-import argparse, json, os, pathlib, re, shutil, subprocess, sys
+import argparse, json, pathlib, re, shlex, shutil, sys
 from datetime import datetime
 
 from tests.compat import build
-from tests.docs.sandbox import blocks
-from tests.k8s.cluster_under_test import HELM
+from tests.k8s import manual
 from tests.k8s.images import ARCHIVE, run
 from tests.k8s.kube import Kube, at, need, ready, until
 from tests.k8s.machine import Machine
@@ -24,10 +23,7 @@ FIRST, SECOND = "shop-nsqd-1", "shop-nsqd-0"  # in the order of a rollout; the f
 
 
 def paste(test, commands):
-    variables = {"RELEASE": "shop", "CHART": str(CHART), "NSQD": "shop-nsqd"}
-    done = subprocess.run(["timeout", "600", "bash", "-c", 'helm() { command %s "$@"; }\n%s' % (HELM, commands)], cwd=test.folder,
-                          env=os.environ | variables, stdin=subprocess.DEVNULL, capture_output=True, text=True)
-    need(done.returncode == 0, "status %d of\n%s\n%s" % (done.returncode, commands, done.stderr[-600:]))
+    manual.paste(test, "RELEASE=shop CHART=%s NSQD=shop-nsqd\n%s" % (shlex.quote(str(CHART)), commands))
 
 
 def all_run(test, image, revision=None):
@@ -63,8 +59,8 @@ def image_swapped(test):
         shell(test, "wget -qO- --post-data '' '%s/%s'" % (NSQD, target))
     publish(test, 0, MESSAGES)
 
-    (test.folder / "values.yaml").write_text(re.search(r"^```yaml\n(image:.*?)^```", (ROOT / PAGE).read_text(), re.M | re.S)[1])
-    paste(test, next(block for block in blocks(PAGE) if "helm upgrade" in block))
+    (manual.clone(test) / "values.yaml").write_text(re.search(r"^```yaml\n(image:.*?)^```", (ROOT / PAGE).read_text(), re.M | re.S)[1])
+    paste(test, manual.block(PAGE, "helm upgrade"))
     all_run(test, SWAPPED)
     need("rustqueue" in version(test), "the second image does not run the Broker")
     finished = next(line for line in test.kube.run("logs", "--timestamps", FIRST).splitlines() if "state=finished" in line)

@@ -16,9 +16,9 @@ LAST_RELEASE, LAST = "e4d89bc6", "rustqueue:last"
 
 
 def paste(test: Any, heading: str) -> None:
-    """Runs the first block under a heading of the manual, with this test's namespace and images."""
+    """Runs the first block under a heading of the manual, with this test's images."""
     page = (ROOT / "docs/operations/kubernetes.md").read_text().partition("# %s\n" % heading)[2]
-    block = re.findall(r"^```sh\n(.*?)^```$", page, re.M | re.S)[0].replace("-n prod", "-n " + test.kube.namespace)
+    block = re.findall(r"^```sh\n(.*?)^```$", page, re.M | re.S)[0]
     block = re.sub(r"REGISTRY/rustqueue:\S+", NEWER + " --set operator.image.tag=newer", block).replace("REVISION", "1")
     manual.paste(test, block)
 

@@ -11,8 +11,7 @@ from tests.support.report import Report
 
 ALL = ""
 KUBERNETES, RUNBOOK, SECURITY = "docs/operations/kubernetes.md", "docs/operations/runbook.md", "docs/security.md"
-# The tests that find their blocks in another way. Those of tests/k8s have no registry, so they use their own images. base.py, secure.py,
-# swap.py and tests/install use a pipe. base.py, secure.py and upgrade.py use their own namespace, because they can run on any cluster.
+# The tests that find their blocks in another way. Those of tests/k8s have no registry, so they use their own images.
 PASTED = {
     "tests/docs/tutorial_test.py": {"docs/tutorial.md": [ALL]},
     "tests/docs/manual_test.py": {"docs/reference/http-api.md": [ALL]},
