@@ -21,7 +21,7 @@ struct Progress {
   };
   State state = State::going;
   std::string text;                         // one line
-  std::int64_t patience_ns = 30 * kSecond;  // So long `stuck` is taken for a failure.
+  std::int64_t patience_ns = 30 * kSecond;  // After this time, `stuck` counts as a failure.
 };
 
 // Of `action` with `argument`. What the operator wrote before it saw `generation` of the object does not count.
