@@ -1,6 +1,7 @@
 #include "core/ctl/worker/retries.h"
 
 #include <algorithm>
+#include <tuple>
 
 #include "core/base/check.h"
 
@@ -18,9 +19,7 @@ void Retries::post_new(Number number, std::uint64_t bytes, bool singled_out_befo
 std::optional<Retries::Number> Retries::post_again(Instant now) {
   if (now < post_at(now)) return std::nullopt;
   const auto first = std::ranges::min_element(entries_, {}, [&](const auto& each) {
-    const Instant due = due_at(each.second);
-    const bool urgent = due <= now && (each.second.runs_alone() || now >= each.second.hold_until);
-    return std::pair(!urgent, due);
+    return std::tuple(!is_urgent(each.second, now), due_at(each.second), each.second.sent_at);
   });
   Entry& entry = first->second;
   in_a_row_ = in_a_row_ % kInARowMax + 1;
@@ -140,6 +139,13 @@ Instant Retries::due_at(const Entry& entry) const {
   Instant retry_at = entry.not_before > entry.retry_at && percent_full() < 50 ? entry.not_before : entry.retry_at;
   if (entry.crashes() && !entry.has_turn) retry_at = std::max(retry_at, others_turn_until_);
   return std::min(waits ? Instant::never() : retry_at, std::max(entry.hold_until, entry.not_before));
+}
+
+// A message that runs alone goes first, because it holds up all others. One that has broken alone loses that right until the
+// endpoint has answered since its last crash. Otherwise two such messages would pass the turn between them.
+bool Retries::is_urgent(const Entry& entry, Instant now) const {
+  const bool yields = entry.crashes() && answered_at_ < crashed_at_;
+  return due_at(entry) <= now && ((entry.runs_alone() && !yields) || now >= entry.hold_until);
 }
 
 // No request starts while a message runs alone, or waits for the open ones to end.

@@ -17,7 +17,8 @@
 //     that they are singled out as fast as others come. The last quarter is kept for probes that can be witnesses.
 //  I6 After a request has broken alone, all messages that did so wait until another one has had its turn, or for kOthersTurnNs if
 //     none comes. Otherwise they could keep the endpoint down between them, and no answer would ever single them out. A full list
-//     admits no other message, so they do not wait then.
+//     admits no other message, so they do not wait then. Of messages that become due together, the one that was posted longest
+//     ago goes first, because a healthy message can be among them.
 #pragma once
 
 #include <cstdint>
@@ -100,6 +101,7 @@ class Retries {
   void post(Entry& entry, Instant now);
   Entry remove(Number number);
   Instant due_at(const Entry& entry) const;
+  bool is_urgent(const Entry& entry, Instant now) const;
   bool clears_the_way(Instant now) const;
   bool rests(Instant now) const;
   Instant hand_back_at(const Entry& entry) const;
