@@ -6,6 +6,7 @@
 #include <list>
 #include <string>
 
+#include "core/io/turn.h"
 #include "sim/cluster/login.h"
 
 namespace rq::sim::cluster {

@@ -233,7 +233,9 @@ std::vector<Question> limited_redrive(const Command& command, const Holding& hol
 
 std::span<const std::uint64_t> ids_of(const Command& command, const Holding& holding) {
   if (!command.ids || holding.node_id == 0) return {};
-  return std::ranges::equal_range(*command.ids, holding.node_id, {}, &wire::node_of);
+  // std::ranges::equal_range returns a subrange, which clang 14 cannot compile with this standard library.
+  return {std::ranges::lower_bound(*command.ids, holding.node_id, {}, &wire::node_of),
+          std::ranges::upper_bound(*command.ids, holding.node_id, {}, &wire::node_of)};
 }
 
 std::optional<Question> count_request(const Command& command, std::int64_t since_ms, const Holding& holding) {
