@@ -12,7 +12,7 @@ from tests.k8s.pods import Ledger
 from tests.k8s.rows import row
 from tests.support import ROOT
 
-LAST_RELEASE, LAST = "e4d89bc6", "rustqueue:last"
+LAST_RELEASE, LAST = "0957df54", "rustqueue:last"
 
 
 def paste(test: Any, heading: str) -> None:
