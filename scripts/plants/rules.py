@@ -1,7 +1,7 @@
 """The rules of the simulations, as their own sources state them. `rules.py FILE` writes their table for rustqueue-sim.
 
 A rule is a comment line such as `//  V1 Once a Broker ...` with its indented continuation, or a drill, whose name is its sentence.
-`I1` is no rule, but an invariant of one file.
+`I1` is no rule, but an invariant of one file. The sentence of a timing rule begins with `(timing)`.
 """
 import dataclasses
 import json
@@ -19,6 +19,7 @@ class Rule:
     name: str
     sentence: str
     place: str
+    timing: bool
 
 
 def read(root: pathlib.Path = ROOT) -> list[Rule]:
@@ -29,7 +30,7 @@ def read(root: pathlib.Path = ROOT) -> list[Rule]:
         found += [(match, match[1].replace("_", " ").capitalize() + ".") for match in DRILL.finditer(text)]
         for match, sentence in found:
             line = text.count("\n", 0, match.start()) + 1
-            rules.append(Rule(match[1], sentence, f"{path.relative_to(root)}:{line}"))
+            rules.append(Rule(match[1], sentence, f"{path.relative_to(root)}:{line}", sentence.startswith("(timing) ")))
     return rules
 
 
@@ -45,7 +46,7 @@ def main() -> None:
         sys.exit("\n".join(repeated))
     rows = "".join(f"      {{{json.dumps(dataclasses.astuple(rule), ensure_ascii=False)[1:-1]}}},\n" for rule in rules)
     pathlib.Path(sys.argv[1]).write_text(
-        '#include "sim/table/rules.h"\n\nstd::span<const rq::sim::Rule> rq::sim::rules() {\n'
+        '#include "sim/kit/rules.h"\n\nstd::span<const rq::sim::Rule> rq::sim::rules() {\n'
         f"  static constexpr Rule kAll[] = {{\n{rows}  }};\n  return kAll;\n}}\n", encoding="utf-8")
 
 

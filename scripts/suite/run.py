@@ -24,6 +24,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
 COUNT = re.compile(r"^(\d+) passed, (\d+) failed(?:, (\d+) skipped)?$", re.M)
 FAILURE = re.compile(r"^ *FAIL|\[  FAILED  \]|Failure$|error:|^Error:|^E  ")
+TIMING = re.compile(r"^TIMING .*", re.M)  # a seed that has broken a timing rule, but no safety rule
 SLOTS = {Load.ALONE: 1, Load.WAITS: 3, Load.UNBLOCKS: 1, Load.COMPUTES: 1}
 NICENESS = {Load.ALONE: 0, Load.WAITS: 0, Load.UNBLOCKS: 5, Load.COMPUTES: 19}
 DISK_LOOK_SECONDS = 5
@@ -81,6 +82,7 @@ class Run:
         self.logs, self.record = logs, record
         self.total = Count()
         self.broken: list[str] = []
+        self.timing_reports: list[str] = []
         self.stopped = False
         self.cpu_seconds: dict[str, float] = collections.defaultdict(float)
         self.processes: set[subprocess.Popen[bytes]] = set()
@@ -127,9 +129,11 @@ class Run:
 
     def report(self, stage: Stage, count: Count, seconds: float) -> None:
         self.total += count
-        if self.record and not (count.failed or count.skipped or self.stopped):
-            self.record.add(stage.name, count.passed)
         log = self.log_of(stage).read_text(errors="replace")
+        timing_reports = TIMING.findall(log)
+        self.timing_reports += timing_reports
+        if self.record and not (count.failed or count.skipped or timing_reports or self.stopped):
+            self.record.add(stage.name, count.passed)
         reason = re.search(r"^skipped: (.*)", log, re.M)
         note = f"  {count.skipped} skipped: {reason[1] if reason else 'see the log'}" if count.skipped else ""
         took = f"{seconds:4.0f} s, {self.cpu_seconds[stage.name]:4.0f} s of CPU" + overrun(stage, self.cpu_seconds[stage.name])
@@ -251,6 +255,9 @@ def main() -> int:
     if acceptance and run.total.skipped:
         print("FAIL K8S_ACCEPTANCE=1 permits no skipped test")
         run.total += Count(failed=1)
+    if gate and run.timing_reports:
+        print("FAIL the gate permits no broken timing rule")
+        run.total += Count(failed=len(run.timing_reports))
     if kodo and not kodo_source:
         print("NOT RUN the replay of Kodo's own source: KODO_SOURCE_DIR is not set")
     if run.stopped and not run.total.failed:
@@ -261,7 +268,7 @@ def main() -> int:
         print(f"== {record.commit[:8]} " + (f"has yet to pass: {left}" if left else "has passed every stage of the gate"))
     print(f"== {sum(run.cpu_seconds.values()):.0f} s of CPU in these stages")
     print("\nfailed: " + " ".join(run.broken) if run.broken else "")
-    print(run.total)
+    print(*run.timing_reports, run.total, sep="\n")
     return 1 if run.total.failed else 0
 
 

@@ -10,6 +10,7 @@ import reach
 import seeds
 
 PIECES = 8  # of each simulation's seeds, so that many cores can share them
+TIMING = re.compile(r"^seed \d+: TIMING: ([^\n]*).*?^replay: ([^\n]*)", re.M | re.S)
 
 
 def simulate(program: str, arguments: list[str]) -> subprocess.CompletedProcess[str]:
@@ -41,6 +42,8 @@ def judge_simulation(name: str, results: list[subprocess.CompletedProcess[str]])
     for each in failed:
         lines = [line for line in each.stdout.splitlines() if not reach.LINE.match(line)]
         print(f"    exit status {each.returncode} of {' '.join(each.args)}", *lines[:10], *lines[10:][-50:], sep="\n    ")
+    for failure, replay in TIMING.findall("".join(each.stdout for each in results)):
+        print(f"TIMING {failure[:200]} (replay: {replay})")
     return not failed
 
 
@@ -50,11 +53,13 @@ def main() -> int:
     parser.add_argument("--jobs", type=int, required=True)
     parser.add_argument("--commit-seed", type=int, required=True)
     parser.add_argument("--fresh", action="store_true")
+    parser.add_argument("--report-timing", action="store_true")
     parser.add_argument("--seconds", type=int, default=os.environ.get("SIM_SECONDS") or 0)
     args = parser.parse_args()
     pool = concurrent.futures.ThreadPoolExecutor(args.jobs)
+    common = ["--report-timing"] if args.report_timing else []
     try:
-        started = {name: [pool.submit(simulate, args.program, run) for run in runs] for name, runs in runs_of(args).items()}
+        started = {name: [pool.submit(simulate, args.program, run + common) for run in runs] for name, runs in runs_of(args).items()}
         verdicts = [judge_simulation(name, [run.result() for run in runs]) for name, runs in started.items()]
     finally:
         pool.shutdown(cancel_futures=True)

@@ -108,7 +108,8 @@ SUITE = (
     Stage("built", Load.COMPUTES, ("scripts/check --built",), needs="llvm go"),
     Stage("plants", Load.COMPUTES, ("JOBS=$JOBS python3 scripts/plants/prove.py",), prepare="build dev rustqueue-sim"),
     Stage("sim", Load.COMPUTES, ("scripts/sim",)),
-    Stage("fresh", Load.COMPUTES, ("scripts/sim --fresh", "scripts/suite/unit $(commit_seed) properties"), prepare="build dev"),
+    Stage("fresh", Load.COMPUTES, ("scripts/sim --fresh --report-timing", "scripts/suite/unit $(commit_seed) properties"),
+          prepare="build dev"),
 )
 
 # The budget of each stage: its seconds of CPU in one .ci/run of a fresh clone, on two cores of a 2 GHz Xeon. The caches had Go's

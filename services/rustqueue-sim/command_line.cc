@@ -69,6 +69,7 @@ std::variant<SimCommand, int> parse_sim_command(int argc, char** argv) {
   app.add_flag("--hashes", series.hashes, "Print each seed's trace hash");
   app.add_flag("--figures", series.figures, "Print what each seed measured, such as publish errors and the delivery gap");
   app.add_flag("--keep-going", series.keep_going, "Run the remaining seeds after one has failed");
+  app.add_flag("--report-timing", series.report_timing, "Print a broken timing rule, but fail only for a safety rule");
   app.add_flag("--probes", command.series.probes,
                "Print the share of the seeds that reach each probe, and that draw each setting");
   app.add_flag("--minimise", series.minimise, "After a failure, search for a smaller plan that reproduces it");

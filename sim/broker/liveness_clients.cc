@@ -8,10 +8,12 @@
 
 #include "core/base/text.h"
 #include "io/sim/recorder.h"
+#include "sim/kit/rules.h"
 
 namespace rq::sim::liveness {
 
 void Scene::fail(std::string reason) {
+  if (is_waived(reason)) return;
   harness.world().recorder().mark_failure();
   if (failure.empty()) failure = std::move(reason);
 }

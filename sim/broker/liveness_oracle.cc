@@ -114,7 +114,7 @@ bool Oracle::starves(Channel& channel, Instant now) {
 std::optional<std::string> Oracle::finding(Instant now) {
   for (Channel& channel : channels_)
     if (starves(channel, now))
-      return fmt::format("{}/{}: message {} starves while others are delivered again and again", channel.topic, channel.name,
+      return fmt::format("BL3: {}/{}: message {} starves while others are delivered again and again", channel.topic, channel.name,
                          channel.longest_due.value());
   const Instant since{now.ns - bound_ns_};
   for (const Connection& connection : connections_) {
@@ -122,7 +122,7 @@ std::optional<std::string> Oracle::finding(Instant now) {
     Channel& channel = channels_[connection.channel];
     const std::uint64_t unread = held_unread(channel, now);
     if (const std::optional<Serial> serial = due_by(channel, since, unread))
-      return fmt::format("{}/{}: message {} has been due for {} ms, and a consumer has been ready for {} ms", channel.topic,
+      return fmt::format("BL1: {}/{}: message {} has been due for {} ms, and a consumer has been ready for {} ms", channel.topic,
                          channel.name, *serial, (now - channel.unfinished[*serial].due) / kMillisecond,
                          (now - connection.idle_since) / kMillisecond);
   }

@@ -93,7 +93,7 @@ class Run {
     const Instant now = harness_.now();  // a reconnect below moves the clock, after other clients have been polled
     for (Publisher& publisher : publishers_) publisher.poll();
     for (Subscriber& subscriber : subscribers_) subscriber.poll();
-    if (const auto finding = oracle_.finding(now)) scene_.fail("BL1: liveness: " + *finding);
+    if (const auto finding = oracle_.finding(now)) scene_.fail(*finding);
   }
 
   void publish_heavily(Publisher& publisher) {
@@ -148,7 +148,7 @@ class Run {
     const Instant limit = harness_.now() + kDrainLimit;
     while (well() &&
            (!std::ranges::all_of(publishers_, &Publisher::idle) || oracle_.expects_before(harness_.now() + kNearFuture))) {
-      if (harness_.now() >= limit) return scene_.fail(fmt::format("BL1: not drained after {} s", kDrainLimit / kSecond));
+      if (harness_.now() >= limit) return scene_.fail(fmt::format("BL3: not drained after {} s", kDrainLimit / kSecond));
       poll();
     }
     if (well()) harness_.broker().check_invariants();

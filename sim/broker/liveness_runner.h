@@ -7,8 +7,9 @@
 // Disk, network and process do not fail here, and io::buggify() slows nothing down, because no bound would hold.
 // sim/broker/runner.h has those faults.
 //
-//  BL1 A due message and a ready consumer meet within a bound, and no message starves.
+//  BL1 (timing) A due message and a ready consumer meet within a bound.
 //  BL2 The Broker keeps running. It sends a client that reads no error and no unknown message, and does not close it.
+//  BL3 No message starves, and in the end every due message is finished.
 #pragma once
 
 #include <cstdint>

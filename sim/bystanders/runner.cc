@@ -11,6 +11,7 @@
 #include "sim/bystanders/letter_space.h"
 #include "sim/bystanders/service.h"
 #include "sim/kit/conclusion.h"
+#include "sim/kit/rules.h"
 #include "sim/plants/planted.h"
 
 namespace rq::sim::bystanders {
@@ -150,7 +151,7 @@ RunResult run_seed(std::uint64_t seed, const RunOptions& options) {
   result.plan = plan.text();
   const Planted bugs(options.plants);
   const auto object = [&](const std::string& objection, Text where = "") {
-    if (objection.empty()) return;
+    if (objection.empty() || is_waived(objection)) return;
     if (result.failure.empty()) {
       result.failure = fmt::format("{}{}", objection, where);
     } else {
@@ -172,6 +173,7 @@ RunResult run_seed(std::uint64_t seed, const RunOptions& options) {
   if (beside.complete) {
     object(judge_answers(plan, beside.record));
     object(judge_rates(plan, alone.record, beside.record));
+    object(judge_arrivals(plan, alone.record, beside.record));
     object(judge_delays(plan, alone.record, beside.record, result.figures));
     object(judge_eager_rate(plan, alone.record, beside.record, result.figures));
   }

@@ -85,7 +85,7 @@ std::string judge_answers(const Plan& plan, const Record& record) {
     const bool full = publish.met_limit() ? limit > 0 && stored[publish.topic] >= limit
                                           : publish.met_pressure() && plan.may_fill_volume() && total >= Plan::kVolumeBytes / 3;
     if (!full || publish.sent >= record.recovered)
-      return fmt::format("BY1: refused: a publish to {} at {} ms got \"{}\"", publish.topic, publish.sent, publish.answer);
+      return fmt::format("BY2: refused: a publish to {} at {} ms got \"{}\"", publish.topic, publish.sent, publish.answer);
   }
   return {};
 }
@@ -109,11 +109,18 @@ std::string judge_rates(const Plan& plan, const Record& alone, const Record& bes
   return {};
 }
 
+std::string judge_arrivals(const Plan& plan, const Record& alone, const Record& beside) {
+  for (const Passage& passage : passages_of(plan, alone, beside))
+    if (passage.finished == kNever)
+      return fmt::format("BY2: lost: {} never got a healthy message of {} ms", passage.reader->name(), passage.due);
+  return {};
+}
+
 std::string judge_delays(const Plan& plan, const Record& alone, const Record& beside, Figures& figures) {
   Number& longest = figures.peaks["added delay (ms)"];
   for (const Passage& passage : passages_of(plan, alone, beside)) {
     const std::string name = passage.reader->name();
-    if (passage.finished == kNever) return fmt::format("BY1: late: {} never got a healthy message of {} ms", name, passage.due);
+    if (passage.finished == kNever) continue;  // judge_arrivals() reports it.
     const Number later = passage.finished - passage.due - excused_ms(plan, beside, passage) - passage.took_alone.value_or(0);
     longest = std::max(longest, later);
     if (later > kLaterMsMax)
@@ -168,7 +175,7 @@ std::string judge_letters(const Plan& plan, const Record& record) {
 }
 
 std::string judge_losses(const Plan& plan, const Record& record) {
-  if (may_have_evicted(plan, record)) return {};  // judge_delays() still misses every healthy message.
+  if (may_have_evicted(plan, record)) return {};  // judge_arrivals() still misses every healthy message.
   for (const Publish& publish : record.publishes) {
     if (publish.answer != "OK" || (publish.topic == "exports" && plan.full_topic > 1)) continue;
     for (const auto& [name, reader] : record.readers) {

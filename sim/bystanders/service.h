@@ -22,6 +22,7 @@ namespace rq::sim::bystanders {
 // Each returns its first objection, or nothing.
 std::string judge_answers(const Plan& plan, const Record& record);
 std::string judge_rates(const Plan& plan, const Record& alone, const Record& beside);
+std::string judge_arrivals(const Plan& plan, const Record& alone, const Record& beside);
 std::string judge_delays(const Plan& plan, const Record& alone, const Record& beside, Figures& figures);
 std::string judge_eager_rate(const Plan& plan, const Record& alone, const Record& beside, Figures& figures);
 std::string judge_repeats(const Plan& plan, const Record& record);

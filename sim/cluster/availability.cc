@@ -166,7 +166,10 @@ bool Availability::demands(std::uint64_t proxy, Instant sent_at, Instant now) co
 }
 
 bool Availability::met_a_limit(const Publish& publish, Instant now) const {
-  if (publish.refused && fenced_topics.contains(publish.topic)) return true;
+  // Kodo can meet the fence after a failover, when the outcome of its first attempt is unknown.
+  if ((publish.refused || publish.error.ends_with("topic is tombstoned")) && fenced_topics.contains(publish.topic)) return true;
+  const bool gateway_gave_up = plan_.kodo > 0 && publish.error.ends_with("timed out") && now - publish.sent_at >= kSilenceNs;
+  if (gateway_gave_up && !clear("volumes", publish.sent_at, now)) return true;
   if (!publish.refused && (plan_.kodo == 0 || publish.error != "a close"))  // That is how a Gateway refuses.
     return client_ids_.contains(publish.producer) && !clear("volumes", publish.sent_at, now) &&
            now - publish.sent_at >= 2 * plan_.heartbeat_ms * kMillisecond;

@@ -1,17 +1,18 @@
 // The rule of availability, which holds in every seed. Its only sources are the plan and the injector's record.
 //
-//  V1 Once a Broker and the way to it have been free of faults and commands for kSettleNs, publishes succeed within kAnswerNs.
-//     A Broker that has just started counts at once, if another one served until then.
-//  V2 A fault elsewhere costs only what meets it. A crash fails the publishes that were on their way to that Broker. A Broker or
-//     a way that falls silent costs each producer one connection, and a publish kSilenceNs. A reset fails the publishes
-//     that were on their way through that proxy.
-//  V3 Once a Broker and a discovery that reaches it have been free of faults for as long, its messages arrive by the consumers'
-//     next lookups.
+//  V1 (timing) Once a Broker and the way to it have been free of faults and commands for kSettleNs, publishes succeed within
+//     kAnswerNs. A Broker that has just started counts at once, if another one served until then.
+//  V2 (timing) A fault elsewhere costs only what meets it. A crash fails the publishes that were on their way to that Broker. A
+//     Broker or a way that falls silent costs each producer one connection, and a publish kSilenceNs. A reset fails the
+//     publishes that were on their way through that proxy.
+//  V3 (timing) Once a Broker and a discovery that reaches it have been free of faults for as long, its messages arrive by the
+//     consumers' next lookups.
 //
 // These outages are by design, and the manual's table of faults has them too:
 //  - A proxy uses only the Brokers that a discovery lists, and those that it remembers while none answers.
 //  - Discovery needs the API server to recognise a Broker that broadcasts an IP address, after either has restarted.
-//  - A Gateway remembers no Broker, waits for none to appear, and does not avoid a sick one.
+//  - A Gateway remembers no Broker, waits for none to appear, and does not avoid a sick one. It gives up a commit that a
+//    throttled volume holds for kSilenceNs.
 //  - A Broker admits nobody while its auth server fails.
 //  - The user's own limits refuse publishes: a fence of their Topic, a budget that cannot hold what the producers have on its
 //    way, and two heartbeat intervals for one publish.

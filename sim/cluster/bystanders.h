@@ -1,9 +1,9 @@
 // One part of a cluster falls sick and stays so. What does that cost the producers, who could use the other parts?
 //
-//  B1 From the 30th second on, each has nine tenths of its rate in the same seed without the sickness. A tunnel cannot leave a
-//     slow Broker, and nobody can leave an overload of all.
-//  B2 Each is blocked once at most, for 15 s. If all disks hang, it is back within 5 s of the end.
-//  B3 A publish fails only if its Broker hangs for long, is cut off or dies.
+//  B1 (timing) From the 30th second on, each has nine tenths of its rate in the same seed without the sickness. A tunnel cannot
+//     leave a slow Broker, and nobody can leave an overload of all.
+//  B2 (timing) Each is blocked once at most, for 15 s. If all disks hang, it is back within 5 s of the end.
+//  B3 (timing) A publish fails only if its Broker hangs for long, is cut off or dies.
 //  B4 No proxy avoids a Broker that is as well as the others.
 //  B5 Another queue's Broker at a remembered address gets no publish.
 #pragma once

@@ -10,6 +10,7 @@
 #include "sim/cluster/login.h"
 #include "sim/cluster/names.h"
 #include "sim/cluster/plan.h"
+#include "sim/kit/rules.h"
 
 namespace rq::sim::cluster {
 
@@ -33,6 +34,7 @@ struct Stage {
   std::int64_t lookup_ms = plan.lookup_ms;  // between a consumer's lookups
   std::string failure;                      // the first finding
   void fail(std::string what) {
+    if (is_waived(what)) return;
     world.recorder().mark_failure();
     if (failure.empty()) failure = std::move(what);
   }

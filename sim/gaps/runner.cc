@@ -10,6 +10,7 @@
 #include "sim/drills/broker_scene.h"
 #include "sim/gaps/plan.h"
 #include "sim/kit/conclusion.h"
+#include "sim/kit/rules.h"
 #include "sim/plants/planted.h"
 
 namespace rq::sim::gaps {
@@ -20,6 +21,7 @@ using drills::Number;
 
 constexpr Number kDayMs = 86'400'000, kLoadingRounds = 4, kBatch = 64;
 constexpr Number kGapBytes = 96;  // No release takes more for the gap of a delayed message.
+constexpr Number kSmallTopicsParts = 32, kForecastAgeMs = 1'000;
 
 class Week {
  public:
@@ -50,7 +52,9 @@ class Week {
       skip(Plan::kRoundMs);
     }
     hog_is_cured_ = true;
+    const Number end = wall() + 3 * kDayMs;
     skip(3 * kDayMs);
+    judge_arrivals(end);
     scene_.audit();
   }
 
@@ -106,7 +110,7 @@ class Week {
     for (Reader& reader : readers_) {
       if (reader.topic != topic) continue;
       reader.owed.insert(index);
-      if (before <= due) continue;
+      if (before <= due || topic == "hog") continue;
       ++gap_changes_[due];
       --gap_changes_[before];
     }
@@ -115,12 +119,23 @@ class Week {
   void judge_refusal(const std::string& topic, const std::string& answer) {
     scene_.has(answer, "DPUB too many delayed messages", "a refusal");
     scene_.expect(topic.starts_with("reminders"), "refusals only where max_defer_seconds is declared");
-    if (result_.figures.counts["refused"]++ > 0 || plan_.hog != Plan::no_hog) return;
-    Number open = 0, peak = 0, pending = 0;
-    for (const auto& [time, change] : gap_changes_) peak = std::max(peak, open += change);
-    for (const Reader& reader : readers_) pending += std::ssize(reader.owed);
-    if (peak * kGapBytes + pending < plan_.budget / 8 * 7)
+    ++result_.figures.counts["refused"];
+    const Number peak = most_gaps_from(wall() - kForecastAgeMs);
+    Number pending = 0;
+    for (const Reader& reader : readers_) pending += reader.topic == "hog" ? 0 : std::ssize(reader.owed);
+    const Number room = plan_.hog == Plan::no_hog ? plan_.budget : plan_.budget / kSmallTopicsParts;
+    if (peak * kGapBytes + pending < room / 8 * 7)
       throw BrokenPromise(fmt::format("GP2: needless refusal: {} pending messages leave at most {} gaps", pending, peak));
+  }
+
+  // Gaps that have closed by then excuse no refusal.
+  Number most_gaps_from(Number from) const {
+    Number open = 0, peak = 0;
+    for (const auto& [time, change] : gap_changes_) {
+      if (time > from) peak = std::max(peak, open);
+      open += change;
+    }
+    return peak;
   }
 
   // Until nothing has come for longer than a paused Channel takes to look at the budget again.
@@ -138,7 +153,7 @@ class Week {
     if (!message) throw BrokenPromise("a consumer got an error: " + frame.payload);
     ++result_.deliveries;
     const Number index = drills::number_after(message->body, "");
-    if (wall() < messages_.at(index).due) throw BrokenPromise("GP1: early message: " + message->body);
+    if (wall() < messages_.at(index).due) throw BrokenPromise("GP5: early message: " + message->body);
     if (fails(reader) && plan_.hog != Plan::undeclared_delays) return reader.client->req(message->id, 3 * kDayMs);
     reader.client->fin(message->id);
     reader.owed.erase(index);
@@ -149,12 +164,23 @@ class Week {
     const Number reached = wall();
     consume();
     for (const Reader& reader : readers_) {
-      const Number late = std::ranges::count_if(reader.owed, [&](Number index) { return messages_[index].due_by <= reached; });
+      const Number late = count_owed(reader, reached);
       if (late == 0 || fails(reader)) continue;
-      throw BrokenPromise(fmt::format("GP1: {}: {}/{} lacks {} due messages after {} hours",
-                                      reader.topic == "small" ? "paused neighbour" : "late reminders", reader.topic,
-                                      reader.channel, late, (reached - began_) / 3'600'000));
+      const std::string failure = fmt::format("GP1: {}: {}/{} lacks {} due messages after {} hours",
+                                              reader.topic == "small" ? "paused neighbour" : "late reminders", reader.topic,
+                                              reader.channel, late, (reached - began_) / 3'600'000);
+      if (!is_waived(failure)) throw BrokenPromise(failure);
     }
+  }
+
+  void judge_arrivals(Number due_by) {
+    for (const Reader& reader : readers_)
+      if (const Number missing = count_owed(reader, due_by); missing > 0)
+        throw BrokenPromise(fmt::format("GP5: {}/{} never got {} due messages", reader.topic, reader.channel, missing));
+  }
+
+  Number count_owed(const Reader& reader, Number due_by) const {
+    return std::ranges::count_if(reader.owed, [&](Number index) { return messages_[index].due_by <= due_by; });
   }
 
   void use_up_the_budget() {
@@ -213,7 +239,7 @@ class Week {
   std::vector<Reader> readers_;
   std::vector<Stored> messages_;
   std::map<std::string, Number> last_due_;  // by Topic
-  std::map<Number, Number> gap_changes_;    // of all Channels, by time
+  std::map<Number, Number> gap_changes_;    // of all Channels but the hog's, by time
   Number began_ = 0;
   bool hog_is_cured_ = false;
 };

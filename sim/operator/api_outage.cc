@@ -1,7 +1,7 @@
 // The data path outlives the control plane. Once the cluster has settled, the API server is down for a while.
 //
-//  JX4 Without the API server, no publish over NSQ or HTTP fails, on old connections or new ones, and every lookup names as many
-//      owners as before.
+//  JX4 (timing) Without the API server, no publish over NSQ or HTTP fails, on old connections or new ones, and every lookup names
+//      as many owners as before.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -21,7 +21,7 @@ class ApiOutage final : public Part {
     for (const bool http : {false, false, true})
       producers_.push_back(traffic_.add_producer({"q-proxy", {traffic_.topics()[0]}, http}));
     const std::size_t owners_before = publish() ? owners() : 0;
-    if (owners_before == 0) return site_.fail("JX4: a settled cluster does not serve");
+    if (owners_before == 0) return site_.fail("JX1: a settled cluster does not serve");
 
     site_.k8s().server().process().kill();
     const Instant began = site_.world().now();

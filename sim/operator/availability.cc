@@ -1,9 +1,10 @@
 // The rule of availability, in every seed. Its only excuses are in the injector's record (troubles.h).
 //
-//  JO1 A publish succeeds if a Broker and the way to it have been untroubled for kPublishNs. A rollout may take one Broker, so
-//     its turn excuses nothing while there are two.
-//  JO2 A prompt consumer gets each message that has been due for kDeliverNs, if its Broker and the way to it have been untroubled
-//     for as long. That includes a Broker that is full, in maintenance or leaving, and a consumer outside the cluster.
+//  JO1 (timing) A publish succeeds if a Broker and the way to it have been untroubled for kPublishNs. A rollout may take one
+//      Broker, so its turn excuses nothing while there are two.
+//  JO2 (timing) A prompt consumer gets each message that has been due for kDeliverNs, if its Broker and the way to it have been
+//      untroubled for as long. That includes a Broker that is full, in maintenance or leaving, and a consumer outside the
+//      cluster.
 //
 // These are all the outages beyond the troubled part itself. docs/reference/kubernetes.md lists the same under "Faults".
 //  - A publish that meets a Broker's crash, or the onset of another fault, fails. A hang sets in when it holds a write.

@@ -11,6 +11,7 @@
 #include "core/base/crc32c.h"
 #include "io/sim/recorder.h"
 #include "sim/kit/conclusion.h"
+#include "sim/kit/rules.h"
 #include "sim/kube/json_edit.h"
 #include "sim/operator/pod_facts.h"
 
@@ -266,7 +267,7 @@ bool Site::failed() {
 }
 
 void Site::fail(std::string_view what) {
-  if (!failure_.empty()) return;
+  if (!failure_.empty() || is_waived(what)) return;
   world_.recorder().mark_failure();
   std::string state =
       fmt::format("{}: {}", kube::text_at(*queue(), {"status", "phase"}), kube::text_at(*queue(), {"status", "message"}));

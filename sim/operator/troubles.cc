@@ -10,6 +10,7 @@
 
 #include <algorithm>
 
+#include "core/base/utc.h"
 #include "sim/operator/part.h"
 #include "sim/operator/pod_facts.h"
 
@@ -229,6 +230,11 @@ class Troubles final : public Part {
             (unfenced && std::ranges::any_of(std::array{troubled::kConsole, troubled::kApi, troubled::kTokens}, lately)));
   }
 
+  // A Console on a lost Node may still be running, so its successor manages nothing until Kubernetes would have killed it.
+  bool is_in_grace_period(const kube::Json& pod) {
+    return site_.k8s().now().wall.ns / kSecond <= parse_rfc3339(kube::text_at(pod, {"metadata", "deletionTimestamp"}));
+  }
+
   void note_services() {
     struct Pods {
       bool troubled = false, misleads = false, serves = false;
@@ -242,7 +248,7 @@ class Troubles final : public Part {
       if (at->first == troubled::kProxy && is_going(*pod)) note_ending_proxy(name);
       const bool is = note_pod(name, pod, false) || site_.was_troubled(name, 0);
       at->second.troubled |= is;
-      at->second.misleads |= is && is_ready(*pod);
+      at->second.misleads |= is && (is_ready(*pod) || (at->first == troubled::kConsole && is_in_grace_period(*pod)));
       at->second.serves |= !is && runs(pod);
     }
     for (const auto& [service, pods] : services) {

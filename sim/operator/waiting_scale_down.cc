@@ -55,6 +55,7 @@ class WaitingScaleDown final : public Part {
     if (site_.plan().secure == 2) site_.label_node(std::string(node_of(*site_.k8s().find("Pod", leaving_))), false);
     site_.create("Secret", R"({"metadata":{"name":"tls"},"stringData":{"tls.crt":"0","tls.key":"k","ca.crt":"a"}})");
     if (site_.secret_name() == "good") site_.merge("Secret", "good", R"({"stringData":{"publish-token":"p1"}})");
+    site_.patch(R"({"websocket":null})");  // Without users, a secured queue cannot have a live feed.
     site_.patch(R"({"requireCredentials":true,"clientTlsSecretName":"tls","clientTls":{"clientAuth":"require-verify"}})");
     if (rests()) site_.wait([] { return false; }, 30 * kSecond);
     site_.count("queues secured beside a scale-down");

@@ -3,15 +3,14 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cctype>
 #include <cstdio>
 #include <ctime>
 
 #include "core/base/check.h"
 #include "io/sim/recorder.h"
+#include "sim/kit/rules.h"
 #include "sim/table/coverage.h"
 #include "sim/table/minimise.h"
-#include "sim/table/rules.h"
 
 namespace rq::sim {
 namespace {
@@ -25,17 +24,6 @@ void on_check(const char* file, int line, const char* expression) {
   const Recorder* recorder = Recorder::newest();
   fmt::print(stderr, "seed {}: {}:{}: check failed: {}\n{}replay: {}\n", g_seed, file, line, expression,
              recorder != nullptr ? recorder->report() : "", g_replay);
-}
-
-// A failure names its rule in one of its words.
-void print_rule(std::string_view failure) {
-  const auto in_word = [](unsigned char letter) { return std::isalnum(letter) != 0 || letter == '_'; };
-  while (!failure.empty()) {
-    const std::string_view word(failure.begin(), std::ranges::find_if_not(failure, in_word));
-    if (const auto rule = std::ranges::find(rules(), word, &Rule::name); rule != rules().end())
-      return fmt::print("rule: {} ({})\n", rule->sentence, rule->place);
-    failure.remove_prefix(std::min(word.size() + 1, failure.size()));
-  }
 }
 
 RunOptions options_of(const Recipe& recipe) {
@@ -97,11 +85,22 @@ class SeriesRun {
     ++seeds_;
     virtual_hours_ += static_cast<double>(result.virtual_ns) / 3.6e12;
     add(sum_, result);
-    describe(seed, result);
+    const bool only_reported = series_.report_timing && breaks_timing_rule(result.failure);
+    describe(seed, result, only_reported ? "TIMING" : "FAILED");
+    if (only_reported) return is_safe(seed);
     if (series_.export_directories && !series_.export_directories(seed, result)) return false;
     if (result.failure.empty()) return (!alone() && seed % Series::kRepeatEvery != 0) || repeats(seed, result);
     std::fflush(stdout);
     if (series_.minimise) fmt::print("minimised: {}\n", command(seed, minimised(seed, result)));
+    return false;
+  }
+
+  // The broken timing rule has ended the seed early, so it runs again for the safety checks that it has missed.
+  bool is_safe(std::uint64_t seed) {
+    const WaivedTimingRules waiver;
+    const RunResult result = run(seed, series_.recipe);
+    if (result.failure.empty()) return seed % Series::kRepeatEvery != 0 || repeats(seed, result);
+    print_failure(seed, result, "FAILED");
     return false;
   }
 
@@ -130,17 +129,20 @@ class SeriesRun {
     return with(minimise(failed.plan, failed.failure, [&](const std::string& plan) { return run(seed, with(plan)).failure; }));
   }
 
-  void describe(std::uint64_t seed, const RunResult& result) const {
+  void describe(std::uint64_t seed, const RunResult& result, std::string_view label) const {
     if (series_.hashes) fmt::print("seed {} hash {:016x} events {}\n", seed, result.trace_hash, result.events);
     if (alone())
       fmt::print("seed {}: hash {:016x}, {} events, {:.1f} virtual seconds\n", seed, result.trace_hash, result.events,
                  static_cast<double>(result.virtual_ns) / 1e9);
     if (series_.figures) fmt::print("seed {}: {}, {}\n", seed, counts_text(result), figures_text(result.figures));
-    const bool failed = !result.failure.empty();
-    if (failed) fmt::print("seed {}: FAILED: {}\n", seed, result.failure);
-    print_rule(result.failure);
-    if (failed || alone() || series_.first == series_.last) fmt::print("plan: {}\n{}", result.plan, result.report);
-    if (failed) fmt::print("replay: {}\n", command(seed, series_.recipe));
+    if (!result.failure.empty()) return print_failure(seed, result, label);
+    if (alone() || series_.first == series_.last) fmt::print("plan: {}\n{}", result.plan, result.report);
+  }
+
+  void print_failure(std::uint64_t seed, const RunResult& result, std::string_view label) const {
+    fmt::print("seed {}: {}: {}\n", seed, label, result.failure);
+    if (const Rule* rule = rule_of(result.failure)) fmt::print("rule: {} ({})\n", rule->sentence, rule->place);
+    fmt::print("plan: {}\n{}replay: {}\n", result.plan, result.report, command(seed, series_.recipe));
   }
 
   std::string counts_text(const RunResult& result) const {
@@ -153,6 +155,7 @@ class SeriesRun {
     if (!recipe.plant.empty()) out += " --plant " + recipe.plant;
     if (recipe.plan) out += " --plan \"" + *recipe.plan + "\"";
     if (!recipe.set.empty()) out += " --set \"" + recipe.set + "\"";
+    if (series_.report_timing) out += " --report-timing";
     return out;
   }
 

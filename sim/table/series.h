@@ -26,6 +26,7 @@ struct Series {
   std::optional<std::uint64_t> last;
   std::int64_t seconds = 0;  // of CPU time, so that a busy machine runs as many seeds as an idle one
   bool trace = false, hashes = false, figures = false, probes = false, keep_going = false, minimise = false;
+  bool report_timing = false;  // A broken timing rule is printed, and only a safety rule fails the seed.
   std::function<bool(std::uint64_t seed, const RunResult& run)> export_directories;  // optional; false fails the seed
 };
 

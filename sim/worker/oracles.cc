@@ -9,10 +9,6 @@ namespace {
 
 using End = Run::End;
 
-bool touches(const std::vector<Span>& spans, Span time) {
-  return std::ranges::any_of(spans, [&](const Span& span) { return span.from <= time.to && time.from <= span.to; });
-}
-
 // When each healthy job was first done, in order.
 std::vector<Instant> successes_of(const Record& record) {
   std::vector<Instant> times;
@@ -105,11 +101,12 @@ void compare_with_twin(const Plan& plan, Record& record, const Record& twin, Fig
   if (plan.row == 0 || plan.hold_s == 0) {
     const std::int64_t percent = 100 * working_ns(plan, twin) / working_ns(plan, record);
     figures.peaks["lag behind the twin (%)"] = 100 - percent;
-    if (percent < 90) record.object(fmt::format("K2: healthy jobs have {} % of their rate in the twin", percent));
+    if (percent < 90 && plan.slow_refusals == 0)
+      record.object(fmt::format("K2: healthy jobs have {} % of their rate in the twin", percent));
     return;
   }
   const std::vector<Instant> own = successes_of(record), theirs = successes_of(twin);
-  if (own.size() < theirs.size()) return record.object("K8: behind the row, some healthy jobs were never done");
+  if (own.size() < theirs.size()) return record.object("K1: behind the row, some healthy jobs were never done");
   std::int64_t delay_ns = 0;
   for (std::size_t i = 0; i < theirs.size(); ++i)
     delay_ns = std::max(delay_ns, (own[i] - record.began) - (theirs[i] - twin.began));

@@ -24,10 +24,10 @@ std::vector<Span> times_below(std::int64_t places, const Record& record) {
   return spans;
 }
 
-std::vector<Span> all_troubles(const Record& record) {
+// The troubles that keep the worker from the jobs of every Broker.
+std::vector<Span> common_troubles(const Record& record) {
   std::vector<Span> all{record.outage};
   for (const auto* spans : {&record.unreachable, &record.stops}) all.insert(all.end(), spans->begin(), spans->end());
-  for (const std::vector<Span>& spans : record.disturbed) all.insert(all.end(), spans.begin(), spans.end());
   return all;
 }
 
@@ -36,17 +36,17 @@ std::vector<Span> all_troubles(const Record& record) {
 void judge_idleness(const Plan& plan, Record& record) {
   const bool refuses_some = plan.bad_kind() != Bad::none && plan.bad_kind() != Bad::status_500 && plan.bad_kind() != Bad::rejects;
   if (refuses_some || plan.rate + plan.capacity + plan.pace + plan.admin_ms + plan.count > 0) return;
-  const std::vector<Span> troubles = all_troubles(record);
+  const std::vector<Span> troubles = common_troubles(record);
   // A reconnect or a retry comes first, and the worker knows that the function is well only when a run has ended.
   const std::int64_t patience_ns = (15 + (plan.outage_s > 0 ? plan.retry_after_s : 0)) * kSecond + 2 * plan.job_ns();
   // Short jobs leave their places empty for much of the time.
   const std::int64_t places = plan.job_ms >= 700 ? plan.parallel : 1;
   for (const Span& lull : times_below(places, record)) {
     for (Span time{lull.from, lull.from + patience_ns}; time.to < lull.to; time = {time.from + kSecond, time.to + kSecond}) {
-      if (std::ranges::any_of(troubles, [&](const Span& each) { return each.from <= time.to && time.from <= each.to; })) continue;
+      if (touches(troubles, time)) continue;
       const auto waits = [&](const Job& job) {
         return job.acknowledged && job.published <= time.from && !job.runs.empty() && job.runs[0].attempts == 1 &&
-               job.runs[0].began > time.to;
+               job.runs[0].began > time.to && !touches(record.disturbed[job.broker], time);
       };
       if (const auto job = std::ranges::find_if(record.jobs, waits); job != record.jobs.end())
         return record.object(
@@ -68,10 +68,12 @@ void judge_backoffs(const Plan& plan, Record& record) {
       const auto is_missed = [&](const Span& span) {
         return std::min(span.to, next.began) - std::max(span.from, due) > kOffersNs;
       };
-      if (next.began + kMillisecond < due || std::ranges::any_of(idle, is_missed))
-        record.object(fmt::format("K15: job {} runs again after {} ms instead of {}", &job - record.jobs.data(),
-                                  (next.began - failed.ended) / kMillisecond, (due - failed.ended) / kMillisecond),
-                      next.began);
+      const bool is_early = next.began + kMillisecond < due;
+      if (is_early || std::ranges::any_of(idle, is_missed))
+        record.object(
+            fmt::format("{}: job {} runs again after {} ms instead of {}", is_early ? "K15" : "K18", &job - record.jobs.data(),
+                        (next.began - failed.ended) / kMillisecond, (due - failed.ended) / kMillisecond),
+            next.began);
     }
   }
 }

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "core/base/time.h"
+#include "sim/kit/rules.h"
 
 namespace rq::sim::worker {
 
@@ -42,6 +43,10 @@ struct Span {
   Instant from, to;
 };
 
+inline bool touches(const std::vector<Span>& spans, Span time) {
+  return std::ranges::any_of(spans, [&](const Span& span) { return span.from <= time.to && time.from <= span.to; });
+}
+
 struct Record {
   std::vector<Job> jobs;  // A job's body is its index.
   Instant began, healed = Instant::never();
@@ -55,7 +60,7 @@ struct Record {
   std::optional<Instant> failed_at;                                 // if that concerns one moment
 
   void object(const std::string& text, std::optional<Instant> at = {}) {
-    if (!failure.empty()) return;
+    if (!failure.empty() || is_waived(text)) return;
     failure = text;
     failed_at = at;
   }

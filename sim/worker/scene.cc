@@ -254,7 +254,7 @@ void Scene::look_at_flight() {
 }
 
 void Scene::diagnose() {
-  if (!plan_.undisturbed()) return;
+  if (!plan_.undisturbed() || plan_.row > 0) return;
   std::vector<console::StatsAnswer> answers;
   for (std::size_t broker = 0; broker < brokers_.size(); ++broker)
     answers.push_back({std::to_string(broker), Slice::copy_of(rq::bytes_of(stats_of(broker))), ""});

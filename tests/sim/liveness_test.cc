@@ -23,7 +23,8 @@ class LivenessOracle : public testing::Test {
 TEST_F(LivenessOracle, TheBoundRunsFromTheEndOfTheDelay) {
   publish(7, second(10));
   EXPECT_EQ(oracle.finding(second(11)), std::nullopt);
-  EXPECT_EQ(oracle.finding(second(12)), "t/c: message 7 has been due for 2000 ms, and a consumer has been ready for 12000 ms");
+  EXPECT_EQ(oracle.finding(second(12)),
+            "BL1: t/c: message 7 has been due for 2000 ms, and a consumer has been ready for 12000 ms");
 }
 
 TEST_F(LivenessOracle, TheBoundRunsFromWhenTheConsumerHasRoom) {

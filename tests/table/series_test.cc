@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "sim/cluster/plan.h"
+#include "sim/kit/rules.h"
 #include "sim/table/minimise.h"
 
 namespace rq::sim {
@@ -31,7 +32,7 @@ class SeriesTest : public testing::Test {
     Runner runner{};
     for (const Simulation& each : simulations())
       if (each.name == "cluster") runner = each.runner;
-    runner.run = &scripted;
+    runner.run = run;
     series.first = first;
     series.last = last;
     ran.clear();
@@ -43,6 +44,7 @@ class SeriesTest : public testing::Test {
   bool says(const char* text) const { return printed.find(text) != std::string::npos; }
 
   static inline Seeds ran;
+  decltype(Runner::run) run = &scripted;
   Series series;
   std::string printed;
 };
@@ -76,6 +78,28 @@ TEST_F(SeriesTest, AMinimisedCommandKeepsTheKindOfFailureAndUndoesThePlantsNeedl
   series.recipe = {"bug", "brokers=5 kill_ms=1", std::nullopt, "topics=9 cut_ms=2"};
   EXPECT_FALSE(passes(1, 1));
   EXPECT_TRUE(says("minimised: rustqueue-sim --cluster --seed 1 --plant bug --plan \"brokers=3 cut_ms=2\"\n")) << printed;
+}
+
+// Seed 2 is late. Seed 4 is late too, and loses a message afterwards.
+RunResult late_seeds(std::uint64_t seed, const RunOptions&) {
+  if (seed % 2 == 0 && !is_waived("V1: late")) return {.failure = "V1: late", .plan = ""};
+  return {.failure = seed == 4 ? "A1: lost" : "", .plan = ""};
+}
+
+TEST_F(SeriesTest, ATimingRuleFailsASeedUnlessItIsOnlyReported) {
+  run = &late_seeds;
+  EXPECT_FALSE(passes(1, 3));
+  EXPECT_TRUE(says("seed 2: FAILED: V1: late") && says("2 seeds")) << printed;
+  series.report_timing = true;
+  EXPECT_TRUE(passes(1, 3));
+  EXPECT_TRUE(says("seed 2: TIMING: V1: late") && says("3 seeds") && !says("FAILED")) << printed;
+}
+
+TEST_F(SeriesTest, ASeedWithABrokenTimingRuleStillGetsItsSafetyChecks) {
+  run = &late_seeds;
+  series.report_timing = true;
+  EXPECT_FALSE(passes(4, 4));
+  EXPECT_TRUE(says("seed 4: TIMING: V1: late") && says("seed 4: FAILED: A1: lost")) << printed;
 }
 
 TEST(FailureKind, KeepsTheRuleAndDropsTheDetails) {
