@@ -170,7 +170,9 @@ bool Availability::met_a_limit(const Publish& publish, Instant now) const {
   if ((publish.refused || publish.error.ends_with("topic is tombstoned")) && fenced_topics.contains(publish.topic)) return true;
   const bool gateway_gave_up = plan_.kodo > 0 && publish.error.ends_with("timed out") && now - publish.sent_at >= kSilenceNs;
   if (gateway_gave_up && !clear("volumes", publish.sent_at, now)) return true;
-  if (!publish.refused && (plan_.kodo == 0 || publish.error != "a close"))  // That is how a Gateway refuses.
+  // A Gateway refuses with a close, for which go-nsq has its own words.
+  const bool gateway_closed = plan_.kodo > 0 && (publish.error == "a close" || publish.error == "not connected");
+  if (!publish.refused && !gateway_closed)
     return client_ids_.contains(publish.producer) && !clear("volumes", publish.sent_at, now) &&
            now - publish.sent_at >= 2 * plan_.heartbeat_ms * kMillisecond;
   const bool throttled = plan_.kodo > 0 || publish.error.find("E_THROTTLED") != std::string_view::npos;

@@ -29,6 +29,8 @@ bool may_use_attempt(const Plan& plan, const Record& record, const Job& job, std
   if (touches(record.disturbed[job.broker], widest)) return true;
   if (plan.lease_s > 0 && widest.to - widest.from >= plan.lease_s * kSecond) return true;
   if (seen && earlier.back().end == End::failed) return true;
+  // Without dead letters, a rejection is a failure like any other.
+  if (seen && earlier.back().end == End::rejected && record.has_ttl) return true;
   if (!missed && (!seen || earlier.back().end == End::done)) return false;
   const Span held = missed ? widest : Span{first->began, next.began};
   if (held.to - held.from >= plan.hold_s * kSecond || touches(record.stops, held)) return true;

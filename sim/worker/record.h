@@ -53,6 +53,7 @@ struct Record {
   std::vector<Span> unreachable;                                    // The function did not listen.
   Span outage{};                                                    // It served nothing.
   bool outage_listens = true;                                       // ... but it accepted connections.
+  bool has_ttl = false;                                             // The Topic has had a policy without dead letters.
   std::vector<Span> stops;                                          // of the worker
   std::vector<std::vector<Span>> disturbed;                         // each Broker, by a fault or a command
   std::vector<std::pair<Instant, std::string>> headers{{{}, "0"}};  // each valid value of X-Edit in the file; "none" without one

@@ -201,7 +201,7 @@ void Scene::publish_due() {
     if (lines.empty() || ask(broker, "POST", "/mpub?topic=jobs", lines).status != 200) continue;
     for (std::size_t job = published_; job < end; ++job)
       if (Job& each = record.jobs[job]; each.broker == broker)
-        each.acknowledged = true, each.published = world.now(), each.discardable = has_ttl_;
+        each.acknowledged = true, each.published = world.now(), each.discardable = record.has_ttl;
   }
   published_ = end;
 }

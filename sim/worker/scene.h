@@ -60,7 +60,7 @@ class Scene {
   std::string shell_output_;
   std::size_t published_ = 0;
   std::int64_t secrets_ = 0;  // the number of the one in the worker's file
-  bool has_ttl_ = false, rotating_ = false;
+  bool rotating_ = false;
 };
 
 }  // namespace rq::sim::worker

@@ -112,12 +112,12 @@ void Scene::administer() {
     if (id == std::string::npos) return;
     command.id = held.substr(id + 6, 16);
   }
-  has_ttl_ = has_ttl_ || (command.policy && command.policy->ttl_discard);
-  if (has_ttl_ || action == empty || action == remove || action == letters_purge)
+  record.has_ttl = record.has_ttl || (command.policy && command.policy->ttl_discard);
+  if (record.has_ttl || action == empty || action == remove || action == letters_purge)
     for (Job& job : record.jobs) job.discardable = job.acknowledged;
   const Instant began = world.now();
   world.recorder().fault("administrator: " + run_ctl(std::move(command)));
-  if (has_ttl_ || (action >= empty && action <= letters_move))
+  if (record.has_ttl || (action >= empty && action <= letters_move))
     for (std::vector<Span>& spans : record.disturbed) spans.push_back({began, world.now()});
 }
 
