@@ -3,6 +3,7 @@
 #   4150 NSQ, 4151 HTTP   on every interface of the host, without authentication; RUSTQUEUE_BIND=127.0.0.1 keeps them on loopback
 #   4180 the Console      on loopback only
 #
+# Workers can receive messages on port 4151 too, unless RUSTQUEUE_QUEUE_HTTP_CONSUMERS=false.
 # With RUSTQUEUE_SECURITY_OPEN_BODIES=true, `peek` and the list of dead letters show bodies to everybody who reaches a Broker.
 #
 # `docker compose up -d proxy` starts a cluster instead: three Brokers, two discoveries on ports 4161 and 4163, and the producer proxy in front of the
@@ -47,6 +48,7 @@ x-broker: &broker
 x-cluster-environment: &cluster-environment
   <<: *development-disk-limits
   RUSTQUEUE_BROKER_DISCOVERY_URLS: http://discovery:4161,http://discovery-2:4161
+  RUSTQUEUE_QUEUE_HTTP_CONSUMERS: ${RUSTQUEUE_QUEUE_HTTP_CONSUMERS:-true}
   RUSTQUEUE_SECURITY_OPEN_BODIES: ${RUSTQUEUE_SECURITY_OPEN_BODIES:-false}
 
 services:
@@ -59,6 +61,7 @@ services:
     environment:
       <<: *development-disk-limits
       RUST_LOG: ${RUST_LOG:-info}
+      RUSTQUEUE_QUEUE_HTTP_CONSUMERS: ${RUSTQUEUE_QUEUE_HTTP_CONSUMERS:-true}
       RUSTQUEUE_SECURITY_OPEN_BODIES: ${RUSTQUEUE_SECURITY_OPEN_BODIES:-false}
     ports:
       - "${RUSTQUEUE_BIND:-}:4150:4150"

@@ -7,6 +7,8 @@
 #include "core/broker/http/http_publish.h"
 #include "core/http/query.h"
 #include "core/nsq/names.h"
+#include "core/pull/request.h"
+#include "core/pull/response.h"
 
 namespace {
 
@@ -24,6 +26,21 @@ void check_arguments(std::string_view query) {
   if (const auto policy = parse_policy(query)) RQ_CHECK(policy->policy.valid());
 }
 
+// The proxy writes a worker's request anew, so the Broker must read the same from it.
+void check_worker(std::string_view query) {
+  using namespace rq::pull;
+  for (const Verb verb : {Verb::receive, Verb::watch, Verb::finish, Verb::requeue, Verb::reject, Verb::extend}) {
+    const auto request = parse(verb, query, "");
+    if (!request) continue;
+    RQ_CHECK(rq::nsq::valid_name(request->channel) && request->wait_ms <= kWaitMsMax && request->defer_ms >= 0);
+    const auto target = rq::http::parse_target(request->target());
+    RQ_CHECK(target && verb_of(target->path) == verb);
+    const auto again = parse(verb, target->query, "");
+    RQ_CHECK(again && *again == *request);
+  }
+  (void)waiting_of(query);
+}
+
 }  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
@@ -33,6 +50,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     (void)rq::http::Query::parse(target->query);
   }
   check_arguments(text);
+  check_worker(text);
   const std::size_t cut = text.find('\n');
   if (cut == std::string_view::npos) return 0;
   const rq::broker::PublishLimits limits{64, 4'096, 1'000};

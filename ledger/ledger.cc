@@ -106,6 +106,11 @@ ConsumerRef Ledger::subscribed(std::string_view topic, std::string_view name, st
   Channel& channel = channels_[ref];
   begin_channel(channel);
   if (!channel.created) channel.created = now;
+  return add_consumer(ref, lease_ns, now);
+}
+
+ConsumerRef Ledger::add_consumer(ChannelRef ref, std::int64_t lease_ns, Now now) {
+  Channel& channel = channels_[ref];
   Consumer consumer;
   consumer.channel = ref;
   consumer.lease_ns = lease_ns;
@@ -168,7 +173,7 @@ void Ledger::closed(ConsumerRef ref, Now now) {
   consumer.held.clear();
   Channel& channel = channels_[consumer.channel];
   std::erase(channel.open, ref);
-  channel.hidden += hidden_deliveries(now.mono - consumer.opened.mono, consumer.lease_ns);
+  if (!consumer.saw_all) channel.hidden += hidden_deliveries(now.mono - consumer.opened.mono, consumer.lease_ns);
 }
 
 // A power loss may have taken the tail that a relaxed mode had answered but not synced.

@@ -25,6 +25,7 @@
 //  L17 a search by id calls a message settled only after a FIN, unfinished only before a final one, and in flight while it is
 //      held
 //  L18 what a cancel has answered for is neither delivered nor moved afterwards, and a message that is owed is not called unknown
+//  L19 a receipt that is spent, forged, of another Channel or of an earlier start is refused, and changes nothing
 //
 // The owner reports events in the order of time. Bodies must be unique over the whole history.
 #pragma once
@@ -121,6 +122,12 @@ class Ledger {
   // Its frames are held up, at most until `until`. No rule about time applies to it any more, except L9 from then on.
   void doubtful(ConsumerRef consumer, Instant until = Instant::never());
   void closed(ConsumerRef consumer, Now now);
+
+  // --- pulling. Each receive is a consumer with RDY 1, which also uses the calls above.
+  ConsumerRef receive_sent(std::string_view topic, std::string_view channel, std::int64_t lease_ns, Now now);
+  void answer_confirmed(ConsumerRef consumer, std::string_view id, Now now);  // Its finish or requeue is durable.
+  void receive_ended(ConsumerRef consumer, Now now);  // As closed(), but the worker has seen the whole response.
+  void stale_receipt_taken(std::string_view why, Now now);
 
   // --- administration
   // Channels that nobody here asked for may be made of that Topic, so which one is its first cannot be known.
@@ -337,6 +344,7 @@ class Ledger {
     std::uint32_t run = 0;
     std::uint32_t rdy_bound = 0;
     bool open = true, doubtful = false;
+    bool saw_all = false;                           // It has ended, and no delivery to it was lost on its way.
     Instant cut_until{};                            // its network, not a removal, made it doubtful: frames may be late until then
     std::map<std::string, Held> held;               // by id
     std::map<std::string, Fins, std::less<>> fins;  // by id
@@ -362,6 +370,7 @@ class Ledger {
   std::uint32_t topic_ref(std::string_view name);
   ChannelRef channel_ref(std::string_view topic, std::string_view name);
   void begin_channel(Channel& channel);
+  ConsumerRef add_consumer(ChannelRef channel, std::int64_t lease_ns, Now now);
   void find(const char* rule, std::string text, Now now);
   void suspect(Consumer& consumer, const char* rule, std::string text, Now now);
   std::vector<ChannelRef> affected(const RemovalRecord& removal);

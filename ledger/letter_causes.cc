@@ -25,7 +25,7 @@ std::uint64_t Ledger::deliveries_at_most(const Channel& channel, MessageRef mess
   std::uint64_t most = copy == channel.copies.end() ? 0 : copy->second.deliveries;
   const Instant sent = publishes_[messages_[message].publish].sent.mono;
   for (const Consumer& consumer : consumers_) {
-    if (&channels_[consumer.channel] != &channel || (consumer.open && consumer.run == run_)) continue;
+    if (&channels_[consumer.channel] != &channel || consumer.saw_all || (consumer.open && consumer.run == run_)) continue;
     const Instant shown = consumer.cut_until == Instant{} ? consumer.heard_at + -settings_.transit_ns : Instant{};
     const Instant from = std::max({sent, consumer.opened.mono, shown});
     Instant to = consumer.run == run_ ? until : std::min(until, run_ends_[consumer.run].at.mono);

@@ -47,15 +47,16 @@ void Broker::Impl::accept_connections(Now at) {
   const auto count = [this](access::Watch::Holders& holders) {
     sessions.for_each([&](const Session& session) { ++holders[session.origin()]; });
   };
+  const auto open = [this] { return sessions.size() + http_server.connections_set_apart(); };
   for (const io::StreamId stream : listener.take_accepted()) {
-    if (phase == Phase::serving && access.has_room(stream, sessions.size(), count, at.mono)) {
+    if (phase == Phase::serving && access.has_room(stream, open(), count, at.mono)) {
       ++counters.tcp_connections_total;
       sessions.add(stream, at);
     } else {
       host.net.close(stream);
     }
   }
-  if (phase == Phase::serving) access.tick(listener, sessions.size(), at);
+  if (phase == Phase::serving) access.tick(listener, open(), at);
 }
 
 void Broker::Impl::route(Now at) {
@@ -65,6 +66,8 @@ void Broker::Impl::route(Now at) {
   if (engine.fault() != nullptr) count_storage_errors(routing);
   sessions.route(routing, at);
   feeds.route(routing, at);
+  pulls.route(routing, at);
+  api.answer_pulls(at);
   const auto answer = [this](auto& list) {
     for (auto& done : list)
       if (waiter_kind(done.waiter) == WaiterKind::http) api.on_done(done);
@@ -114,6 +117,7 @@ void Broker::Impl::run_machines(Now at) {
         }
       }
     } while (sessions.resume(at) || feeds.resume(at) || !engine.events().empty());
+    pulls.settle(at);
     api.settle(at);
     sessions.flush(at);
     feeds.flush(at);
@@ -186,6 +190,7 @@ void Broker::check_invariants() const {
   std::as_const(impl_->sessions).for_each([&](const Session& session) { held += session.budget_used(); });
   RQ_CHECK(held <= impl_->node_budget.used());
   impl_->http_server.check_invariants();
+  impl_->pulls.check_invariants();
 }
 
 void Broker::expire(Now now) {
@@ -196,6 +201,7 @@ void Broker::expire(Now now) {
   if (!starting()) m.vitals.expire(now);
   m.sessions.expire(now);
   m.feeds.expire(now);
+  m.pulls.expire(now);
   m.api.expire(now);
   m.auth.expire(now);
   m.lookups.expire(now);
@@ -232,6 +238,7 @@ Instant Broker::next_deadline() const {
   earliest = std::min(earliest, m.owners.next_deadline());
   earliest = std::min(earliest, m.statsd.next_deadline());
   earliest = std::min(earliest, m.feeds.next_deadline());
+  earliest = std::min(earliest, m.pulls.next_deadline());
   earliest = std::min(earliest, m.guard.next_deadline());
   earliest = std::min(earliest, m.vitals.next_deadline());
   earliest = std::min(earliest, m.tokens.next_deadline());

@@ -62,10 +62,10 @@ struct Broker::Impl {
         env{host, turn, config, engine, pool, node_budget, counters, gates, auth, access, dirty, identify_limits(config)},
         sessions(env),
         feeds(host, config, engine, pool, counters, gates, auth),
-        api({host,       config,   engine, node_budget, counters,
-             gates,      guard,    vitals, topics_file, tokens,
-             users_file, auth,     access, audit,       lookups,
-             owners,     sessions, feeds,  broker,      host.clock.wall().ns / kSecond}),
+        pulls(config, engine, gates, counters),
+        api({host,    config,      engine,   node_budget, counters, gates,  guard,
+             vitals,  topics_file, tokens,   users_file,  auth,     access, audit,
+             lookups, owners,      sessions, feeds,       pulls,    broker, host.clock.wall().ns / kSecond}),
         write_back(process.write_back) {}
 
   static access::Watch::Settings access_settings(const Config& config);
@@ -121,6 +121,7 @@ struct Broker::Impl {
   SessionEnv env;
   SessionTable sessions;
   LiveFeeds feeds;
+  Pulls pulls;
   HttpApi api;
   http::Server& http_server = api.server();
   decltype(Process::write_back) write_back;

@@ -47,8 +47,7 @@ queue::EngineOptions engine_options(const Config& config, const Process& process
   o.ephemeral_channels_consume = config.queue.ephemeral_channels_consume;
   o.bootstrap_window_yields = config.queue.bootstrap_window_yields;
   o.node_ephemeral_bytes = config.limits.node_ephemeral_bytes;
-  o.ephemeral_channels_consume = config.queue.ephemeral_channels_consume;
-  o.bootstrap_window_yields = config.queue.bootstrap_window_yields;
+  o.http_consumers = config.queue.http_consumers;
   o.console_management = config.security.console_management_enabled;
   o.follows_owners = !config.node.discovery_urls.empty();
   o.ack_mode = config.queue.publish_ack_mode;

@@ -116,6 +116,7 @@ struct Config {
     std::uint64_t ephemeral_queue_messages = 10'000;  // then the newest is dropped
     bool ephemeral_channels_consume = false;
     bool bootstrap_window_yields = false;
+    bool http_consumers = false;
   } queue;
 
   struct Tls {
@@ -143,12 +144,12 @@ struct Config {
     bool kodo_cleanup_enabled = false;
     Tls tls;
     bool requires_auth() const { return users_file || !auth_http_addresses.empty(); }
+    bool identifies_consumers() const { return requires_auth() || tls.effective_client_auth() != ClientAuth::none; }
+    // An admin token alone does not close the routes that receive, as it does not close the NSQ port.
+    bool guards_receives() const { return identifies_consumers() || publish_token_file; }
     // Whether the routes that peek show bodies. Without an admin token they are open to everybody who reaches the port, so
     // `open_bodies` applies only if anybody could consume the messages anyway.
-    bool shows_bodies() const {
-      return admin_token_file || users_file ||
-             (open_bodies && !requires_auth() && tls.effective_client_auth() == ClientAuth::none);
-    }
+    bool shows_bodies() const { return admin_token_file || users_file || (open_bodies && !identifies_consumers()); }
   } security;
 
   struct Limits {

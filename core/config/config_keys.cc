@@ -88,6 +88,7 @@ constexpr ConfigKey kTable[] = {
     RQ_INT(queue.ephemeral_queue_messages, kU64, ""),
     RQ_VAL(queue.ephemeral_channels_consume, "RUSTQUEUE_EPHEMERAL_CHANNELS_CONSUME"),
     RQ_VAL(queue.bootstrap_window_yields, "RUSTQUEUE_BOOTSTRAP_WINDOW_YIELDS"),
+    RQ_VAL(queue.http_consumers, ""),
 
     RQ_VAL(security.auth_http_addresses, ""),
     RQ_VAL(security.users_file, ""),

@@ -26,6 +26,7 @@ std::optional<std::string> make_throwaway(Config& config) {
   preset("queue.unsynced_finishes", config.queue.unsynced_finishes, 64U);
   // With a window, the next test's new Channel would get the messages of the test before.
   preset("queue.bootstrap_retention_seconds", config.queue.bootstrap_retention_seconds, 0U);
+  preset("queue.http_consumers", config.queue.http_consumers, true);
   preset("security.open_bodies", config.security.open_bodies, true);
   preset("shutdown.grace_seconds", config.shutdown.grace_seconds, 0U);
 

@@ -67,6 +67,8 @@ void add_members(JsonObject& object, Holding& out) {
   object.add("requeues_since_finish", out.counts.requeues_since_finish, kOptional);
   object.add("requeuing_seconds", out.counts.requeuing_seconds, kOptional);
   object.add("unready_seconds", out.counts.unready_seconds, kOptional);
+  object.add("http_clients", out.counts.http_clients, kOptional);
+  object.add("last_receive_seconds", out.counts.last_receive_seconds, kOptional);
   object.add("ready_seconds", out.counts.ready_seconds, kOptional);
   object.add("last_finish_seconds", out.counts.last_finish_seconds, kOptional);
   object.add("lost_consumers", out.counts.lost_consumers, kOptional);
@@ -128,7 +130,7 @@ std::string_view reason_of(const Owner& owner, const diagnosis::Flow& flow) {
   if (owner.waiting + owner.in_flight + owner.deferred == 0) return "empty";
   if (owner.waiting == 0) return owner.in_flight > 0 || flow.flows() ? "flowing" : "only_deferred";
   if (owner.paused) return owner.topic_paused ? "topic_paused" : "channel_paused";
-  if (owner.clients == 0) return "no_clients";
+  if (flow.is_left_out(owner.share())) return "no_clients";
   if (flow.lacks_rdy(owner.share()) || (owner.counts.unready_seconds && owner.in_flight == 0 && !flow.works()))
     return "ready_zero";
   if (owner.counts.blocked_by_ack_window) return "ack_window";

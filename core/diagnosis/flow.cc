@@ -12,19 +12,27 @@ constexpr std::uint64_t kLostConsumersMin = 3;
 // A client with too little RDY moves it on about every ten seconds, so few of its messages wait for a whole grace period.
 constexpr std::uint64_t kUnreadyPerGrace = 12;
 
+// A proxy asks every Broker again within this time of a receive: its watch may be open, and then the Broker may rest.
+constexpr std::uint64_t kAskedSecondsMax = 45;
+
 // `rustqueuectl consume` offers a free place to each owner for a fraction of a second.
 bool has_passing_rdy(const wire::ChannelCounts& counts) { return counts.ready_seconds == 0u; }
 
 }  // namespace
 
 Flow::Flow(std::span<const Share> shares, std::uint64_t grace_seconds) : grace_(std::max<std::uint64_t>(grace_seconds, 1)) {
+  std::uint64_t clients = 0, http_clients = 0;
   for (const Share& share : shares) {
     const wire::ChannelCounts& counts = *share.counts;
+    clients += counts.client_count.value_or(0);
+    http_clients += counts.http_clients;
+    if (counts.http_clients > 0) asked_seconds_ = std::min(asked_seconds_, counts.last_receive_seconds.value_or(0));
     flows_ = flows_ || finishes(counts);
     busy_ = busy_ || (counts.in_flight_count > 0 && counts.timeouts_since_finish == 0 && counts.requeuing_seconds < grace_);
     keeps_rdy_ = keeps_rdy_ || (counts.client_count > 0u && !counts.unready_seconds && !has_passing_rdy(counts));
     lost_consumer_ = lost_consumer_ || (counts.lost_consumers > 0 && counts.last_lost_seconds < grace_);
   }
+  pulled_ = http_clients > 0 && http_clients == clients;
   verdict_ = judge(shares);
   RQ_CHECK(!flows_ || verdict_.fault != Fault::requeuing);
 }
@@ -68,6 +76,15 @@ Flow::Verdict Flow::judge(std::span<const Share> shares) const {
 
 std::uint64_t Flow::unready_seconds_min() const { return std::max<std::uint64_t>(1, grace_ / kUnreadyPerGrace); }
 
+bool Flow::is_left_out(const Share& share) const {
+  if (share.counts->client_count != 0u) return false;
+  return !pulled_ || share.counts->last_receive_seconds.value_or(UINT64_MAX) >= asked_seconds_ + kAskedSecondsMax;
+}
+
+bool Flow::is_unread(const Share& share) const {
+  return is_left_out(share) && share.waited_seconds >= grace_ + (pulled_ ? asked_seconds_ : 0);
+}
+
 bool Flow::lacks_rdy(const Share& share) const {
   return keeps_rdy_ && share.counts->in_flight_count == 0 && share.counts->unready_seconds >= unready_seconds_min();
 }
@@ -77,6 +94,7 @@ bool Flow::stands_still(const Share& share) const {
   if (!counts.rates || finishes(counts)) return false;
   if (counts.requeuing_seconds >= grace_ && (!works() || counts.requeues_since_finish >= kRequeuesMin)) return true;
   // Workers with fewer places than owners serve them in turn.
+  if (pulled_) return false;
   if (counts.unready_seconds) return *counts.unready_seconds / (works() ? kLongGraces : 1) >= grace_;
   return counts.timeouts_since_finish > 0 ||
          (counts.in_flight_count == 0 && counts.rates->requeued == 0 && !has_passing_rdy(counts));

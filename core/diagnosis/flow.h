@@ -5,6 +5,8 @@
 //  I2 A worker may hold a message of one owner while it finishes those of others. So while the Channel flows, a consumer that
 //     gives no answer has kLongGraces periods instead of one.
 //  I3 Only a lease that runs out is a sign of a hung consumer. A disconnect is a sign of a dying one.
+//  I4 A worker that pulls is no client of a Broker while it works on another one's message. But each of its receives makes the
+//     proxy ask every Broker, so an owner is left out only if it was not asked when the others were.
 #pragma once
 
 #include <cstdint>
@@ -42,8 +44,12 @@ class Flow {
   bool works() const { return flows_ || busy_; }         // Its consumers may also be at their first messages.
   bool lost_consumer() const { return lost_consumer_; }  // within the grace period, which explains some timeouts
 
+  bool pulled() const { return pulled_; }  // It has consumers, and all of them pull over HTTP.
+
   // These judge an owner on which messages wait.
-  bool lacks_rdy(const Share& share) const;  // The consumers leave their RDY with other owners.
+  bool is_left_out(const Share& share) const;  // No consumer reads it.
+  bool is_unread(const Share& share) const;    // ... and that has cost its messages a grace period.
+  bool lacks_rdy(const Share& share) const;    // The consumers leave their RDY with other owners.
   bool stands_still(const Share& share) const;
   std::uint64_t unready_seconds_min() const;
 
@@ -53,7 +59,8 @@ class Flow {
   Verdict judge(std::span<const Share> shares) const;
 
   const std::uint64_t grace_;
-  bool flows_ = false, busy_ = false, keeps_rdy_ = false, lost_consumer_ = false;
+  bool flows_ = false, busy_ = false, keeps_rdy_ = false, lost_consumer_ = false, pulled_ = false;
+  std::uint64_t asked_seconds_ = UINT32_MAX;  // since the latest receive on any owner
   Verdict verdict_;
 };
 

@@ -50,13 +50,22 @@ bool Diagnoser::judge_readers(const Topic& topic, const Channel& channel, std::s
     const wire::ChannelCounts& counts = *share.counts;
     any_consumer = any_consumer || counts.client_count > 0u;
     if (share.paused || !share.serves || counts.waiting() == 0) continue;
-    if (counts.client_count == 0u && share.waited_seconds >= options_.grace_seconds) unread.add(share);
+    if (flow.is_unread(share)) unread.add(share);
     if (flow.lacks_rdy(share) && share.waited_seconds >= flow.unready_seconds_min()) unready.add(share);
   }
   const bool some_unread = any_consumer && !unread.owners.empty(), some_unready = !unready.owners.empty();
   if (!some_unread && !some_unready) return false;
   const std::string show_consumers = fmt::format("clients {} {}", topic.name, channel.name);
-  if (some_unread)
+  if (some_unread && flow.pulled())
+    report(
+        "owner_unread", topic.name, channel.name, unread.waiting,
+        say("{}, and its HTTP workers do not ask there; point them at the proxy, check that the proxy reaches that Broker, and "
+            "that the Broker is 0.15.0 or later, has queue.http_consumers and accepts their token",
+            "{}，但 HTTP 消费者没有向那里请求消息；请让它们连接代理，并确认代理能连接该 Broker，"
+            "且该 Broker 不低于 0.15.0、已开启 queue.http_consumers 并接受它们的令牌",
+            unread.backlog()),
+        {show_consumers, {}, unread.seconds});
+  else if (some_unread)
     report("owner_unread", topic.name, channel.name, unread.waiting,
            say("{}, and no consumer there; give its consumers the address of discovery as their nsqlookupd address, and check "
                "that they can reach every Broker",
@@ -84,7 +93,7 @@ bool Diagnoser::judge_pace(const Topic& topic, const Channel& channel, std::span
     if (counts.waiting() == 0 || share.waited_seconds < options_.grace_seconds) continue;
     if (flow.stands_still(share)) {
       stalled.add(share);
-    } else if (counts.rates->finished > 0 && counts.rates->fsync_wait_percent >= kFsyncWaitPercentMin) {
+    } else if (!flow.pulled() && counts.rates->finished > 0 && counts.rates->fsync_wait_percent >= kFsyncWaitPercentMin) {
       syncing.add(share);
       percent = std::max(percent, counts.rates->fsync_wait_percent);
     }

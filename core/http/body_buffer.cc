@@ -6,6 +6,7 @@
 namespace rq::http {
 
 void BodyBuffer::on_body(ConstBuf bytes) {
+  if (truncates_) bytes = bytes.first(std::min<std::size_t>(bytes.size(), limit_ - size_));
   if (bytes.empty()) return;
   if (overflow_ || bytes.size() > limit_ - size_) {
     overflow_ = true;

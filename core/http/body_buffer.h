@@ -17,6 +17,12 @@ class BodyBuffer final : public BodySink {
   BodyBuffer() = default;
   BodyBuffer(std::uint32_t limit, std::optional<std::uint64_t> declared)
       : limit_(limit), declared_(declared), overflow_(declared.value_or(0) > limit) {}
+  // It keeps the first `limit` bytes of a body of any length, and never overflows.
+  static BodyBuffer truncating(std::uint32_t limit) {
+    BodyBuffer buffer(limit, std::nullopt);
+    buffer.truncates_ = true;
+    return buffer;
+  }
   BodyBuffer(BodyBuffer&&) noexcept = default;
   BodyBuffer& operator=(BodyBuffer&&) noexcept = default;
 
@@ -36,7 +42,7 @@ class BodyBuffer final : public BodySink {
   std::byte* data_ = nullptr;
   std::uint32_t capacity_ = 0;
   std::uint32_t size_ = 0;
-  bool overflow_ = false;
+  bool overflow_ = false, truncates_ = false;
 };
 
 }  // namespace rq::http

@@ -124,8 +124,8 @@ void Server::render() {
 void Server::take_accepted(io::Listener& listener) {
   Shared& s = *shared_;
   for (const io::StreamId stream : listener.take_accepted()) {
-    const bool full = slots_.size() - s.reserved - s.leaving >= s.limits.connections_max;
-    const bool over = !s.closing && full && !make_room();
+    const bool full = slots_.size() - s.reserved - s.leaving - s.apart >= s.limits.connections_max;
+    const bool over = !s.closing && full && !make_room(false);
     if (over) note_limit(stream);
     if (s.closing || (over && s.limits.reserved_max == 0)) {
       s.host.net.close(stream);
@@ -138,10 +138,11 @@ void Server::take_accepted(io::Listener& listener) {
   }
 }
 
-bool Server::make_room() {
+bool Server::make_room(bool apart) {
   Connection* idle = nullptr;
   slots_.for_each([&](Connection& connection) {
-    if (connection.between_requests() && (idle == nullptr || connection.deadline() < idle->deadline())) idle = &connection;
+    if (connection.is_apart() != apart || !connection.between_requests()) return;
+    if (idle == nullptr || connection.deadline() < idle->deadline()) idle = &connection;
   });
   if (idle == nullptr) return false;
   idle->give_way();
@@ -206,12 +207,25 @@ Slice Server::take_part(ExchangeId id) {
 void Server::take_body(ExchangeId id, std::uint64_t bytes_max, std::uint64_t room_bytes) {
   current(id).take_body(bytes_max, room_bytes);
 }
+void Server::take_body_start(ExchangeId id, std::uint32_t bytes) { current(id).take_body_start(bytes); }
 std::uint64_t Server::needed(ExchangeId id) const { return current(id).needed(); }
 void Server::allow(ExchangeId id, std::uint64_t room_bytes) { current(id).allow(room_bytes); }
 void Server::stream_body(ExchangeId id) { current(id).stream_body(); }
 void Server::hold(ExchangeId id, std::int64_t ns) { current(id).hold(ns); }
 void Server::resume() { resumed_ = 0; }
 std::size_t Server::held() const { return shared_->held; }
+
+void Server::watch_client(ExchangeId id) { open(id).watch_client(); }
+
+bool Server::set_apart(ExchangeId id, std::uint64_t most) {
+  Connection& connection = open(id);
+  if (connection.is_apart()) return true;
+  if (shared_->apart >= most && !make_room(true)) return false;
+  connection.set_apart();
+  return true;
+}
+
+std::size_t Server::connections_set_apart() const { return shared_->apart; }
 
 void Server::answer(ExchangeId id, Response response) {
   if (Connection* connection = find(id)) connection->answer(std::move(response));
@@ -276,7 +290,7 @@ std::string_view Server::date() const { return shared_->date; }
 
 void Server::check_invariants() const {
   const Shared& s = *shared_;
-  RQ_CHECK(s.held <= slots_.size() && s.reserved + s.leaving <= slots_.size());
+  RQ_CHECK(s.held <= slots_.size() && s.reserved + s.leaving + s.apart <= slots_.size());
   RQ_CHECK(slots_.size() > 0 || s.output_bytes == 0);
   s.deadlines.check_invariants();
 }

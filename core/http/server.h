@@ -120,12 +120,21 @@ class Server {
   // Gathers the body into one piece, of at most bytes_max. One without a declared length gets `room_bytes` of memory and asks by
   // `room` for more: needed() says how much it would have then.
   void take_body(ExchangeId id, std::uint64_t bytes_max, std::uint64_t room_bytes = ~std::uint64_t{0});
+  void take_body_start(ExchangeId id, std::uint32_t bytes);  // The rest is read and dropped.
   std::uint64_t needed(ExchangeId id) const;
   void allow(ExchangeId id, std::uint64_t room_bytes);
   void stream_body(ExchangeId id);            // `part` by part, then `request`
   void hold(ExchangeId id, std::int64_t ns);  // until resume() tells its head again, or it is `late`
   void resume();                              // all that are held, by slot
   std::size_t held() const;
+
+  // --- long polls, after `request`
+  // The connection is read while the request waits, so that `gone` follows as soon as its client closes it.
+  void watch_client(ExchangeId id);
+  // From now on the connection counts against `most` instead of connections_max. If so many are set apart, the one that has been
+  // idle longest gives way. False if none is idle.
+  bool set_apart(ExchangeId id, std::uint64_t most);
+  std::size_t connections_set_apart() const;
 
   // --- answers, at any time from `head` on; what has not come of the body by then is not taken any more. One that comes before a
   // short unwanted body waits until that is gone, so that the connection can be kept, unless it says `close`.
@@ -168,7 +177,7 @@ class Server {
   void end_work(Connection& connection);
   void render();
   void take_accepted(io::Listener& listener);
-  bool make_room();  // true: an idle connection was closed
+  bool make_room(bool apart);  // true: an idle connection of that kind was closed
   void make_reserved_room();
   void note_limit(io::StreamId stream);
   Connection* find(ExchangeId id) const;

@@ -11,6 +11,13 @@ void Server::Connection::take_body(std::uint64_t bytes_max, std::uint64_t room_b
   begin_body(Phase::body);
 }
 
+void Server::Connection::take_body_start(std::uint32_t bytes) {
+  RQ_CHECK(phase_ == Phase::asked && asked_ == What::head);
+  body_ = BodyBuffer::truncating(bytes);
+  room_ = bytes;
+  begin_body(Phase::body);
+}
+
 void Server::Connection::stream_body() {
   RQ_CHECK(phase_ == Phase::asked && asked_ == What::head);
   body_ = BodyBuffer(shared_.pool.chunk_bytes(), std::nullopt);  // what one read can give

@@ -20,6 +20,7 @@ Server::Connection::Connection(Shared& shared, std::uint32_t slot, io::StreamId 
 
 Server::Connection::~Connection() {
   if (leaving_) --shared_.leaving;
+  if (apart_) --shared_.apart;
   if (reserved_ && !leaving_) --shared_.reserved;
   if (armed()) shared_.deadlines.disarm(*this);
 }
@@ -171,6 +172,8 @@ std::optional<Arrived> Server::Connection::take_input() {
     if (phase_ == Phase::body && parser_.request().chunked && needed() > room_) return ask(What::room, 413);
     if (auto told = take_piece()) return told;
   }
+  // A client that has sent its next request already is still there.
+  if (phase_ == Phase::whole && watches_client_ && input_.empty()) peer_done_ ? close() : read_more();
   return take_gone();
 }
 
@@ -243,6 +246,7 @@ Arrived Server::Connection::whole() {
   RQ_CHECK(exchange_ != ExchangeId::none && parser_.has_head());
   disarm();
   phase_ = Phase::whole;
+  watches_client_ = false;
   return {What::request, exchange_};
 }
 
@@ -258,6 +262,18 @@ void Server::Connection::hold(std::int64_t ns) {
   phase_ = Phase::held;
   ++shared_.held;
   arm(ns);
+}
+
+void Server::Connection::watch_client() {
+  RQ_CHECK(phase_ == Phase::whole);
+  watches_client_ = true;
+  mark_dirty();
+}
+
+void Server::Connection::set_apart() {
+  RQ_CHECK(!apart_ && !reserved_ && !leaving_);
+  apart_ = true;
+  ++shared_.apart;
 }
 
 // This connection ends without touching the stream.
@@ -285,6 +301,7 @@ void Server::Connection::give_way() {
   leaving_ = true;
   ++shared_.leaving;
   if (reserved_) --shared_.reserved;
+  if (std::exchange(apart_, false)) --shared_.apart;
   const bool long_idle = between_requests() && deadline() - shared_.now.mono <= kIdleTimeoutNs - kLongIdleNs;
   if (phase_ == Phase::head && !long_idle && !handshake_.in_flight) {
     Response refusal = error_response(503, "E_CONNECTION_LIMIT", "too many connections");

@@ -48,6 +48,7 @@ struct Server::Shared {
   std::uint64_t failed_handshakes = 0;
   std::size_t reserved = 0;     // connections, closed ones that still have a slot included
   std::size_t leaving = 0;      // connections that have given way, and count against neither limit
+  std::size_t apart = 0;        // connections that count against their owner's limit instead
   std::uint64_t accepted = 0;   // connections so far
   std::uint32_t exchanges = 0;  // so far; their numbers begin again after 2^32
   bool closing = false;         // answers end their connections
@@ -93,6 +94,7 @@ class Server::Connection final : public DeadlineNode {
   std::uint64_t number() const { return number_; }  // in the order of accepting
   bool reserved() const { return reserved_; }
   bool leaving() const { return leaving_; }
+  bool is_apart() const { return apart_; }
   bool has_tls() const { return tls_; }
   bool closed() const { return phase_ == Phase::closed; }
   bool serving() const { return phase_ == Phase::held || phase_ == Phase::whole || phase_ == Phase::writing; }
@@ -106,12 +108,15 @@ class Server::Connection final : public DeadlineNode {
   ExchangeId exchange() const { return exchange_; }
   const Request& request() const { return parser_.request(); }
   void take_body(std::uint64_t bytes_max, std::uint64_t room_bytes);
+  void take_body_start(std::uint32_t bytes);
   std::uint64_t needed() const { return body_.capacity_with(input_.size()); }
   void allow(std::uint64_t room_bytes);
   Slice body() { return body_.take(); }
   void stream_body();
   Slice take_part();
   void hold(std::int64_t ns);
+  void watch_client();
+  void set_apart();
   HandedOver hand_over();
   void answer(Response response);
   void answer(Response head, std::unique_ptr<Rendering> text, std::uint64_t source_bytes);
@@ -187,8 +192,10 @@ class Server::Connection final : public DeadlineNode {
   bool close_after_ = false;
   bool owes_farewell_ = false;
   bool leaving_ = false;
-  bool peer_done_ = false;  // no more input comes
-  bool lost_ = false;       // reading or writing failed
+  bool apart_ = false;
+  bool watches_client_ = false;  // in Phase::whole
+  bool peer_done_ = false;       // no more input comes
+  bool lost_ = false;            // reading or writing failed
   bool write_done_ = false;
   ExchangeId exchange_ = ExchangeId::none;  // open for the owner
   ExchangeId gone_ = ExchangeId::none;      // ended without it, which it does not know yet

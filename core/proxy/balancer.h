@@ -116,6 +116,7 @@ class Balancer {
   // --- reports
   const std::string& name_of(const Broker& broker) const { return inventory_.name_of(broker); }
   std::size_t usable() const { return usable_; }  // publishers that are not known to be unreachable
+  std::size_t reachable() const;                  // likewise, but also those that take no publishes
   std::uint64_t backoffs() const { return backoffs_; }
   std::uint32_t connections_to(std::uint64_t node_id) const { return leases_[index(Port::tcp)].of_node(node_id); }
   std::optional<wire::AvoidedBroker> report(const Broker& broker, Instant now) const;

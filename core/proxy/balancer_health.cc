@@ -153,6 +153,11 @@ void Balancer::judge(Instant now) {
   }
 }
 
+std::size_t Balancer::reachable() const {
+  const auto counts = [](const Record& record) { return record.state != State::unreachable; };
+  return static_cast<std::size_t>(std::ranges::count_if(records_, counts));
+}
+
 // With an empty list a connection has nowhere to go, so it stays.
 Balancer::Verdict Balancer::verdict_on(const Broker& broker) const {
   const Record* record = find(broker);

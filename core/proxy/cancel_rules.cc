@@ -8,7 +8,7 @@
 
 #include "core/base/check.h"
 #include "core/base/hex.h"
-#include "core/base/host_port.h"
+#include "core/proxy/node_ids.h"
 #include "core/wire/message_ids.h"
 
 namespace rq::proxy {
@@ -25,23 +25,6 @@ std::string query_without_ids(std::string_view query) {
     query.remove_prefix(std::min(query.size(), pair.size() + 1));
   }
   return rest;
-}
-
-// A Broker that has moved is listed twice until all instances of discovery know that.
-std::optional<http::Response> refusal_of_shared_node_id(const Inventory& inventory) {
-  const auto first = std::ranges::adjacent_find(inventory.all(), {}, &wire::Producer::node_id);
-  if (first == inventory.all().end()) return std::nullopt;
-  const wire::Producer& second = *std::next(first);
-  const std::string both = fmt::format("{} and {} have the node id {}", join_host_port(first->address, first->http_port),
-                                       join_host_port(second.address, second.http_port), first->node_id);
-  if (!inventory.sources_agree()) return proxy_error(503, "E_NO_BROKER the instances of discovery disagree: " + both);
-  return proxy_error(409, "E_SHARED_NODE_ID " + both + ", so an id could name two messages; give each Broker its own node.id");
-}
-
-const wire::Producer* broker_of(std::uint64_t node_id, const Inventory& inventory) {
-  for (const Inventory::Brokers* list : {&inventory.all(), &inventory.known()})
-    if (const auto found = std::ranges::find(*list, node_id, &wire::Producer::node_id); found != list->end()) return &*found;
-  return nullptr;
 }
 
 // What one Broker's response means for its ids. Without results, `otherwise` applies to all of them.

@@ -40,13 +40,15 @@ Forwarder::Forwarder(io::Host& host, const Inventory& inventory, Balancer& balan
       client_(host, {.connections_max = limits.connections_max + kFanOutCallsMax,
                      .connections_by_origin_max = std::size_t{2} * kAttemptsPerBrokerMax,
                      .calls_max = limits.connections_max + kFanOutCallsMax}),
-      via_(fmt::format("1.1 rustqueue-proxy-{:x}", host.random.split("proxy.via").below(UINT64_MAX))) {}
+      via_(fmt::format("1.1 rustqueue-proxy-{:x}", host.random.split("proxy.via").below(UINT64_MAX))),
+      receives_(host, server_, via_, limits.connections_max) {}
 
 // --- the turn
 
 void Forwarder::expire(Now now) {
   server_.expire(now);
   client_.expire(now);
+  receives_.expire(now);
   if (now.mono >= watch_at_) watch_publishes(now.mono);
   serve_calls(now);
 }
@@ -54,6 +56,8 @@ void Forwarder::expire(Now now) {
 void Forwarder::settle(Now now) {
   serve_calls(now);
   dispatch_waiting(now);
+  receives_.settle(now);
+  RQ_VERIFY((receives_.check_invariants(), true));
   client_.settle(now);
   server_.settle(now);
 }
@@ -62,7 +66,18 @@ Instant Forwarder::next_deadline() const {
   const Instant queue = waiting_.empty() ? Instant::never() : waiting_.begin()->first + kQueueNs;
   const Instant pause = paused_.empty() ? Instant::never() : paused_.begin()->first;
   const Instant watch = attempts_.empty() ? Instant::never() : watch_at_;
-  return std::min({server_.next_deadline(), client_.next_deadline(), queue, pause, watch});
+  return std::min({server_.next_deadline(), client_.next_deadline(), receives_.next_deadline(), queue, pause, watch});
+}
+
+void Forwarder::stop_keep_alive() {
+  keeps_alive_ = false;
+  receives_.stop();
+}
+
+void Forwarder::close_all() {
+  server_.close_all();
+  client_.close_all();
+  receives_.close_all();
 }
 
 http::ExchangeId Forwarder::next_own(Now now) {
@@ -81,8 +96,9 @@ http::ExchangeId Forwarder::next_own(Now now) {
       continue;
     }
     Exchange* exchange = find(arrived->id);
-    if (exchange == nullptr) continue;  // it has its response already
-    if (arrived->what == What::room) {
+    if (exchange == nullptr) {
+      receives_.on_event(*arrived, now);  // Any other has its response already.
+    } else if (arrived->what == What::room) {
       if (charge_body(*exchange, server_.needed(arrived->id))) server_.allow(arrived->id, exchange->charge);
     } else if (arrived->what == What::bad_body) {
       on_bad_body(*exchange, arrived->status);
@@ -123,13 +139,16 @@ void Forwarder::begin(http::ExchangeId id) {
   }
   exchange.route = route_of(request.method, path);
   if (exchange.route == HttpRoute::publish) exchange.topic = topic_of(exchange.target);
-  exchange.safe = is_safe(request.method);
+  exchange.safe = is_safe(request.method) || is_pull(exchange.route);
+  exchange.marks_worker = pull::verb_of(path).has_value();
+  exchange.wants_json = exchange.wants_json || is_pull(exchange.route);
   if (exchange.route == HttpRoute::own) return;
   if (request.headers.lists("Via", via_))
     return refuse(exchange, 508, "E_PROXY_LOOP a broker advertises the address of this proxy");
   if (limits_.refuses_channel_delete && path == "/channel/delete")
     return refuse(exchange, 404, "E_NOT_FOUND Kodo cleanup compatibility is disabled");
   if (!request.has_body()) return;
+  if (is_pull(exchange.route)) return server_.take_body_start(id, pull::kBodyBytesKept);
   const bool one_message = limits_.message_bytes_max > 0 && path == "/pub";
   const std::uint64_t bytes_max =
       one_message ? std::min(limits_.message_bytes_max, limits_.body_bytes_max) : limits_.body_bytes_max;
@@ -175,6 +194,7 @@ void Forwarder::forward(Exchange& exchange, Now now) {
     exchange.caller = server_.peer(exchange.id);
   if (server_.request(exchange.id).has_body()) exchange.body = server_.body(exchange.id);
   if (exchange.route == HttpRoute::cancel) return forward_cancel(exchange, now);
+  if (is_pull(exchange.route)) return forward_pull(exchange, now);
   const Inventory::Brokers& all = inventory_.all();
   if (exchange.route == HttpRoute::publish && limits_.message_bytes_max > 0 &&
       has_long_message(exchange.target, exchange.body.bytes(), limits_.message_bytes_max))

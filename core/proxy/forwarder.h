@@ -1,5 +1,5 @@
 // The proxy's HTTP port. It forwards each request to the Brokers that its route asks for (http_rules.h) and relays the response.
-// forwarder.cc faces the clients, and forwarder_attempts.cc the Brokers.
+// forwarder.cc faces the clients, and forwarder_attempts.cc the Brokers. forwarder_pull.cc has the requests of workers.
 //
 //  I1 A request that a Broker may have acted on is never sent again, unless its method is safe. The client can tell the cases
 //     apart: after the proxy's 503 nothing has happened, and after its 502 the outcome is unknown.
@@ -29,6 +29,7 @@
 #include "core/proxy/cancel_rules.h"
 #include "core/proxy/http_rules.h"
 #include "core/proxy/inventory.h"
+#include "core/proxy/pull/receives.h"
 
 namespace rq::proxy {
 
@@ -46,6 +47,7 @@ class Forwarder {
   static constexpr std::int64_t kConnectNs = 500 * kMillisecond;
   static constexpr std::int64_t kLastConnectNs = 3 * kSecond;  // when no other Broker can take the request
   static constexpr std::int64_t kRequestNs = 30 * kSecond;
+  static constexpr std::int64_t kReceiptNs = 5 * kSecond;
   static constexpr std::int64_t kQueueNs = 30 * kSecond;  // the longest wait for a connection to a Broker
   static constexpr std::int64_t kPatienceNs = 8 * kSecond, kPauseNs = 500 * kMillisecond;
   static constexpr std::uint32_t kAttemptsPerBrokerMax = 256;
@@ -59,23 +61,25 @@ class Forwarder {
   const http::Server& server() const { return server_; }
 
   // --- the turn
+  void take_lists();  // after each round of the inventory
   void expire(Now now);
   // Returns a request for the proxy itself, which needs an answer(). Call it until it returns none, then settle().
   http::ExchangeId next_own(Now now);
-  std::string_view path_of(http::ExchangeId own) const { return exchanges_.at(http::slot_of(own)).target.path; }
+  const http::Target& target_of(http::ExchangeId own) const { return exchanges_.at(http::slot_of(own)).target; }
   void answer(http::ExchangeId id, http::Response response);
   void settle(Now now);
   Instant next_deadline() const;
 
-  void stop_keep_alive() { keeps_alive_ = false; }  // from now on, each response ends its connection
+  void stop_keep_alive();  // from now on, each response ends its connection
   void stop_accepting() { server_.stop_accepting(); }
-  void close_all() { server_.close_all(), client_.close_all(); }
-  bool at_rest() const { return server_.connections() == 0 && client_.at_rest(); }
+  void close_all();
+  bool at_rest() const { return server_.connections() == 0 && client_.at_rest() && receives_.at_rest(); }
 
   std::uint64_t budget_used() const { return request_bytes_ + response_bytes(); }
   std::uint64_t ambiguous() const { return ambiguous_; }  // requests with an unknown outcome
   std::uint64_t retries() const { return retries_; }      // requests that went to a further Broker
   const Histogram& attempts() const { return durations_; }
+  const Receives& receives() const { return receives_; }
 
  private:
   struct Exchange {
@@ -86,7 +90,8 @@ class Forwarder {
     std::string caller;  // of an administrative request or a denied publish, for the log
     int status = 0;      // of the response
     bool safe = false;
-    bool wants_json = false;  // for the errors of the proxy itself
+    bool marks_worker = false;  // Without the mark, a Broker refuses the request of a worker.
+    bool wants_json = false;    // for the errors of the proxy itself
     Slice body;
     std::uint64_t charge = 0;  // for the body
     Instant began{};           // when the request was complete
@@ -123,6 +128,10 @@ class Forwarder {
   void log_caller(const Exchange& exchange) const;
   void end(Exchange& exchange);
 
+  // forwarder_pull.cc
+  void forward_pull(Exchange& exchange, Now now);
+  void forward_for_refusal(Exchange& exchange, Now now);
+
   // forwarder_attempts.cc
   std::optional<Balancer::Choice> choose(const Exchange& exchange, Instant now);
   bool dispatch(Exchange& exchange, Now now);
@@ -145,7 +154,8 @@ class Forwarder {
   const ForwardLimits limits_;
   http::Server server_;
   http::Client client_;
-  const std::string via_;            // this process in a Via header, by which it recognises its own requests
+  const std::string via_;  // this process in a Via header, by which it recognises its own requests
+  Receives receives_;
   std::vector<Exchange> exchanges_;  // by slot
   std::map<http::CallId, Attempt> attempts_;
   std::set<std::pair<Instant, http::ExchangeId>> waiting_;  // for a Broker with room, by Exchange::began

@@ -10,6 +10,7 @@
 #include "core/base/text.h"
 #include "core/nsq/rejections.h"
 #include "core/proxy/forwarder.h"
+#include "core/pull/response.h"
 
 namespace rq::proxy {
 namespace {
@@ -94,10 +95,13 @@ void Forwarder::start_attempt(Exchange& exchange, const wire::Producer& broker, 
   call.target = exchange.cancel ? exchange.cancel->parts[exchange.tried.size()].target : origin_form(request.target);
   call.headers = end_to_end(request.headers);
   call.headers.add("Via", via_);
+  call.headers.remove(pull::kWorkerHeader);
+  if (exchange.marks_worker) call.headers.add(pull::kWorkerHeader, server_.peer(exchange.id));
   call.body = exchange.body;
   call.repeatable = exchange.safe;
   call.limits.connect_ns = last ? kLastConnectNs : kConnectNs;
   call.limits.all_ns = exchange.route == HttpRoute::publish ? slowness::kLongestCommitNs : kRequestNs;
+  if (exchange.route == HttpRoute::receipt) call.limits.all_ns = kReceiptNs;
   const http::CallId id = client_.start(std::move(call), now);
   attempts_.emplace(id, Attempt{exchange.id, exchange.tried.size(), {}, 0});
   exchange.attempted_at = now.mono;
@@ -192,6 +196,8 @@ void Forwarder::on_response(Exchange& exchange, std::size_t number, http::Respon
     exchange.results[number].response = std::move(response);
     return conclude_fan_out(exchange);
   }
+  // A Broker that was rolled back has forgotten its leases, and the routes too.
+  if (exchange.route == HttpRoute::receipt && response.status == 404) return respond(exchange, pull::lease_over());
   if (exchange.route != HttpRoute::publish) return respond(exchange, std::move(response));
   const std::string_view rejection = rejection_of(response);
   if (rejection.empty() || response.body.size() > kSmallAnswerBytes) {
@@ -216,7 +222,8 @@ void Forwarder::on_failure(Exchange& exchange, std::size_t number, const http::C
   // request_bytes includes the head, so up to the body's size it proves that the Broker has an incomplete request.
   const bool arrived = failure.request_bytes > exchange.body.size();
   const bool own_limit = failure.reason == kResponseOverBudget || failure.reason == kResponseTooLong;
-  if (!own_limit) balancer_.on_failure(Port::http, broker, failure.reason, now.mono);
+  // A receipt has no choice of Broker, and its failures must not steer the publishes.
+  if (!own_limit && exchange.route != HttpRoute::receipt) balancer_.on_failure(Port::http, broker, failure.reason, now.mono);
   // A burst of connects can outlast kConnectNs on a healthy Broker, and an administrative request can take long.
   if (failure.reason == http::kTimedOut) {
     const bool conclusive = exchange.route == HttpRoute::publish && failure.may_have_arrived();
@@ -234,6 +241,7 @@ void Forwarder::on_failure(Exchange& exchange, std::size_t number, const http::C
   }
   if (failure.reason == kResponseOverBudget) return refuse(exchange, 429, fmt::format("E_THROTTLED {}", failure.reason));
   const std::string cause = fmt::format("{}: {}", join_host_port(broker.address, broker.http_port), failure.reason);
+  if (exchange.route == HttpRoute::receipt) return respond(exchange, pull::unavailable("no response from " + cause));
   if (arrived) {
     exchange.last_word = proxy_error(503, "E_BROKER_FAILED no usable response from " + cause);
     if (++exchange.unanswered == 2) return respond(exchange, std::move(*exchange.last_word));

@@ -9,8 +9,8 @@
 #include "core/base/check.h"
 #include "core/base/text.h"
 #include "core/nsq/rejections.h"
+#include "core/pull/request.h"
 #include "core/wire/cancellation.h"
-#include "core/wire/proxy_status.h"
 
 namespace rq::proxy {
 namespace {
@@ -59,11 +59,12 @@ std::string failure_text(const BrokerResult& result) {
 HttpRoute route_of(std::string_view method, std::string_view path) {
   if (is_own_path(path)) return HttpRoute::own;
   if (path == "/v1/peek" || path == "/v1/find" || path.starts_with("/v1/dead-letters") || path == "/v1/topics/policy" ||
-      path == "/v1/channels/rewind")
+      path == "/v1/channels/rewind" || pull::verb_of(path) == pull::Verb::watch)
     return HttpRoute::only_broker;
   if (method != "POST") return HttpRoute::any_broker;
   if (path == "/pub" || path == "/mpub") return HttpRoute::publish;
   if (path == wire::kCancelPath) return HttpRoute::cancel;
+  if (const auto verb = pull::verb_of(path)) return verb == pull::Verb::receive ? HttpRoute::receive : HttpRoute::receipt;
   if (path.starts_with("/topic/") || path.starts_with("/channel/")) return HttpRoute::every_broker;
   if (path == "/v1/drain" || path.starts_with("/v1/manage/")) return HttpRoute::only_broker;
   return HttpRoute::any_broker;

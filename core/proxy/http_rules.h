@@ -10,10 +10,11 @@
 #include "core/base/bytes.h"
 #include "core/http/query.h"
 #include "core/http/response.h"
+#include "core/wire/proxy_status.h"
 
 namespace rq::proxy {
 
-inline constexpr std::string_view kBrokerHeader = "X-RustQueue-Broker";  // names the Broker that a relayed response came from
+using wire::kBrokerHeader;
 
 enum class HttpRoute : std::uint8_t {
   own,           // the proxy responds itself
@@ -21,8 +22,12 @@ enum class HttpRoute : std::uint8_t {
   any_broker,    // to one Broker
   every_broker,  // Topic and Channel administration
   cancel,        // to the Brokers that its ids name (cancel_rules.h)
+  receive,       // to a Broker that has a message for it (pull/receives.h)
+  receipt,       // to the Broker that gave out the receipt
   only_broker,   // concerns one particular Broker, so it is forwarded only if there is no other
 };
+
+constexpr bool is_pull(HttpRoute route) { return route == HttpRoute::receive || route == HttpRoute::receipt; }
 
 // `path` is decoded, as the Broker will see it.
 HttpRoute route_of(std::string_view method, std::string_view path);

@@ -49,7 +49,7 @@ void Proxy::settle(Now now) {
   checks_.settle(now);
   tcp_.settle(now);
   for (auto own = forwarder_.next_own(now); own != http::ExchangeId::none; own = forwarder_.next_own(now))
-    forwarder_.answer(own, own_response(forwarder_.path_of(own), now.mono));
+    forwarder_.answer(own, own_response(forwarder_.target_of(own), now.mono));
   forwarder_.settle(now);
   RQ_VERIFY((balancer_.check_invariants(), true));
   look_after_end();
@@ -67,14 +67,20 @@ void Proxy::take_lists(Now now) {
     host_.log.log(io::Level::warn, "brokers_remembered", fmt::format("publishers={}", inventory_.publishers().size()));
   addresses_.refresh(inventory_.all(), now.mono);
   balancer_.take_lists(now.mono);
+  forwarder_.take_lists();
 }
 
 // --- what it says of itself
 
-http::Response Proxy::own_response(std::string_view path, Instant now) const {
+http::Response Proxy::own_response(const http::Target& target, Instant now) const {
+  const std::string& path = target.path;
   if (path == "/metrics") return http::text_response(metrics_text(now));
   if (path == wire::kProxyStatusPath) return http::json_response(wire::proxy_status_json(status(now)));
-  return probe_response(path, balancer_.usable(), shutdown_.requested());
+  // A full cluster takes no publishes, but the workers and the cancels that free its space need the proxy.
+  const auto query = http::Query::parse(target.query);
+  const std::string* any_broker = query ? query->find("any_broker") : nullptr;
+  const bool any_will_do = any_broker != nullptr && (*any_broker == "true" || *any_broker == "1");
+  return probe_response(path, any_will_do ? balancer_.reachable() : balancer_.usable(), shutdown_.requested());
 }
 
 wire::ProxyStatus Proxy::status(Instant now) const {
@@ -101,6 +107,10 @@ std::string Proxy::metrics_text(Instant now) const {
   text.gauge("rustqueue_proxy_tcp_retry_buffer_bytes", "Bytes of TCP publishes that are kept for a retry.", retry_budget_.used());
   text.counter("rustqueue_proxy_tls_handshake_failures_total", "TLS handshakes of producers that failed.",
                counters.failed_handshakes);
+  const Receives& receives = forwarder_.receives();
+  text.gauge("rustqueue_proxy_waiting_receives", "HTTP receives that wait for a message.", receives.size());
+  text.counter("rustqueue_proxy_received_messages_total", "Messages relayed to HTTP consumers.", receives.messages());
+  text.counter("rustqueue_proxy_receive_timeouts_total", "Receives that a Broker did not answer in time.", receives.timeouts());
   const wire::ProxyStatus known = status(now);
   text.gauge("rustqueue_proxy_discovery_stale", "1 while no discovery answers, so that the proxy uses its last list.",
              known.discovery_stale ? 1 : 0);

@@ -53,7 +53,7 @@ class Proxy final : public io::Program {
 
  private:
   void take_lists(Now now);
-  http::Response own_response(std::string_view path, Instant now) const;
+  http::Response own_response(const http::Target& target, Instant now) const;
   std::string metrics_text(Instant now) const;
   void take_step(Shutdown::Step step);
   void look_after_end();

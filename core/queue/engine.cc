@@ -15,6 +15,7 @@ void Events::clear() {
   deliveries.clear();
   commands.clear();
   timed_out.clear();
+  supplies.clear();
   closed.clear();
   policy_changes.clear();
   admin.clear();
@@ -173,7 +174,9 @@ void Engine::Impl::request(std::string_view topic, Operation operation, Now now)
 
 void Engine::subscribe(std::string_view topic, std::string_view channel, const SubscribeOptions& options, WaiterId waiter,
                        Now now) {
-  impl_->request(topic, {Admin::create_channel, true, std::string(channel), waiter, options}, now);
+  Operation operation{Admin::create_channel, true, std::string(channel), waiter, options};
+  operation.if_provisional = !options.creates_channel;
+  impl_->request(topic, std::move(operation), now);
 }
 
 void Engine::admin(Admin action, std::string_view topic, std::string_view channel, WaiterId waiter, Now now) {

@@ -13,6 +13,7 @@
 namespace rq::wire {
 
 inline constexpr std::string_view kProxyStatusPath = "/v1/proxy";
+inline constexpr std::string_view kBrokerHeader = "X-RustQueue-Broker";  // names the Broker that a relayed response came from
 
 struct AvoidedBroker {
   std::uint64_t node_id = 0;

@@ -21,6 +21,8 @@ constexpr Field<ChannelCounts> kChannelCountsFields[] = {
     field<&ChannelCounts::requeue_gaps>("requeue_gaps", kIfSet),
     field<&ChannelCounts::client_count>("client_count", kAdded),
     field<&ChannelCounts::proxied_clients>("proxied_clients", kIfSet),
+    field<&ChannelCounts::http_clients>("http_clients", kIfSet),
+    field<&ChannelCounts::last_receive_seconds>("last_receive_seconds", kIfSet),
     field<&ChannelCounts::unready_seconds>("unready_seconds", kIfSet),
     field<&ChannelCounts::ready_seconds>("ready_seconds", kIfSet),
     field<&ChannelCounts::last_finish_seconds>("last_finish_seconds", kIfSet),

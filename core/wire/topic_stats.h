@@ -48,9 +48,12 @@ struct ChannelCounts {
   std::optional<std::uint64_t> oldest_unfinished_ms{};  // the wall time since which there is an unfinished message, at least
   std::optional<std::uint64_t> waiting_seconds{};       // for so long, at least, a message that is not in flight has been due
   std::optional<std::uint64_t> client_count{};
-  std::uint64_t proxied_clients = 0;               // A proxy cannot mark those that use TLS or compression, or send no IDENTIFY.
-  std::optional<std::uint64_t> unready_seconds{};  // It has consumers, and all of them have had RDY 0 for so long.
-  std::optional<std::uint64_t> ready_seconds{};    // The longest time for which a consumer has kept the same RDY above 0.
+  std::uint64_t proxied_clients = 0;  // A proxy cannot mark those that use TLS or compression, or send no IDENTIFY.
+  std::uint64_t http_clients = 0;     // The part of `client_count` that stands for workers which pull over HTTP.
+  // If the Broker admits such workers: the time since one last asked for a message, or else since the Channel was loaded.
+  std::optional<std::uint64_t> last_receive_seconds{};
+  std::optional<std::uint64_t> unready_seconds{};      // It has consumers, and all of them have had RDY 0 for so long.
+  std::optional<std::uint64_t> ready_seconds{};        // The longest time for which a consumer has kept the same RDY above 0.
   std::optional<std::uint64_t> last_finish_seconds{};  // It has consumers, and its last FIN was so long ago.
   // The current series of consumers that disconnected while they held messages, and how long ago it began and last grew.
   std::uint64_t lost_consumers = 0, first_lost_seconds = 0, last_lost_seconds = 0;

@@ -4,18 +4,20 @@ info:
   title: RustQueue
   version: "1"
   description: |
-    The public routes of a Broker's HTTP port. A request affects only the Broker that receives it. Messages cannot be consumed
-    over HTTP: use an NSQ client or `rustqueuectl consume`.
+    The public routes of a Broker's HTTP port. A request affects only the Broker that receives it.
 
-    The proxy takes the same requests. It sends `/topic/*` and `/channel/*` to every Broker, and any other request to one of
-    them. So ask each Broker itself for its statistics and its messages. The proxy's own errors have the described form only if
-    the request has exactly `Accept: application/json`.
+    The proxy takes the same requests. It sends `/topic/*` and `/channel/*` to every Broker, a worker's request to the right
+    one, and any other request to one of them. So ask each Broker itself for its statistics and its messages. Outside the routes
+    for workers, the proxy's own errors have the described form only if the request has exactly `Accept: application/json`.
 
     `x-tokens` names the tokens that a route accepts. The route is open if none of them is configured. Later versions may add
     keys to any response.
 
     With a users file, the routes for `publish` and `admin` are never open, and also accept the token of a user who has the
     grant. A user without it gets 403 `E_FORBIDDEN`.
+
+    The routes for workers need `queue.http_consumers`. They and `/topic/cancel` are then open on a Broker without AUTH, a policy
+    for client certificates or a publish token, even if it has an admin token.
 servers:
   - url: http://127.0.0.1:4151
 paths:
@@ -65,6 +67,130 @@ paths:
           application/octet-stream: {schema: {type: string, format: binary}}
       responses:
         "200": {$ref: "#/components/responses/Published"}
+        default: {$ref: "#/components/responses/Refused"}
+  /v1/receive:
+    post:
+      operationId: receiveMessage
+      tags: [workers]
+      summary: Receive one message
+      description: It waits for a message, and leases it to the caller.
+      x-tokens: [admin]
+      security: [{bearer: []}, {header: []}, {}]
+      parameters:
+        - $ref: "#/components/parameters/Topic"
+        - $ref: "#/components/parameters/Channel"
+        - name: wait
+          in: query
+          description: How long to wait for a message, in milliseconds. The proxy waits at least a second.
+          schema: {type: integer, format: int64, minimum: 0, maximum: 20000, default: 20000}
+        - name: lease
+          in: query
+          description: How long the caller may keep it, in milliseconds. The default is `queue.message_timeout_ms`.
+          schema: {type: integer, format: int64, minimum: 1000}
+      responses:
+        "200":
+          description: The message.
+          headers:
+            X-RustQueue-Receipt:
+              description: It names this delivery in the other routes.
+              schema: {$ref: "#/components/schemas/Receipt"}
+            X-RustQueue-Message-Id:
+              schema: {$ref: "#/components/schemas/MessageId"}
+            X-RustQueue-Attempts:
+              description: 1 for the first delivery.
+              schema: {$ref: "#/components/schemas/Digits"}
+            X-RustQueue-Timestamp:
+              description: When it was published, in Unix nanoseconds.
+              schema: {$ref: "#/components/schemas/Digits"}
+            X-RustQueue-Lease:
+              description: The milliseconds until the lease ends.
+              schema: {$ref: "#/components/schemas/Digits"}
+            X-RustQueue-Waiting:
+              description: An estimate of the messages that still wait on this Broker.
+              schema: {$ref: "#/components/schemas/Digits"}
+          content:
+            application/octet-stream: {schema: {type: string, format: binary}}
+        "204":
+          description: No message came in time.
+          headers:
+            X-RustQueue-No-Topic:
+              description: It is `true` if no Broker has the Topic, and absent otherwise.
+              schema: {type: string, nullable: true}
+        default: {$ref: "#/components/responses/Refused"}
+  /v1/finish:
+    post:
+      operationId: finishMessage
+      tags: [workers]
+      summary: Finish a received message
+      description: A stale receipt gets 410 `E_LEASE_OVER`, and changes nothing.
+      x-tokens: [admin]
+      security: [{bearer: []}, {header: []}, {}]
+      parameters:
+        - $ref: "#/components/parameters/Topic"
+        - $ref: "#/components/parameters/Channel"
+        - $ref: "#/components/parameters/Receipt"
+      responses:
+        "200": {$ref: "#/components/responses/Answered"}
+        default: {$ref: "#/components/responses/Refused"}
+  /v1/requeue:
+    post:
+      operationId: requeueMessage
+      tags: [workers]
+      summary: Retry a received message later
+      description: After its last attempt, the message becomes a dead letter instead.
+      x-tokens: [admin]
+      security: [{bearer: []}, {header: []}, {}]
+      parameters:
+        - $ref: "#/components/parameters/Topic"
+        - $ref: "#/components/parameters/Channel"
+        - $ref: "#/components/parameters/Receipt"
+        - name: defer
+          in: query
+          description: The delay in milliseconds, which is cut to `queue.max_defer_ms`.
+          schema: {type: integer, format: int64, minimum: 0}
+      requestBody:
+        description: The error text, whose start a dead letter keeps.
+        content:
+          application/octet-stream: {schema: {type: string, format: binary}}
+      responses:
+        "200": {$ref: "#/components/responses/Answered"}
+        default: {$ref: "#/components/responses/Refused"}
+  /v1/reject:
+    post:
+      operationId: rejectMessage
+      tags: [workers]
+      summary: Make a received message a dead letter
+      description: A Channel without dead letters requeues it.
+      x-tokens: [admin]
+      security: [{bearer: []}, {header: []}, {}]
+      parameters:
+        - $ref: "#/components/parameters/Topic"
+        - $ref: "#/components/parameters/Channel"
+        - $ref: "#/components/parameters/Receipt"
+      requestBody:
+        description: The error text, whose start a dead letter keeps.
+        content:
+          application/octet-stream: {schema: {type: string, format: binary}}
+      responses:
+        "200": {$ref: "#/components/responses/Answered"}
+        default: {$ref: "#/components/responses/Refused"}
+  /v1/extend:
+    post:
+      operationId: extendLease
+      tags: [workers]
+      summary: Start the lease of a received message again
+      description: It ends at most `queue.max_message_timeout_ms` after the receive.
+      x-tokens: [admin]
+      security: [{bearer: []}, {header: []}, {}]
+      parameters:
+        - $ref: "#/components/parameters/Topic"
+        - $ref: "#/components/parameters/Channel"
+        - $ref: "#/components/parameters/Receipt"
+      responses:
+        "200":
+          description: The milliseconds that remain.
+          content:
+            text/plain: {schema: {$ref: "#/components/schemas/Digits"}}
         default: {$ref: "#/components/responses/Refused"}
   /topic/create:
     post:
@@ -716,6 +842,12 @@ components:
       required: true
       description: The Channel.
       schema: {$ref: "#/components/schemas/Name"}
+    Receipt:
+      name: receipt
+      in: query
+      required: true
+      description: The header `X-RustQueue-Receipt` that came with the message.
+      schema: {$ref: "#/components/schemas/Receipt"}
     OnlyTopic:
       name: topic
       in: query
@@ -799,6 +931,10 @@ components:
   responses:
     Done:
       description: The change is durable. The body is empty.
+    Answered:
+      description: The outcome is durable. The body is `OK`.
+      content:
+        text/plain: {schema: {type: string}}
     Published:
       description: The messages are durable. The body is `OK`, or with `ids=true` a JSON object.
       headers:
@@ -815,6 +951,8 @@ components:
   schemas:
     Name: {type: string, maxLength: 64, pattern: "^[.a-zA-Z0-9_-]+(#ephemeral)?$"}
     MessageId: {type: string, pattern: "^[0-9a-f]{16}$"}
+    Receipt: {type: string, pattern: "^[0-9a-f-]+$"}
+    Digits: {type: string, pattern: "^[0-9]+$"}
     DeliveryMode: {type: string, enum: [RELIABLE, TTL_DISCARD]}
     Error:
       type: object
@@ -1055,6 +1193,8 @@ components:
         requeue_gaps: {type: integer, format: int64}
         client_count: {type: integer, format: int64}
         proxied_clients: {type: integer, format: int64}
+        http_clients: {type: integer, format: int64}
+        last_receive_seconds: {type: integer, format: int64}
         unready_seconds: {type: integer, format: int64}
         fsync_wait_ms: {type: integer, format: int64}
         waiting_seconds:
@@ -1126,6 +1266,8 @@ components:
         timeouts_since_finish: {type: integer, format: int64}
         requeues_since_finish: {type: integer, format: int64}
         requeuing_seconds: {type: integer, format: int64}
+        http_clients: {type: integer, format: int64}
+        last_receive_seconds: {type: integer, format: int64}
         unready_seconds: {type: integer, format: int64}
         ready_seconds: {type: integer, format: int64}
         last_finish_seconds: {type: integer, format: int64}

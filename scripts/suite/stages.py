@@ -69,6 +69,8 @@ SUITE = (
           prepare="build dev rustqueued", needs="go"),
     Stage("cluster", Load.WAITS, pytest("tests/cluster -m 'not gate' --ignore tests/cluster/kubernetes_test.py"),
           prepare="build dev rustqueued rustqueue-discovery rustqueue-proxy rustqueue-ledger rustqueue-bench", needs="clients"),
+    Stage("pull", Load.WAITS, pytest("tests/pull"),
+          prepare="build dev rustqueued rustqueue-discovery rustqueue-proxy rustqueuectl", needs="clients"),
     Stage("oncall", Load.WAITS, pytest("tests/oncall -m 'not gate'"),
           prepare="build dev rustqueued rustqueue-discovery rustqueue-proxy rustqueue-console rustqueuectl "
                   "rustqueue-operator rustqueue-ledger"),
@@ -119,7 +121,7 @@ CPU_SECONDS = {
     "fresh": 181, "sim": 189, "k8s-tools": 147, "cluster": 132, "check": 85, "kill": 81, "chart": 77, "bench": 68, "volume": 62,
     "corpus": 58, "oncall": 50, "image": 38, "fixtures": 34, "applications": 31, "docs": 29, "scaling": 23, "alerts": 23,
     "roundtrip": 21, "search": 17, "runner": 16, "observe": 14, "client": 10, "migration": 10, "disks": 50, "dashboard": 9,
-    "verify": 7, "openapi": 4, "gaps": 4,
+    "pull": 40, "verify": 7, "openapi": 4, "gaps": 4,
 }
 
 # What plain scripts/test runs. These stages need no more than scripts/setup gives an ordinary user on any Linux.
@@ -191,7 +193,8 @@ GATE = (
 # resumed gate may leave out any of them.
 K8S_ACCEPTANCE = (
     Stage("k8s-multi", Load.WAITS,
-          ("scripts/k8s-multi-acceptance --part main", "python3 -m tests.k8s.swap", "HELM=helm4 python3 -m tests.k8s.swap"),
+          ("scripts/k8s-multi-acceptance --part main", "python3 -m tests.k8s.swap", "HELM=helm4 python3 -m tests.k8s.swap",
+           "scripts/k8s-acceptance pull"),
           after=("kubernetes",), needs="nodes prometheus"),
     Stage("acceptance", Load.WAITS,
           ("K8S_CLUSTER=2 scripts/k8s-multi-acceptance --part incidents", "K8S_CLUSTER=2 IPV6=1 HELM=helm4 scripts/k8s-acceptance"),

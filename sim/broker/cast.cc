@@ -41,6 +41,9 @@ void Cast::subscribe(const std::string& topic, const std::string& channel, std::
     const std::string name = "consumer-" + std::to_string(consumers_.size());
     consumers_.push_back(add<Consumer>(name, tcp, topic, channel));
   }
+  for (std::int64_t i = 0; i < swarm.pullers && !channel.ends_with("#ephemeral"); ++i)
+    pullers_.push_back(
+        add<Puller>(fmt::format("puller-{}", pullers_.size()), swarm.config().network.http_address, topic, channel));
   const std::string suffix = swarm.config().queue.dead_letter_suffix;
   if (swarm.has_letters() && !topic.ends_with(suffix) && !channel.ends_with("#ephemeral"))
     subscribe(topic + "." + channel + suffix, "letters", 1);
@@ -64,6 +67,7 @@ void Cast::partition(Random& draws) {
   if (ways != 0) stage_.world.partition(name, "broker");
   if (ways != 1) stage_.world.partition("broker", name);
   for (Consumer* consumer : consumers_) consumer->doubt();
+  for (Puller* puller : pullers_) puller->doubt();
   const std::int64_t spell_ns = static_cast<std::int64_t>(draws.below(5'000)) * kMillisecond;
   stage_.ledger.held_up(stage_.world.now() + spell_ns);
   stage_.world.at(spell_ns, [this] {
@@ -73,6 +77,7 @@ void Cast::partition(Random& draws) {
 
 void Cast::cut_off() {
   for (Process* actor : actors_) stage_.world.partition(actor->name(), "broker");
+  for (Puller* puller : pullers_) puller->doubt();
 }
 
 bool Cast::published() const {

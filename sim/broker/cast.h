@@ -11,6 +11,7 @@
 #include "sim/broker/canceller.h"
 #include "sim/broker/consumer.h"
 #include "sim/broker/producer.h"
+#include "sim/broker/puller.h"
 
 namespace rq::sim {
 
@@ -20,7 +21,7 @@ class Cast {
   Cast(const Cast&) = delete;
 
   void populate();
-  // That many consumers more, and one of its dead letters if there can be some.
+  // That many consumers more, the plan's pullers, and one of its dead letters if there can be some.
   void subscribe(const std::string& topic, const std::string& channel, std::int64_t count);
   void poke_all();
   void settle_fins();  // Runs until the FINs of all open connections are final.
@@ -50,6 +51,7 @@ class Cast {
   Canceller* canceller_ = nullptr;
   std::vector<Producer*> producers_;
   std::vector<Consumer*> consumers_;
+  std::vector<Puller*> pullers_;
   std::vector<Process*> actors_;
 };
 

@@ -54,6 +54,7 @@ constexpr Swarm::Key kKeys[] = {
     {"channels", &Swarm::channels},
     {"producers", &Swarm::producers},
     {"consumers", &Swarm::consumers},
+    {"pullers", &Swarm::pullers},
     {"late_channel_ms", &Swarm::late_channel_ms},
     {"unsynced_finishes", &Swarm::unsynced_finishes},
     {"ephemeral", &Swarm::ephemeral},
@@ -182,6 +183,7 @@ void lean_to_bulk(Swarm& s, const PlanDraws& draws) {
   s.rdy = std::min<std::int64_t>(s.rdy, 2);
   s.net_us = std::min<std::int64_t>(s.net_us, 200);
   s.buggify = s.rude = s.damages = 0;
+  s.pullers = draws.one_of("bulk pullers", {0, 1});  // Only such large messages are sent in parts.
 }
 
 // An acknowledgement has to reach its client before the next sync ends, and each copy has to be small.
@@ -309,6 +311,7 @@ Swarm Swarm::draw(const Random& random, std::string_view overrides) {
   s.rejects = draws.maybe("rejects", 3, 100, 700);
   s.moves = draws.maybe("moves", 4, 200, 700);
   s.cancel_gap_ms = draws.maybe("cancel_gap_ms", 2, 100, 800);
+  s.pullers = draws.maybe("pullers", 2, 1, 3);
   s.chain_ms = draws.maybe("chain_ms", 2, 300, 3'000);
   std::string error;
   RQ_CHECK(s.apply(overrides, error));
@@ -355,6 +358,7 @@ broker::Config Swarm::config() const {
   config.queue.max_message_bytes = positive(body_bytes);
   config.queue.max_ack_gap = positive(ack_gap);
   config.limits.node_gap_bytes = positive(gap_bytes);
+  config.queue.http_consumers = pullers > 0;
   config.queue.unsynced_finishes = static_cast<std::uint64_t>(unsynced_finishes);
   config.queue.ephemeral_queue_messages = positive(ephemeral_queue);
   config.queue.bootstrap_retention_seconds = positive(bootstrap_s);

@@ -96,6 +96,13 @@ bool Availability::is_told(std::uint64_t proxy, std::uint64_t broker, Instant fr
   });
 }
 
+bool Availability::reaches(std::uint64_t proxy, std::uint64_t broker, Instant from, Instant until) const {
+  const std::string name = broker_name(broker);
+  return clear(proxy_name(proxy), from, until) && clear(name, from, until) && clear("volumes", from, until) &&
+         clear(Excuses::way(proxy_name(proxy), name), from, until) && !met_a_reset(proxy, from, until) &&
+         is_told(proxy, broker, from, until);
+}
+
 bool Availability::is_told_nothing(std::uint64_t proxy, Instant now) const {
   return !for_any(plan_.discoveries, [&](std::uint64_t discovery) {
     const std::string name = discovery_name(discovery);

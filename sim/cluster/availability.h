@@ -68,6 +68,7 @@ class Availability {
 
   void tick(Instant now, bool publishing);
   bool lists(std::uint64_t discovery, std::uint64_t broker, Instant from, Instant until) const;  // Nothing keeps it from that.
+  bool reaches(std::uint64_t proxy, std::uint64_t broker, Instant from, Instant until) const;    // likewise
   bool any_fault_behind(std::uint64_t proxy, Instant from, Instant until) const;
   bool any_proxy_troubled(Instant from, Instant until) const;
 

@@ -5,6 +5,7 @@
 #include "sim/cluster/intruder.h"
 #include "sim/cluster/kodo_actors.h"
 #include "sim/cluster/py_producer.h"
+#include "sim/cluster/worker.h"
 
 namespace rq::sim::cluster {
 
@@ -56,6 +57,10 @@ void Clients::begin() {
                       channel_name(c), &stage_.credentials);
     }
   }
+  if (plan.workers > 0) stage_.account.add_channel(topic_name(0), "pulled");
+  for (std::uint64_t i = 0; i < count(plan.workers); ++i)
+    add<PullWorker>("worker-" + std::to_string(i),
+                    PullWorker::Role{topic_name(0), "pulled", &pulls_, plan.job_ms * kMillisecond});
   if (plan.auth == 0) return;
   for (const Credentials* credentials : {&stage_.leaver, &stage_.stranger}) {
     const std::string name = "intruder-" + std::to_string(number++);

@@ -8,6 +8,7 @@
 #include "sim/cluster/canceller.h"
 #include "sim/cluster/consumer.h"
 #include "sim/cluster/producer.h"
+#include "sim/cluster/pull_record.h"
 
 namespace rq::sim::cluster {
 
@@ -35,6 +36,7 @@ class Clients {
   std::vector<const Workload*> publishers_;
   std::vector<Serial> serial_;
   std::unique_ptr<Canceller> canceller_;
+  PullRecord pulls_{stage_};
   std::vector<Process*> intruders_;
 };
 

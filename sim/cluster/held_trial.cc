@@ -1,11 +1,10 @@
 #include "sim/cluster/held_trial.h"
 
-#include <boost/json/parse.hpp>
 #include <memory>
 #include <utility>
 
-#include "core/ctl/ctl.h"
 #include "sim/cluster/diagnosis_trial.h"
+#include "sim/cluster/shell.h"
 
 namespace rq::sim::cluster {
 namespace {
@@ -20,9 +19,7 @@ class HeldTrial final : public DiagnosisTrial {
         draws_(stage.world.random("held")),
         broker_(members.brokers()[draws_.below(members.brokers().size())]),
         proxy_(members.proxies()[draws_.below(members.proxies().size())]),
-        shell_(stage.world, "shell", stage.world.make_disk("shell"),
-               [this](io::Host& host, io::Turn&) { return std::make_unique<ctl::Ctl>(host, kube::Config{}, command_); }) {
-    shell_.after_turn = [this](Now) { output_ += static_cast<ctl::Ctl&>(shell_.program()).terminal().take_output(); };
+        shell_(stage, members, "shell") {
     const auto each_discovery = [&members, asked = std::size_t{0}]() mutable {
       return discovery_name(asked++ % members.discoveries().size()) + ":4161";
     };
@@ -54,7 +51,7 @@ class HeldTrial final : public DiagnosisTrial {
       case Held::deliveries_frozen:
         return members_.keep_drained(broker_, fault_ == Held::deliveries_frozen);
       case Held::channel_paused:
-        return void(run_ctl(ctl::Action::pause, Canary::kTopic, Canary::kChannel));
+        return void(shell_.run(ctl::Action::pause, Canary::kTopic, Canary::kChannel));
       case Held::proxy_dead:
         return members_.keep_down(proxy_);
       case Held::proxy_stands_still:
@@ -100,7 +97,7 @@ class HeldTrial final : public DiagnosisTrial {
   void end_fault() override {
     for (const auto& [process, files] : spoiled_) process->tls = files;
     broker_.disk.claims_full = false;
-    if (fault_ == Held::channel_paused) run_ctl(ctl::Action::unpause, Canary::kTopic, Canary::kChannel);
+    if (fault_ == Held::channel_paused) shell_.run(ctl::Action::unpause, Canary::kTopic, Canary::kChannel);
     members_.heal();
   }
 
@@ -115,20 +112,7 @@ class HeldTrial final : public DiagnosisTrial {
     return true;
   }
 
-  kube::Json doctor() override { return run_ctl(ctl::Action::doctor); }
-
-  kube::Json run_ctl(ctl::Action action, const std::string& topic = {}, const std::string& channel = {}) {
-    command_ = {.action = action, .argument = topic, .format = ctl::Format::json, .channel = channel, .yes = true};
-    for (const Members::Broker& broker : members_.brokers()) command_.brokers.push_back(server_of(broker).name);
-    for (const Members::Program& proxy : members_.proxies()) command_.proxies.push_back(server_of(proxy).name);
-    output_.clear();
-    shell_.boot();
-    if (!wait([this] { return shell_.ended.has_value(); }, kHeldNs)) stage_.fail("CR3: rustqueuectl does not end");
-    shell_.kill();
-    world_.note("rustqueuectl: " + output_);
-    boost::system::error_code error;
-    return boost::json::parse(output_, error);
-  }
+  kube::Json doctor() override { return shell_.run(ctl::Action::doctor); }
 
   Stage& stage_;
   Members& members_;
@@ -138,9 +122,7 @@ class HeldTrial final : public DiagnosisTrial {
   Members::Program& proxy_;
   const Credentials revoked_{stage_.credentials.tls, std::make_shared<const std::string>("s3cret-revoked.")};
   std::vector<std::pair<Process*, TlsFiles>> spoiled_;  // with what they had before
-  ctl::Command command_;
-  std::string output_;
-  ProgramProcess shell_;
+  Shell shell_;
 };
 
 }  // namespace

@@ -22,6 +22,7 @@ broker::Config broker_config(const Plan& plan, std::uint64_t number) {
   config.storage.data_path = "data";
   config.storage.min_free_bytes = 0;
   config.queue.bootstrap_retention_seconds = 3'600;  // a consumer may find a Broker late
+  config.queue.http_consumers = plan.workers > 0;
   config.shutdown.grace_seconds = 5;
   // Each IDENTIFY and AUTH holds a part of this budget. In a secured cluster, consumers would otherwise find no room for theirs.
   const std::int64_t others = plan.held > 0 ? 8 : 4;

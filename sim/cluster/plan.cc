@@ -24,6 +24,9 @@ constexpr Plan::Key kPlanKeys[] = {
     {"topics", &Plan::topics},
     {"channels", &Plan::channels},
     {"consumers", &Plan::consumers},
+    {"workers", &Plan::workers},
+    {"job_ms", &Plan::job_ms},
+    {"slow_worker", &Plan::slow_worker},
     {"safety_ms", &Plan::safety_ms},
     {"publishes", &Plan::publishes},
     {"gap_ms", &Plan::gap_ms},
@@ -117,6 +120,9 @@ Plan Plan::draw(const Random& random) {
   plan.tls = draws.maybe("tls", 2, 1, 1);
   plan.auth = draws.maybe("auth", 3, 1, 2);
   plan.auth_outage_ms = draws.maybe("auth_outage_ms", 4, 10'000, 30'000);
+  plan.workers = draws.maybe("workers", 3, 1, 4);
+  if (plan.workers > 0) plan.job_ms = draws.one_of("job_ms", {0, 20, 200});
+  if (plan.workers > 0) plan.slow_worker = draws.maybe("slow_worker", 1, 1, 1);
   const auto held = [&](const char* key, std::uint64_t eighths, Held first, Held last) {
     if (plan.held == 0) plan.held = draws.maybe(key, eighths, static_cast<std::int64_t>(first), static_cast<std::int64_t>(last));
   };

@@ -23,6 +23,9 @@ struct Plan : WrittenPlan<Plan> {
   std::int64_t retry_bytes = 0;  // of a proxy's retry budget, so that publishes stream without a copy; 0: the default
   std::int64_t kodo = 0;         // 1: three Brokers, the proxies are Gateways, and the steady producers are Kodo's
   std::int64_t topics = 2, channels = 1, consumers = 1;  // Channels a Topic, consumers a Channel; each knows every discovery
+  std::int64_t workers = 0;                              // that pull from a further Channel of the first Topic
+  std::int64_t job_ms = 0;                               // their longest job
+  std::int64_t slow_worker = 0;                          // 1: the run ends with slow_worker.h
   std::int64_t tls = 0;                                  // 1: the Brokers require it, and the proxies have a certificate
   std::int64_t auth = 0;                                 // 1: by an auth server; 2: by a file of users
   std::int64_t auth_outage_ms = 0;                       // the mean pause between the failures of that server; 0: never

@@ -12,6 +12,7 @@
 #include "sim/cluster/guests.h"
 #include "sim/cluster/held_trial.h"
 #include "sim/cluster/security.h"
+#include "sim/cluster/slow_worker.h"
 #include "sim/cluster/token_rotation.h"
 #include "sim/cluster/watch.h"
 #include "sim/kit/conclusion.h"
@@ -49,6 +50,7 @@ class ClusterRun {
     plan_.bystanders > 0 ? void(bystanders(control)) : safety();
     if (!failed()) liveness();
     if (!failed() && plan_.held > 0) judge_diagnosis();
+    if (!failed() && plan_.slow_worker > 0) slow_worker();
     if (!failed() && plan_.guests > 0 && plan_.kodo == 0 && plan_.budget_kib == 0 && !stage_.credentials.any()) guests();
     if (!failed()) security_->read_statuses();
     return result();
@@ -81,6 +83,8 @@ class ClusterRun {
       plan.brokers = 3;
       plan.http_producers = plan.tls = plan.auth = 0;
     }
+    if (plan.kodo > 0 || plan.auth == 1) plan.workers = 0;  // Gateways have no such routes, and an auth server has no tokens.
+    if (plan.workers == 0) plan.job_ms = plan.slow_worker = 0;
     if (!can_hold(plan, static_cast<Held>(plan.held))) plan.held = 0;
     if (plan.orderly > 0) {
       plan.cut_ms = plan.discovery_ms = plan.proxy_ms = plan.reset = 0;
@@ -149,6 +153,8 @@ class ClusterRun {
     timetable_.every("api", plan_.api_ms, [this](Random&) { members_->kill_api(); });
     timetable_.every("auth", plan_.auth_outage_ms, [this](Random& draws) { security_->fail_auth_server(draws); });
     timetable_.every("token", plan_.token_ms, [this](Random& draws) { tokens_->begin(draws); });
+    const bool has_room = plan_.budget_kib + plan_.retry_bytes == 0;
+    timetable_.every("large", plan_.workers > 0 && has_room ? 20'000 : 0, [this](Random&) { stage_.large_bytes = 100'000; });
     timetable_.every("proxy", plan_.proxy_ms, [this](Random& draws) { members_->kill(one_of(members_->proxies(), draws)); });
     run_until(stage_.aftermath_at);
     if (failed()) return;
@@ -208,6 +214,12 @@ class ClusterRun {
     stage_.lookup_ms = 60'000;  // the default of go-nsq, which keeps these minutes cheap
     await_last_faults();
     hold_fault(stage_, *members_, *security_);
+  }
+
+  void slow_worker() {
+    stage_.lookup_ms = 60'000;
+    await_last_faults();
+    if (wait([this] { return members_->all_serve(); }, kConvergeNs)) try_slow_worker(stage_, *members_);
   }
 
   void guests() {

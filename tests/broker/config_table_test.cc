@@ -121,6 +121,7 @@ constexpr Row kRows[] = {
     {"queue.ephemeral_queue_messages", "10000", ""},
     {"queue.ephemeral_channels_consume", "false", "RUSTQUEUE_EPHEMERAL_CHANNELS_CONSUME"},
     {"queue.bootstrap_window_yields", "false", "RUSTQUEUE_BOOTSTRAP_WINDOW_YIELDS"},
+    {"queue.http_consumers", "false", ""},
     {"storage.max_reserve_bytes", "83886080", ""},
     {"security.tls.min_version", "tls1.2", ""},
     {"security.tls.client_auth", "none", ""},

@@ -49,7 +49,7 @@ class Guarded(Cluster):
         security = {name + "_token_file": workspace.file(name + ".token", name + "-password") for name in ("registry", "console")}
         security |= {"users_file": workspace.file("users.toml", users + entry("revoked", "t", "--admin")),
                      "console_management_enabled": True}
-        super().__init__(workspace, {"security": security, "websocket": {"enabled": True}}, 1)
+        super().__init__(workspace, {"security": security, "websocket": {"enabled": True}, "queue": {"http_consumers": True}}, 1)
         [self.broker] = self.brokers
         self.broker.token = self.read("right.token")
         self.broker.post("/v1/manage/fences/sync", {}, self.bearer("console.token"))

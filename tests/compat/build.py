@@ -71,6 +71,12 @@ def go_client():
 
 
 @one_at_a_time
+def go_worker():
+    go_build(ROOT / "examples" / "go", OUT / "go-worker", ".")
+    return [str(OUT / "go-worker")]
+
+
+@one_at_a_time
 def go_ledger():
     """tests/soak, the twin of rustqueue-ledger."""
     go_build(ROOT / "tests" / "soak", OUT / "go-ledger", ".")

@@ -183,6 +183,7 @@ SWITCHES = [
     queue("classes of load balancers", {"externalAccess": {"loadBalancerClass": "a.example/b"}, "proxyService": {"loadBalancerClass": "c"}},
           externalAccess={"loadBalancerClass": "a.example/b"}, proxyService={"loadBalancerClass": "c"}),
     queue("Brokers that do not follow other owners", {"followOwners": False}, followOwners=GONE),
+    queue("HTTP consumers", {"httpConsumers": True}, brokerConfig={"queue.http_consumers": "true"}),
     queue("declared Topics", {"topics": [ORDERS, "events", {"name": "logs.*", "maxBacklogBytes": "1 GB", "channels": ["archive"]}]},
           topics=[ORDERS, {"name": "events"}, {"name": "logs.*", "maxBacklogBytes": "1 GB", "channels": [{"name": "archive"}]}]),
     queue("no declared Topics", {"topics": None}),

@@ -44,8 +44,8 @@ def need_one_loss(test: Any, broker: str, operation: object) -> None:
     need(is_reported_down(test, broker), "the operator's metric does not name it")
 
 
-@row("L1", "the README installs three Brokers, and its notes fit on a screen", machine=True)
-def install(test: Any) -> None:
+def install_as_printed(test: Any, more_flags: str = "") -> str:
+    """Returns the chart's notes."""
     version = (ROOT / "version.txt").read_text().strip()
     for name in ("rustqueue", "rustqueue-operator"):
         pushed = test.images.folder / ("pushed-%s.tar" % name)
@@ -54,9 +54,16 @@ def install(test: Any) -> None:
             test.machine.load(node, pushed)
     test.clients.start("worker-3")
     # The Nodes have the images already, because there is no registry.
-    notes = paste(test, "skopeo() { :; }; k8s/images/build() { :; }\n" + block("README.md", "helm install")).partition("NOTES:\n")[2]
-    need(0 < len(notes.splitlines()) <= 24, notes)
+    script = block("README.md", "helm install").replace("--create-namespace", "--create-namespace " + more_flags)
+    notes = paste(test, "skopeo() { :; }; k8s/images/build() { :; }\n" + script).partition("NOTES:\n")[2]
     test.queue.settled(3)
+    return notes
+
+
+@row("L1", "the README installs three Brokers, and its notes fit on a screen", machine=True)
+def install(test: Any) -> None:
+    notes = install_as_printed(test)
+    need(0 < len(notes.splitlines()) <= 24, notes)
     test.dead = set()
     need(test.kube.run("get", "rustqueue").split()[4:6] == ["AGE", "MESSAGE"], test.kube.run("get", "rustqueue"))
 

@@ -119,9 +119,14 @@ if len(sys.argv) == 1:
     if python:
         tools = modules.environment(ROOT / "build" / "lint" / "venv", HERE / "requirements.txt", ROOT / "tests" / "requirements.txt")
         report.check("ruff: %d new Python files" % len(python), findings([str(tools / "ruff"), "check", "--quiet", "--output-format", "concise", "--config", str(HERE / "ruff.toml"), *python]))
+        mypy = [str(tools / "mypy"), "--strict", "--cache-dir", str(ROOT / "build" / "lint" / "mypy")]
+        # Each example is a program of its own, and mypy refuses two modules with one name in a run.
+        runs = {}
+        for name in typed:
+            runs.setdefault(name.split("/")[1] if name.startswith("examples/") else "", []).append(name)
         if typed:
-            report.check("mypy: %d new Python files" % len(typed), findings([str(tools / "mypy"), "--strict", "--cache-dir", str(ROOT / "build" / "lint" / "mypy"), *typed]))
-        report.check("mypy: the harness", findings([str(tools / "mypy"), "--strict", "--cache-dir", str(ROOT / "build" / "lint" / "mypy"),
+            report.check("mypy: %d new Python files" % len(typed), [f for run in runs.values() for f in findings([*mypy, *run])])
+        report.check("mypy: the harness", findings([*mypy,
                                                     "--package", "tests.support",
                                                     "--module", "tests.compat.applications.generator",
                                                     "--module", "tests.compat.applications.comparison"]))

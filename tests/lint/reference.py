@@ -20,7 +20,7 @@ GENERATED = "<!-- The rest is generated from rustqueued.example.toml by `python3
 FLAGS = "docs/reference/nsqd-flags.md"
 FLAGS_GENERATED = "<!-- The rest is generated from core/flags/table.cc by `python3 -m tests.lint.reference --fix`. -->\n"
 NOT_METRICS = {"rustqueue_console_session"}  # a cookie
-NOT_FINDINGS = {"last_resort", "timed_out"}  # a field of a finding, and a proxy's reason to avoid a Broker
+NOT_FINDINGS = {"last_resort", "timed_out", "msg_timeout"}  # a field of a finding, a proxy's reason to avoid a Broker, and a setting
 LIVE_FEED_CODES = {"E_AUTH_FAILED", "E_WS_CAPACITY"}  # described with the live feed
 
 def differences(page, documented, actual):

@@ -58,6 +58,7 @@ class Judge:
         if headers is None:
             headers = {"Authorization": "Bearer " + self.tokens[operation["x-tokens"][0]]} if "x-tokens" in operation else {}
         status, answer, fields = exchange(self.address, operation["method"], target, body, {**self.headers, **headers})
+        self.headers_seen = fields
         assert want in (None, status), (target, status, answer)
         assert not (wrong := list(faults(operation, status, answer, fields))), (target, wrong)
         if status < 300:

@@ -58,7 +58,7 @@ def test_it_has_the_keys_of_each_table_of_fields(table, schema):
 def broker(workspace):
     security = {name + "_token_file": workspace.file(name + ".token", token) for name, token in TOKENS.items()}
     return workspace.broker({"security": security, "websocket": {"enabled": True}, "metrics": {"latency_quantiles": [0.5]},
-                             "queue": {"topics_file": workspace.file("topics.toml", TOPICS)}}).wait_ready()
+                             "queue": {"topics_file": workspace.file("topics.toml", TOPICS), "http_consumers": True}}).wait_ready()
 
 
 def use_topics(call):
@@ -72,6 +72,23 @@ def use_topics(call):
         call("delete" + kind, **names)
     assert call("setTopicPolicy", topic="prices", create=True, delivery_mode="TTL_DISCARD", message_ttl_seconds=30)["changed"]
     call("openLiveFeed", want=101, headers=UPGRADE, topic="prices")
+
+
+def use_a_worker(call):
+    jobs = {"topic": "jobs", "channel": "work"}
+
+    def receive():
+        call("publish", b"job", topic="jobs")
+        assert call("receiveMessage", lease=5000, **jobs) == b"job"
+        return dict(jobs, receipt=call.headers_seen["X-RustQueue-Receipt"])
+    call("receiveMessage", want=204, wait=0, **jobs)
+    held = receive()
+    assert int(call("extendLease", **held)) == 5000
+    call("finishMessage", **held)
+    assert call("finishMessage", want=410, **held)["message"] == "E_LEASE_OVER"
+    call("requeueMessage", b"not now", defer=600_000, **receive())
+    call("rejectMessage", b"never", **receive())
+    receive()
 
 
 def use_messages(call, client):
@@ -136,6 +153,7 @@ def use_the_broker(call):
 def test_every_operation_and_parameter_works_as_described(broker):
     call = Judge(broker.address, TOKENS)
     use_topics(call)
+    use_a_worker(call)
     with broker.connect() as client:
         use_dead_letters(call, use_messages(call, client))
         use_the_broker(call)
@@ -165,14 +183,15 @@ def test_users_are_as_described(workspace):
 
 
 def test_the_proxy_responds_as_described_with_two_brokers_with_one_and_with_none(workspace):
-    cluster = Cluster(workspace, brokers=2).complete()
+    cluster = Cluster(workspace, {"queue": {"http_consumers": True}}, brokers=2).complete()
     call = Judge(cluster.proxy.address, TOKENS, {"Accept": "application/json"})
     statuses = set()
     for leaving in (None, *cluster.brokers):
         if leaving:
             leaving.stop()
         for name, operation in OPERATIONS.items():
-            values = {**BILLING, "id": "0001000000000001", "option": "log_level", "format": "json"}
+            values = {**BILLING, "id": "0001000000000001", "option": "log_level", "format": "json", "wait": 0,
+                      "receipt": "-".join(["0001000000000001"] * 3)}
             arguments = {each["name"]: values[each["name"]] for each in operation.get("parameters", []) if each["name"] in values}
             statuses.add(call(name, b"m" if name.startswith("publish") else None, want=None, **arguments))
     assert statuses >= {200, 409, 502, 503}

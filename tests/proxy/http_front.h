@@ -15,6 +15,7 @@ struct HttpFront final : io::Shard {
     inventory.learn(0, 1, publishers, all, {}, expected);
     inventory.end_round({});
     balancer.take_lists({});
+    forwarder.take_lists();
   }
   void expire(Now now) override { forwarder.expire(now); }
   void settle(Now now) override {

@@ -1,5 +1,6 @@
 // Who may use a route: the holder of its class's token, or a user with the grant for it.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "core/broker/http/http_api.h"
 #include "core/broker/node/refusals.h"
@@ -22,12 +23,33 @@ std::string missing_grant(const AuthGrants& grants, const Routed& routed) {
   const auto lacking = [&](Permission permission, std::string_view channel) {
     return grants.allows(permission, topic, channel) ? "" : AuthGrants::grant_text(permission, topic, channel);
   };
-  if (topic.empty()) return is_publish(route) ? "" : "admin";  // A publish without a valid Topic gets its usual error.
+  // A request without valid names gets its usual error.
+  if (pull_verb(route)) return topic.empty() || name("channel").empty() ? "" : lacking(Permission::subscribe, name("channel"));
+  if (topic.empty()) return is_publish(route) ? "" : "admin";
   if (route == Route::topic_create && grants.allows(Permission::subscribe, topic, "")) return {};
   if (route == Route::topic_create || is_publish(route)) return lacking(Permission::publish, "");
   if (route == Route::channel_create && !name("channel").empty()) return lacking(Permission::subscribe, name("channel"));
   if (route == Route::topic_cancel) return lacking(Permission::subscribe, name("channel").empty() ? "*" : name("channel"));
   return "admin";
+}
+
+// For a request that receives, answers or cancels a message, and has no credential that allows it.
+http::Response consumer_refusal(const Config& config, Route route, bool has_token) {
+  const Config::Security& security = config.security;
+  if (!security.admin_token_file && !security.users_file) {
+    return http::error_response(403, "E_FORBIDDEN",
+                                "this Broker asks its clients for credentials, so HTTP consumers need "
+                                "security.users_file or security.admin_token_file");
+  }
+  std::vector<std::string_view> accepted;
+  if (security.users_file) accepted.emplace_back("the token of a user who may subscribe to the Channel");
+  if (security.admin_token_file) accepted.emplace_back("the admin token");
+  const bool switch_helps = route == Route::topic_cancel && !security.guards_receives();
+  return http::error_response(
+      401, "E_UNAUTHORIZED",
+      fmt::format("{}send {} as Authorization: Bearer{}", has_token ? "the token is not accepted here; " : "",
+                  fmt::join(accepted, " or "),
+                  switch_helps ? ", or set queue.http_consumers (in the chart, queue.httpConsumers)" : ""));
 }
 
 }  // namespace
@@ -49,6 +71,9 @@ std::optional<http::Response> HttpApi::check_credential(Exchange& exchange) {
       exchange.audit->caller = "token=admin";
     return std::nullopt;
   }
+  // Whoever may receive a message may also cancel it.
+  if (route == Route::topic_cancel && env_.config.queue.http_consumers && !env_.config.security.guards_receives())
+    return std::nullopt;
   if (exchange.audit && !token.empty()) exchange.audit->caller = "token=invalid";
   std::string keys(keys_of(wanted));
   if (env_.config.security.users_file && admits_users(wanted)) {
@@ -67,6 +92,7 @@ std::optional<http::Response> HttpApi::check_credential(Exchange& exchange) {
   }
   if (verdict == TokenClasses::Verdict::unavailable) return http::error_response(503, "E_AUTH_UNAVAILABLE");
   log_refusal(env_.host, keys);
+  if (pull_verb(route) || route == Route::topic_cancel) return consumer_refusal(env_.config, route, !token.empty());
   note_publish(false);
   return http::error_response(401, "E_UNAUTHORIZED", is_publish(route) ? "publish authorization required" : "");
 }

@@ -83,6 +83,13 @@ void HttpApi::act(Exchange& exchange) {
       return act_rewind(exchange);
     case Route::topic_policy:
       return act_policy(exchange);
+    case Route::receive:
+    case Route::watch:
+    case Route::finish:
+    case Route::requeue:
+    case Route::reject:
+    case Route::extend:
+      return act_pull(exchange);
     case Route::storage_scrub:  // no time limit: a large volume takes its time
       return env_.engine.scrub(wait(exchange));
     default:

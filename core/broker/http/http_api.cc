@@ -82,6 +82,7 @@ std::uint64_t HttpApi::budget_used() const {
 void HttpApi::serve() {
   using What = http::Arrived::What;
   if (server_.held() > 0 && !env_.broker.starting()) server_.resume();
+  answer_pulls(now_);
   while (const auto arrived = server_.next()) {
     if (arrived->what == What::head) {
       on_head(arrived->id);
@@ -118,12 +119,16 @@ void HttpApi::serve() {
         RQ_SOMETIMES(true, "http.opening_took_too_long");
         respond_closing(*exchange, still_opening());
         break;
+      case What::sent:
+        send_part(*exchange);
+        break;
       case What::gone:
-        end(*exchange);
+        on_gone(*exchange);
         break;
       default:
-        RQ_CHECK(false);  // no body is streamed here, and no answer
+        RQ_CHECK(false);  // no body is streamed here
     }
+    answer_pulls(now_);
   }
 }
 
@@ -138,7 +143,7 @@ void HttpApi::on_head(http::ExchangeId id) {
   ++env_.counters.http_requests_total;
   exchange.id = id;
   // The proxy keeps connections, and must not take a publish that crosses their end for a crash.
-  if (server_.request(id).header("Via").find("rustqueue-proxy") != std::string_view::npos) server_.promise_farewell(id);
+  if (is_from_proxy(server_.request(id))) server_.promise_farewell(id);
   if (env_.config.security.tls.required_for_http && !server_.has_tls(id)) {
     exchange.refusal = tls_required(server_.tls_listener().port());
     if (server_.reserved(id)) respond_closing(exchange, std::move(*exchange.refusal));
@@ -180,6 +185,11 @@ std::optional<http::Response> HttpApi::refusal(Exchange& exchange) {
   if (is_management(route) && !env_.config.security.console_management_enabled)
     return switched_off("security.console_management_enabled");
   if (route == Route::live_feed && !env_.config.websocket.enabled) return switched_off("websocket.enabled");
+  if (pull_verb(route) && !env_.config.queue.http_consumers) {
+    log_refusal(env_.host, "queue.http_consumers");
+    return http::error_response(403, "E_FORBIDDEN",
+                                "receiving over HTTP is off; set queue.http_consumers (in the chart, queue.httpConsumers)");
+  }
   return check_credential(exchange);
 }
 
@@ -193,6 +203,7 @@ std::uint64_t HttpApi::body_limit(Route route) const {
 
 void HttpApi::begin_body(Exchange& exchange) {
   const Route route = exchange.routed->route;
+  if (pull_verb(route)) return server_.take_body_start(exchange.id, pull::kBodyBytesKept);
   const std::uint64_t limit = body_limit(route), length = server_.request(exchange.id).content_length.value_or(0);
   if (length > limit) return respond_closing(exchange, too_long(route));
   if (route == Route::mpub) {  // its Topic is looked at before its body is read

@@ -34,6 +34,7 @@
 #include "core/broker/node/waiter.h"
 #include "core/broker/peers/lookup_registration.h"
 #include "core/broker/peers/owner_follower.h"
+#include "core/broker/pull/pulls.h"
 #include "core/broker/stats/stats_view.h"
 #include "core/http/server.h"
 
@@ -59,6 +60,7 @@ struct HttpApiEnv {
   const OwnerFollower& owners;
   const SessionTable& sessions;
   LiveFeeds& feeds;
+  Pulls& pulls;
   ServerView& broker;
   std::int64_t start_time_unix;
 };
@@ -93,8 +95,14 @@ class HttpApi {
   void on_done(queue::FindDone& done);
   void on_done(const queue::TransferDone& done);
   void on_done(queue::CancelDone& done);
+  void answer_pulls(Now now);  // right after Pulls has made replies
 
  private:
+  // A large message on its way to a worker.
+  struct Sending {
+    queue::Delivery delivery;
+    std::size_t offset = 0;
+  };
   // One request, from its head to its answer; by slot of its connection.
   struct Exchange {
     http::ExchangeId id = http::ExchangeId::none;  // none: it is over
@@ -104,6 +112,7 @@ class HttpApi {
     std::string operation;                         // for the log: what the management operation under way concerns
     std::uint64_t users_generation = 0;            // of the users that admitted it; 0 if it is not a user's
     std::unique_ptr<AuditLog::Entry> audit;
+    std::unique_ptr<Sending> sending;
     bool held_again = false;
   };
   // What a request deletes; without a Channel it is the Topic.
@@ -171,6 +180,13 @@ class HttpApi {
   void act_policy(Exchange& exchange);
   void answer_policy(Exchange& exchange, const queue::AdminDone& done);
 
+  // http_pull.cc: workers that pull
+  void act_pull(Exchange& exchange);
+  std::optional<http::Response> refuse_pull(const Exchange& exchange, const pull::Request& request);
+  void send_message(Exchange* exchange, Pulls::Reply reply);
+  void send_part(Exchange& exchange);
+  void on_gone(Exchange& exchange);
+
   // http_documents.cc: what the Broker says about itself
   void act_stats(Exchange& exchange);
   void act_registry(Exchange& exchange);
@@ -181,6 +197,7 @@ class HttpApi {
   http::Response health() const;
   http::Response info() const;
   NodeView node() const;
+  std::optional<ClientRow> client_of(queue::ConsumerId consumer) const;
 
   HttpApiEnv env_;
   http::Server server_;

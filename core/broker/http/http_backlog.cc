@@ -31,12 +31,11 @@ void HttpApi::on_done(queue::FindDone& done) {
   if (!done.outcome.ok()) return respond(*exchange, outcome_response(done.outcome));
   if (server_.output_bytes() > kOutputBytesMax) return respond(*exchange, peeks_unread());
   for (std::size_t i = 0; i < done.holders.size(); ++i) {
-    const Session* session = done.holders[i] == queue::ConsumerId::none ? nullptr : env_.sessions.of_consumer(done.holders[i]);
-    if (session == nullptr) continue;
-    const ClientRow client = session->row();
-    const std::string& name = client.hostname.empty() ? client.client_id : client.hostname;
+    const std::optional<ClientRow> client = client_of(done.holders[i]);
+    if (!client) continue;
+    const std::string& name = client->hostname.empty() ? client->client_id : client->hostname;
     const bool named = !name.empty() && name.size() <= 255;  // The client chooses it.
-    done.message.channels[i].holder = named ? fmt::format("{} ({})", name, client.remote_address) : client.remote_address;
+    done.message.channels[i].holder = named ? fmt::format("{} ({})", name, client->remote_address) : client->remote_address;
   }
   respond(*exchange, http::json_response(wire::whereabouts_json(done.message)));
 }
@@ -69,7 +68,7 @@ void HttpApi::on_done(queue::PeekDone& done) {
   holders.erase(std::unique(holders.begin(), holders.end()), holders.end());
   PeekView view{std::move(done), env_.config.node.id, env_.engine.tail(), waiter.bodies, waiter.whole_log, {}};
   for (const queue::ConsumerId holder : holders)
-    if (const Session* session = env_.sessions.of_consumer(holder)) view.holders.push_back(session->row());
+    if (std::optional<ClientRow> client = client_of(holder)) view.holders.push_back(std::move(*client));
   respond(*exchange, peek_json(std::move(view)), http::kJson, bytes);
 }
 

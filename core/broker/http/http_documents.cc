@@ -76,6 +76,12 @@ NodeView HttpApi::node() const {
   return node;
 }
 
+std::optional<ClientRow> HttpApi::client_of(queue::ConsumerId consumer) const {
+  if (consumer == queue::ConsumerId::none) return std::nullopt;
+  const Session* session = env_.sessions.of_consumer(consumer);
+  return session != nullptr ? session->row() : env_.pulls.client(consumer);
+}
+
 // --- the engine is asked first
 
 void HttpApi::act_stats(Exchange& exchange) {
@@ -136,7 +142,10 @@ void HttpApi::answer_native(Exchange& exchange, std::vector<queue::TopicStats> t
   if (exchange.routed->route == Route::observe)
     return respond(exchange, observe_json(node(), now_.wall, std::move(topics)), http::kJson, bytes);
   std::vector<ClientRow> clients;
-  if (!env_.gates.delivering()) env_.sessions.for_each([&](const Session& session) { clients.push_back(session.row()); });
+  if (!env_.gates.delivering()) {
+    env_.sessions.for_each([&](const Session& session) { clients.push_back(session.row()); });
+    env_.pulls.clients(clients);
+  }
   return respond(exchange, http::json_response(drain_json(node(), topics, clients)));
 }
 
@@ -170,6 +179,7 @@ StatsView HttpApi::stats_view(const Exchange& exchange, std::vector<queue::Topic
   if (!stats.query.include_clients) return stats;
   env_.sessions.for_each([&](const Session& session) { stats.clients.push_back(session.row()); });
   env_.feeds.clients(stats.clients);
+  env_.pulls.clients(stats.clients);
   return stats;
 }
 
@@ -179,6 +189,8 @@ std::unique_ptr<http::Rendering> HttpApi::metrics(std::vector<queue::TopicStats>
   input.tcp_connections = figures.tcp_connections;
   input.http_connections = server_.connections();
   input.websocket_connections = figures.websocket_connections;
+  input.http_leases = env_.pulls.leases();
+  input.http_waiting_requests = env_.pulls.waiting();
   input.publish_bytes_in_flight = figures.publish_bytes_in_flight;
   input.disk_pressure = env_.gates.disk_pressure;
   input.consume_ready = head_consume_ready(figures);

@@ -61,6 +61,12 @@ constexpr Entry kRoutes[] = {
     {"/v1/topics/policy", "POST", Route::topic_policy},
     {"/v1/channels/rewind", "POST", Route::channel_rewind},
     {"/v1/users", "GET", Route::users},
+    {"/v1/receive", "POST", Route::receive},
+    {"/v1/waiting", "GET", Route::watch},
+    {"/v1/finish", "POST", Route::finish},
+    {"/v1/requeue", "POST", Route::requeue},
+    {"/v1/reject", "POST", Route::reject},
+    {"/v1/extend", "POST", Route::extend},
 };
 constexpr std::string_view kConfigPrefix = "/config/";
 constexpr std::string_view kTopicsPrefix = "/v1/manage/topics/";
@@ -232,7 +238,14 @@ bool is_json(Route route) {
   return is_management(route) || route == Route::drain_post || route == Route::letters_redrive || is_purge(route) ||
          route == Route::channel_rewind || route == Route::topic_cancel;
 }
-bool takes_body(Route route) { return is_publish(route) || is_json(route) || route == Route::config_put; }
+std::optional<pull::Verb> pull_verb(Route route) {
+  if (route < Route::receive || route > Route::extend) return std::nullopt;
+  return static_cast<pull::Verb>(static_cast<int>(route) - static_cast<int>(Route::receive));
+}
+bool is_from_proxy(const http::Request& request) {
+  return request.header("Via").find("rustqueue-proxy") != std::string_view::npos;
+}
+bool takes_body(Route route) { return is_publish(route) || is_json(route) || route == Route::config_put || pull_verb(route); }
 bool serves_while_opening(Route route) { return route == Route::ping || route == Route::health; }
 
 bool is_probe(Route route) {
@@ -253,6 +266,7 @@ bool is_probe(Route route) {
 
 TokenClass token_class(Route route) {
   if (is_publish(route)) return TokenClass::publish;
+  if (pull_verb(route)) return TokenClass::consumer;
   if (is_management(route)) return TokenClass::console;
   if (admin_action(route) || route == Route::drain_post || route == Route::storage_scrub || route == Route::config_put)
     return TokenClass::admin;

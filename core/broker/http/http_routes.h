@@ -11,6 +11,7 @@
 #include "core/http/query.h"
 #include "core/http/request_parser.h"
 #include "core/http/response.h"
+#include "core/pull/request.h"
 #include "core/queue/api/engine.h"
 
 namespace rq::broker {
@@ -64,6 +65,12 @@ enum class Route : std::uint8_t {
   topic_policy,
   channel_rewind,
   users,
+  receive,  // These six are in the order of pull::Verb.
+  watch,
+  finish,
+  requeue,
+  reject,
+  extend,
 };
 
 struct Routed {
@@ -90,6 +97,8 @@ bool is_purge(Route route);
 bool is_lookup(Route route);      // /lookup and its kin
 bool is_json(Route route);        // takes a JSON body, if only an empty one
 bool is_management(Route route);  // exists only with security.console_management_enabled
+std::optional<pull::Verb> pull_verb(Route route);
+bool is_from_proxy(const http::Request& request);
 TokenClass token_class(Route route);
 // The administration action of a /topic/... or /channel/... route.
 std::optional<queue::Admin> admin_action(Route route);

@@ -14,6 +14,7 @@ std::string_view keys_of(TokenClass routes) {
     case TokenClass::publish:
       return "security.publish_token_file";
     case TokenClass::admin:
+    case TokenClass::consumer:
       return "security.admin_token_file";
     case TokenClass::registry_or_console:
       return "security.registry_token_file,security.console_token_file";
@@ -25,7 +26,8 @@ std::string_view keys_of(TokenClass routes) {
   return {};
 }
 
-TokenClasses::TokenClasses(io::Host& host, const Config::Security& security) : host_(host), has_users_(security.users_file) {
+TokenClasses::TokenClasses(io::Host& host, const Config::Security& security)
+    : host_(host), has_users_(security.users_file), guards_receives_(security.guards_receives()) {
   io::bind<&TokenClasses::on_step>(op_, this);
   const auto file = [](const std::optional<std::string>& path) {
     return path ? std::optional<io::TokenFile>(*path) : std::nullopt;
@@ -100,6 +102,8 @@ TokenClasses::Verdict TokenClasses::check(TokenClass wanted, std::string_view pr
       return one(kConsole);
     case TokenClass::admin_or_console:  // It is open with the Console's other routes, since that Console has no token to show.
       return sources_[kAdmin].file && one(kAdmin) == Verdict::ok ? Verdict::ok : one(kConsole);
+    case TokenClass::consumer:
+      return !guards_receives_ ? Verdict::ok : sources_[kAdmin].file ? one(kAdmin) : Verdict::unauthorized;
     case TokenClass::registry_or_console:
       break;
   }

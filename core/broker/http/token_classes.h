@@ -3,6 +3,8 @@
 //  I1 A class without a file is open, unless the users file guards it. A class whose latest reading failed is closed, never open.
 //  I2 The previous registry token stays valid for a while, so that rotating it does not hide the Broker from discovery. Every
 //     other token ends as soon as its file changes.
+//  I3 The consumers' routes have no file of their own. They are open on a Broker that asks no client for a credential. On any
+//     other, they take the admin token if there is one.
 #pragma once
 
 #include <array>
@@ -17,12 +19,13 @@
 
 namespace rq::broker {
 
-enum class TokenClass : std::uint8_t { none, publish, admin, registry_or_console, console, admin_or_console };
+enum class TokenClass : std::uint8_t { none, publish, admin, registry_or_console, console, admin_or_console, consumer };
 
 // The keys whose tokens open a class, with commas.
 std::string_view keys_of(TokenClass routes);
 inline bool admits_users(TokenClass routes) {
-  return routes == TokenClass::publish || routes == TokenClass::admin || routes == TokenClass::admin_or_console;
+  return routes == TokenClass::publish || routes == TokenClass::admin || routes == TokenClass::admin_or_console ||
+         routes == TokenClass::consumer;
 }
 // If `authorization` says "Bearer <token>", it counts alone. Otherwise `header` is the token.
 std::string_view presented_token(std::string_view authorization, std::string_view header);
@@ -58,7 +61,7 @@ class TokenClasses {
   void tell(const Source& source);
 
   io::Host& host_;
-  const bool has_users_;
+  const bool has_users_, guards_receives_;
   io::Op op_;
   std::array<Source, kSources> sources_;
   io::PreviousTokens previous_registry_;

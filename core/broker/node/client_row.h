@@ -1,8 +1,9 @@
-// One NSQ connection or live feed as /stats shows it.
+// One NSQ connection, live feed or HTTP consumer as /stats shows it.
 #pragma once
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -13,6 +14,7 @@ namespace rq::broker {
 struct ClientRow {
   queue::ConsumerId consumer = queue::ConsumerId::none;  // none: not subscribed
   std::string client_id, hostname, user_agent, remote_address;
+  std::string_view protocol = "V2";  // a literal
   int state = 0;
   std::uint64_t ready_count = 0, in_flight_count = 0, message_count = 0, finish_count = 0, requeue_count = 0;
   std::int64_t connect_ts = 0;  // Unix seconds

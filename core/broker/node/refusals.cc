@@ -22,6 +22,10 @@ constexpr RefusalKey kRefusalKeys[] = {
     {R"(BODY_TOO_BIG"})", "", "limits.max_body_bytes"},  // With a detail, it is about a limit of the format.
     {"E_INVALID DPUB timeout", "", "queue.max_defer_ms,max_defer_seconds"},
     {"E_INVALID RDY count", "", "limits.max_rdy_count"},
+    {"E_THROTTLED", "limits.max_rdy_count", "limits.max_rdy_count"},
+    {"E_THROTTLED", "limits.max_connections", "limits.max_connections"},
+    {"E_THROTTLED", "limits.max_channel_consumers", "limits.max_channel_consumers"},
+    {"E_BAD_ARGUMENT", "queue.max_message_timeout_ms", "queue.max_message_timeout_ms"},
     {"E_SUB_FAILED", "exceeds limit of", "limits.max_channel_consumers"},
     {"E_BAD_BODY IDENTIFY heartbeat interval", "", "limits.max_heartbeat_interval_ms"},
     {"E_BAD_BODY IDENTIFY output buffer timeout", "", "limits.min_output_buffer_timeout_ms,limits.max_output_buffer_timeout_ms"},

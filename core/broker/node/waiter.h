@@ -8,7 +8,16 @@
 
 namespace rq::broker {
 
-enum class WaiterKind : std::uint8_t { none = 0, session = 1, http = 2, lookup = 3, live_feed = 4, statsd = 5, migration = 6 };
+enum class WaiterKind : std::uint8_t {
+  none = 0,
+  session = 1,
+  http = 2,
+  lookup = 3,
+  live_feed = 4,
+  statsd = 5,
+  migration = 6,
+  pull = 7
+};
 inline constexpr std::uint64_t kWaiterNumberMax = (std::uint64_t{1} << 56) - 1;
 
 constexpr queue::WaiterId make_waiter(WaiterKind kind, std::uint64_t number) {

@@ -20,6 +20,7 @@ namespace rq::broker {
 
 struct MetricsInput {
   std::uint64_t tcp_connections = 0, http_connections = 0, websocket_connections = 0;
+  std::uint64_t http_leases = 0, http_waiting_requests = 0;
   std::uint64_t publish_bytes_in_flight = 0;
   std::int64_t start_time_unix = 0;
   bool disk_pressure = false, consume_ready = true;

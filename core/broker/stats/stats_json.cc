@@ -9,7 +9,7 @@ namespace {
 
 void put_client(JsonWriter& json, const ClientRow& row, const std::string& topic_filter) {
   json.begin_object();
-  json.key("client_id").value(row.client_id).key("hostname").value(row.hostname).key("version").value("V2");
+  json.key("client_id").value(row.client_id).key("hostname").value(row.hostname).key("version").value(row.protocol);
   json.key("remote_address").value(row.remote_address).key("state").value(row.state);
   json.key("ready_count").value(row.ready_count).key("in_flight_count").value(row.in_flight_count);
   json.key("message_count").value(row.message_count).key("finish_count").value(row.finish_count);
@@ -70,6 +70,8 @@ class StatsJson final : public StatsWalk {
     json_.key("timeouts_since_finish").value(channel.timeouts_since_finish);
     if (channel.requeues_since_finish > 0) json_.key("requeues_since_finish").value(channel.requeues_since_finish);
     if (channel.requeuing_seconds > 0) json_.key("requeuing_seconds").value(channel.requeuing_seconds);
+    if (channel.http_clients > 0) json_.key("http_clients").value(channel.http_clients);
+    if (channel.last_receive_seconds) json_.key("last_receive_seconds").value(*channel.last_receive_seconds);
     if (channel.unready_seconds) json_.key("unready_seconds").value(*channel.unready_seconds);
     if (channel.ready_seconds) json_.key("ready_seconds").value(*channel.ready_seconds);
     if (channel.last_finish_seconds) json_.key("last_finish_seconds").value(*channel.last_finish_seconds);

@@ -30,9 +30,9 @@ void put_client(Out out, const StatsView& view, const ClientRow& row, bool under
     topics += fmt::format("{}{}={}", topics.empty() ? "" : ",", topic, count);
   }
   if (topics.empty()) {
-    fmt::format_to(out, "{}[V2 {:<21}] state: {} inflt: {:<4} rdy: {:<4} fin: {:<8} re-q: {:<8} msgs: {:<8} connected: {}\n",
-                   indent, name, row.state, row.in_flight_count, row.ready_count, row.finish_count, row.requeue_count,
-                   row.message_count, connected);
+    fmt::format_to(out, "{}[{} {:<21}] state: {} inflt: {:<4} rdy: {:<4} fin: {:<8} re-q: {:<8} msgs: {:<8} connected: {}\n",
+                   indent, row.protocol, name, row.state, row.in_flight_count, row.ready_count, row.finish_count,
+                   row.requeue_count, row.message_count, connected);
     return;
   }
   // A subscriber that has also published is printed in this form everywhere, as nsqd does.

@@ -39,9 +39,10 @@ void Consumers::add_rows(const Answer& answer) {
       for (const kube::Json& client : kube::list_at(channel, {"clients"}))
         rows_.push_back({text(topic, "topic_name"), text(channel, "channel_name"), answer.broker, text(client, "client_id"),
                          text(client, "hostname"), text(client, "remote_address"), text(client, "user_agent"),
-                         count_at(client, "in_flight_count"), count_at(client, "ready_count"), count_at(client, "finish_count"),
-                         count_at(client, "requeue_count"), count_at(client, "unanswered_seconds"),
-                         kube::number_at(client, {"connect_ts"}).value_or(0), kube::number_at(client, {"last_finish_ts"})});
+                         text(client, "version"), count_at(client, "in_flight_count"), count_at(client, "ready_count"),
+                         count_at(client, "finish_count"), count_at(client, "requeue_count"),
+                         count_at(client, "unanswered_seconds"), kube::number_at(client, {"connect_ts"}).value_or(0),
+                         kube::number_at(client, {"last_finish_ts"})});
   }
 }
 
@@ -57,16 +58,21 @@ std::string Consumers::table(Now now) const {
                                 {"FINISHED", true},
                                 {"REQUEUED", true},
                                 {"LAST FINISH"}});
+  const std::int64_t now_s = now.wall.ns / kSecond;
+  const auto age = [&](std::int64_t since_s) {
+    return Table::age(static_cast<std::uint64_t>(now_s - std::clamp<std::int64_t>(since_s, 0, now_s)));
+  };
+  const auto held_for = [&](const Row& row) {
+    return row.is_lease() ? age(row.connected_s) : row.unanswered_seconds == 0 ? "" : Table::age(row.unanswered_seconds);
+  };
   const auto last_finish = [&](const Row& row) -> std::string {
-    if (!row.finished_s) return row.finished == 0 ? "never" : "";
+    if (!row.finished_s) return row.finished == 0 && !row.is_lease() ? "never" : "";
     if (command_.format != Format::table) return rfc3339_seconds(*row.finished_s);
-    const std::int64_t now_s = now.wall.ns / kSecond;
-    return Table::age(static_cast<std::uint64_t>(now_s - std::clamp<std::int64_t>(*row.finished_s, 0, now_s))) + " ago";
+    return age(*row.finished_s) + " ago";
   };
   for (const Row& row : rows_)
     table.add({row.topic, row.channel, row.broker, escaped_controls(row.hostname.empty() ? row.client_id : row.hostname),
-               row.address, table.number(row.in_flight), table.number(row.ready),
-               row.unanswered_seconds == 0 ? "" : Table::age(row.unanswered_seconds), table.number(row.finished),
+               row.address, table.number(row.in_flight), table.number(row.ready), held_for(row), table.number(row.finished),
                table.number(row.requeued), last_finish(row)});
   if (command_.format != Format::table) return table.text();
   return table.text() +
@@ -83,6 +89,7 @@ std::string Consumers::json() const {
                        {"hostname", row.hostname},
                        {"remote_address", row.address},
                        {"user_agent", row.user_agent},
+                       {"protocol", row.protocol},
                        {"in_flight", row.in_flight},
                        {"ready_count", row.ready},
                        {"unanswered_seconds", row.unanswered_seconds},

@@ -23,10 +23,12 @@ class Consumers final : public Task {
 
  private:
   struct Row {
-    std::string topic, channel, broker, client_id, hostname, address, user_agent;
+    std::string topic, channel, broker, client_id, hostname, address, user_agent, protocol;
     std::uint64_t in_flight, ready, finished, requeued, unanswered_seconds;
     std::int64_t connected_s;
     std::optional<std::int64_t> finished_s;  // nothing if it has finished none, or its Broker is too old to say
+
+    bool is_lease() const { return protocol == "HTTP" && in_flight > 0; }  // It ends with its one message.
   };
 
   void add_rows(const Answer& answer);

@@ -87,7 +87,7 @@ Object proxy_container(const Blueprint& from) {
       {"env", Array{variable("RUSTQUEUE_DISCOVERY_URLS", fmt::format("http://{}:4161", discovery_name(from.queue))),
                     variable("RUSTQUEUE_PROXY_TCP_MAX_CONNECTION_AGE_SECONDS", fmt::format("{}", from.spec.proxy_age_seconds)),
                     variable("RUSTQUEUE_PROXY_SHUTDOWN_GRACE_SECONDS", "30")}},
-      {"readinessProbe", probe_of("/v1/health", "http", 2, 3)},
+      {"readinessProbe", probe_of("/v1/health?any_broker=true", "http", 2, 3)},
       {"livenessProbe", probe_of("/ping", "http", 10, 3)},
       {"resources", small_resources()}};
   raise_body_limit(from.spec, out["env"].as_array());

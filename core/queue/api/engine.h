@@ -76,6 +76,17 @@ class Engine {
   std::uint32_t ready_of(ConsumerId consumer) const;
   std::uint64_t in_flight_of(ConsumerId consumer) const;  // counts until FIN/REQ is durable or it timed out
   ConsumerProgress progress_of(ConsumerId consumer) const;
+
+  // --- workers that pull
+  // A consumer with RDY 1 in the watcher's Channel. Unlike subscribe(), it does not wait for the Topic's files. The result is
+  // none if a ConsumerClosed for the watcher is on its way.
+  ConsumerId add_lease(ConsumerId watcher, std::int64_t lease_ms, Now now);
+  // While a Channel is watched, a Supply follows this call and each later dispatch, unless the answer needs a read first.
+  void set_watched(ConsumerId watcher, bool watched, Now now);
+  std::uint64_t waiting_for(ConsumerId consumer, Now now);  // an estimate of the messages that its Channel could deliver
+  std::optional<Instant> lease_end(ConsumerId consumer, MessageId id) const;  // of a message in flight
+  std::uint64_t topics_created() const;                                       // since the start
+
   // The sums of a statistics snapshot, at once. Nothing if there are more Topics and Channels than one turn may look at.
   std::optional<wire::BacklogTotals> backlog_totals(Now now);
 

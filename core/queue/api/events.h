@@ -101,6 +101,11 @@ struct TimedOut {
   ConsumerId consumer;  // its in-flight count has fallen by one
   MessageId id;
 };
+// What a watched Channel has left after serving its ready consumers. It is 0 only if a further consumer would get nothing now.
+struct Supply {
+  ConsumerId watcher;
+  std::uint64_t waiting;  // an estimate
+};
 // The Channel or Topic is gone, or delivery failed: close the connection. `frame` is empty for a silent close.
 struct ConsumerClosed {
   ConsumerId consumer;
@@ -196,6 +201,7 @@ struct Events {
   std::vector<Delivery> deliveries;
   std::vector<CommandDone> commands;
   std::vector<TimedOut> timed_out;
+  std::vector<Supply> supplies;
   std::vector<ConsumerClosed> closed;
   std::vector<PolicyChanged> policy_changes;
   std::vector<AdminDone> admin;
@@ -209,7 +215,7 @@ struct Events {
   bool empty() const {
     return published.empty() && subscribed.empty() && deliveries.empty() && commands.empty() && timed_out.empty() &&
            closed.empty() && policy_changes.empty() && admin.empty() && stats.empty() && managed.empty() && scrubbed.empty() &&
-           found.empty() && peeked.empty() && transferred.empty() && cancelled.empty();
+           found.empty() && peeked.empty() && transferred.empty() && cancelled.empty() && supplies.empty();
   }
   void clear();
 };

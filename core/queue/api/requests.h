@@ -15,11 +15,17 @@ namespace rq::queue {
 
 enum class WaiterId : std::uint64_t { none = 0 };  // chosen by the caller
 
+// A worker that pulls over HTTP has no connection to stand for it. Instead, its Channel has one watcher, which takes no message,
+// and a lease for each receive.
+enum class Role : std::uint8_t { connection, watcher, lease };
+
 struct SubscribeOptions {
   std::int64_t message_timeout_ms = 60'000;  // all of a lease: frames do not wait in a buffer, so nothing is added for one
   std::uint32_t sample_rate = 0;             // percent; 0 = everything
   bool live_feed = false;  // a missing Topic is topic_not_found; finishes are neither counted nor answered by CommandDone
   bool via_proxy = false;
+  Role role = Role::connection;  // For a watcher, a missing Topic is topic_not_found.
+  bool creates_channel = true;   // Otherwise a Channel that is not even provisional is channel_not_found.
 };
 
 enum class Admin : std::uint8_t {

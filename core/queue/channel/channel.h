@@ -103,6 +103,7 @@ class Channel {
   // The lease ends at `limit` at the latest. No effect on what is not in flight.
   void cap_lease(MessageId id, Instant limit);
   std::optional<std::int64_t> timestamp_in_flight(MessageId id) const;  // nanoseconds
+  std::optional<Instant> lease_end(MessageId id) const;                 // of a message in flight
   // Finish by position for the Broker's own finishes (sampling). False if already finished.
   bool finish_position(Position position, MessageId id, std::optional<storage::WalCommand>& out);
 

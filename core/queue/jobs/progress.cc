@@ -12,6 +12,13 @@ void measure_consumers(const Shared& shared, const ChannelLane& lane, ChannelSta
   Instant changed_at{};
   for (const ConsumerId id : lane.consumers) {
     const Consumer& consumer = *shared.consumers.find(id);
+    // Workers that pull have no standing RDY, and one that hangs shows when its lease runs out.
+    if (consumer.options.role != Role::connection) {
+      ++row.http_clients;
+      row.ready_seconds = row.ready_seconds.value_or(0);
+      if (consumer.rdy > 0 || lane.pulls.watched) row.last_receive_seconds = 0;
+      continue;
+    }
     row.unanswered_seconds = std::max(row.unanswered_seconds, consumer.unanswered_seconds(now));
     if (consumer.options.via_proxy) ++row.proxied_clients;
     if (consumer.rdy > 0) row.ready_seconds = std::max(row.ready_seconds.value_or(0), seconds_between(consumer.rdy_since, now));
@@ -27,6 +34,7 @@ void measure_consumers(const Shared& shared, const ChannelLane& lane, ChannelSta
 void measure_progress(const Shared& shared, const ChannelLane& lane, std::uint64_t requeued, ChannelStats& row, Now now) {
   // A worker whose runs all time out holds its only requeued message again, for a whole timeout.
   const std::int64_t recent_ns = (row.in_flight_count > 0 ? 120 : 10) * kSecond;
+  if (shared.options.http_consumers) row.last_receive_seconds = seconds_between(lane.pulls.asked_at, now.mono);
   measure_consumers(shared, lane, row, now.mono);
   if (const ChannelLane::LostConsumers& lost = lane.lost_consumers; lost.goes_on(now.mono)) {
     row.lost_consumers = lost.count;

@@ -140,8 +140,9 @@ struct Shared {
   TurnAllowance allowance;
   CatchUpStarts catch_ups;
   std::optional<storage::Fault> fault;
-  bool keep_for_channels = false;                        // There are nsqlookupd servers, which may know more Channels.
-  std::uint64_t next_serial = 1;                         // of Topics and lanes
+  bool keep_for_channels = false;  // There are nsqlookupd servers, which may know more Channels.
+  std::uint64_t next_serial = 1;   // of Topics and lanes
+  std::uint64_t topics_created = 0;
   std::array<Reservation, Channel::kBatchMax> reserved;  // room for the batch that is being taken
 
   WorkList<Topic> dirty;            // They have something to do in this turn.

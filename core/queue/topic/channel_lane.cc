@@ -31,6 +31,7 @@ ChannelLane::ChannelLane(Shared& shared, Topic& topic, const storage::ChannelIma
   frames_ = image.wal_commands;
   changes_ = image.wal_commands;
   kept_ = now_kept();
+  pulls.asked_at = shared_.host.clock.now();
   if (!in_memory) add_wal(image.wal_bytes);
   shared_.lanes[serial_] = this;
 }

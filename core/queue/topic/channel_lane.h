@@ -80,6 +80,13 @@ class ChannelLane {
   // --- consumers, in order of their subscription; delivery takes turns
   std::vector<ConsumerId> consumers;
   std::size_t next_consumer = 0;
+  struct Pulls {
+    ConsumerId watcher = ConsumerId::none;
+    std::size_t leases = 0;  // among `consumers`
+    bool watched = false;
+    Instant asked_at{};  // the latest receive or watch, or else when the Channel was loaded
+  };
+  Pulls pulls;
 
   Instant delivers_from{};                 // its place among the CatchUpStarts
   Instant window_said = Instant::never();  // when a full ack window was last logged; never: not yet

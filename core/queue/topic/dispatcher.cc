@@ -27,6 +27,24 @@ void Dispatcher::mark_all() {
   topic_.mark();  // also without one: an operation or a pass may wait for the same thing
 }
 
+Consumer& Dispatcher::attach(ChannelLane& lane, const SubscribeOptions& options) {
+  Consumer& consumer = shared_.consumers.add();
+  consumer.lane = &lane;
+  consumer.options = options;
+  consumer.rdy_since = shared_.host.clock.now();
+  if (options.role == Role::connection) consumer.unsynced_max = shared_.options.unsynced_finishes;
+  if (options.role == Role::lease) ++lane.pulls.leases;
+  if (options.role == Role::watcher) {
+    RQ_CHECK(lane.pulls.watcher == ConsumerId::none);
+    lane.pulls.watcher = consumer.id;
+  }
+  const bool catches_up = lane.consumers.empty() && !lane.in_memory() && lane.channel().depth(*topic_.log()) > 0;
+  // A Channel takes a place only once. Otherwise a consumer whose sessions are shorter than the wait might never be served.
+  if (catches_up && lane.delivers_from == Instant{}) lane.delivers_from = shared_.catch_ups.take(consumer.rdy_since);
+  lane.consumers.push_back(consumer.id);
+  return consumer;
+}
+
 void Dispatcher::finish_fetches(Now now) {
   for (std::size_t i = 0; i < fetches_.size();) {
     if (!fetches_[i]->complete()) {
@@ -88,10 +106,25 @@ void Dispatcher::dispatch(ChannelLane& lane, Now now) {
     const std::uint64_t share = consumer != nullptr ? fair_share(lane, now) : 0;
     while (consumer != nullptr && fill(lane, *consumer, share, now)) consumer = next_ready(lane);
   }
+  if (lane.pulls.watched && settled && begun && topic_.live() && !lane.removing)
+    report_supply(lane, access == Code::ok && topic_.delivers(lane), now);
   if (lane.channel().dead_count() > 0) topic_.listeners().letters->on_dead(lane, now);
   topic_.memory.let_go_of_finished(lane);
   note_window(lane, now);
   lane.reschedule(now);
+}
+
+// Only a reservation shows that a receive would succeed, because the counts ignore pauses, delays and the limit on gaps.
+void Dispatcher::report_supply(ChannelLane& lane, bool delivers, Now now) {
+  Channel& channel = lane.channel();
+  Reservation trial;
+  const Reserve result = delivers ? channel.reserve(*topic_.log(), now, lane.pulls.watcher, kSecond, trial) : Reserve::none;
+  if (result == Reserve::reserved) {
+    channel.cancel(trial.message.id, trial.token);
+    shared_.events.supplies.push_back({lane.pulls.watcher, std::max<std::uint64_t>(1, channel.offerable(*topic_.log(), now))});
+  } else if (result == Reserve::none && (!delivers || channel.next_deadline(now) > now.mono)) {  // Otherwise it is still looking.
+    shared_.events.supplies.push_back({lane.pulls.watcher, 0});
+  }
 }
 
 // A fence closes each consumer that would be served. A pending management operation only makes it wait.
@@ -177,6 +210,11 @@ void Dispatcher::detach(Consumer& consumer, bool abandons, Now now) {
   lane.note_changed();
   shared_.slots_in_use -= consumer.outstanding;
   std::erase(lane.consumers, consumer.id);
+  if (consumer.options.role == Role::lease) --lane.pulls.leases;
+  if (consumer.options.role == Role::watcher) {
+    RQ_CHECK(lane.pulls.leases == 0);
+    lane.pulls = {.asked_at = lane.pulls.asked_at};
+  }
   mark(lane);
   if (lane.ephemeral() && lane.consumers.empty() && !lane.removing) {
     RQ_SOMETIMES(true, "channel: the last consumer leaves an ephemeral Channel");
@@ -202,6 +240,7 @@ void Dispatcher::close_consumers(ChannelLane& lane) {
     shared_.consumers.remove(id);
   }
   lane.consumers.clear();
+  lane.pulls = {.asked_at = lane.pulls.asked_at};
 }
 
 void Dispatcher::drop_fetches(const ChannelLane& lane) {

@@ -22,6 +22,8 @@ class Dispatcher {
   void run(Now now);
   void expire(ChannelLane& lane, Now now);  // its deadline has come
 
+  Consumer& attach(ChannelLane& lane, const SubscribeOptions& options);
+
   // --- ends
   void take_back(std::span<const Channel::Released> released);
   void detach(Consumer& consumer, bool abandons, Now now);  // it has disconnected
@@ -39,6 +41,7 @@ class Dispatcher {
   Consumer* next_ready(ChannelLane& lane);
   std::uint64_t fair_share(ChannelLane& lane, Now now);
   void refuse_consumers(ChannelLane& lane, Code code);
+  void report_supply(ChannelLane& lane, bool delivers, Now now);
   void note_window(ChannelLane& lane, Now now);
 
   struct Batch;

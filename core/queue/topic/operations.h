@@ -38,7 +38,8 @@ struct Operation {
     subscribe ? reply.answer(events.subscribed, outcome) : reply.answer(events.admin, outcome);
   }
   bool creates_topic() const {  // if that is missing
-    return subscribe ? !options.live_feed : create_missing || action == Admin::create_topic || action == Admin::create_channel;
+    if (subscribe) return !options.live_feed && options.role == Role::connection;
+    return create_missing || action == Admin::create_topic || action == Admin::create_channel;
   }
 };
 

@@ -116,16 +116,9 @@ storage::ChannelImage Operations::new_channel(const std::string& name, Position 
 Operations::Progress Operations::enter_channel(const Operation& operation, ChannelLane& lane) {
   if (!operation.subscribe) return answer(operation);
   const std::uint64_t limit = shared_.options.max_channel_consumers;
-  if (limit > 0 && lane.consumers.size() >= limit) return answer(operation, {Code::consumer_limit, std::to_string(limit)});
-  Consumer& consumer = shared_.consumers.add();
-  consumer.lane = &lane;
-  consumer.options = operation.options;
-  consumer.rdy_since = shared_.host.clock.now();
-  consumer.unsynced_max = shared_.options.unsynced_finishes;
-  const bool catches_up = lane.consumers.empty() && !lane.in_memory() && lane.channel().depth(*topic_.log()) > 0;
-  // A Channel takes a place only once. Otherwise a consumer whose sessions are shorter than the wait might never be served.
-  if (catches_up && lane.delivers_from == Instant{}) lane.delivers_from = shared_.catch_ups.take(consumer.rdy_since);
-  lane.consumers.push_back(consumer.id);
+  if (limit > 0 && lane.consumers.size() - lane.pulls.leases >= limit)
+    return answer(operation, {Code::consumer_limit, std::to_string(limit)});
+  const Consumer& consumer = topic_.dispatcher.attach(lane, operation.options);
   shared_.events.subscribed.push_back({operation.reply.waiter(), {}, consumer.id});
   return Progress::done;
 }

@@ -74,6 +74,7 @@ void Topic::on_created() {
   image.active.info.base = 1;
   use_disk(image);
   limit.adopt();
+  ++shared_.topics_created;
   shared_.meta->bump_revision();
 }
 

@@ -28,6 +28,14 @@
     {{- fail "queue.externalAccess.hostTemplate requires {ordinal}, because each Broker has its own load balancer" -}}
   {{- end -}}
 {{- end -}}
+{{- if $queue.httpConsumers -}}
+  {{- if ($queue.kodoCompatibility).enabled -}}
+    {{- fail "queue.httpConsumers cannot be used with queue.kodoCompatibility.enabled" -}}
+  {{- end -}}
+  {{- if not $queue.followOwners -}}
+    {{- fail "queue.httpConsumers requires queue.followOwners, because busy workers do not create their Channel on a new Broker" -}}
+  {{- end -}}
+{{- end -}}
 {{- if and $queue.usersSecretName ($queue.auth).addresses -}}
   {{- fail "queue.usersSecretName cannot be used with queue.auth.addresses" -}}
 {{- end -}}

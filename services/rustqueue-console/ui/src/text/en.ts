@@ -241,7 +241,7 @@ export const en = {
   why_channel_paused: "Nothing flows: the Channel is paused.",
   why_no_clients: "Nothing flows: no client is connected.",
   why_ready_zero: "Nothing flows: clients are connected with RDY 0, so they are paused or backing off.",
-  why_owner_unread: "Messages wait on {names}, where no client is connected. Give the consumers the address of discovery, and check that they can reach every Broker.",
+  why_owner_unread: "Messages wait on {names}, where no client is connected. Give NSQ consumers the address of discovery and HTTP workers that of the proxy, and check that they can reach every Broker.",
   why_owner_unready: "Messages wait on {names}, where the clients have RDY 0. Unless they are backing off, raise their max_in_flight to {owners} or more.",
   why_clients_busy: "Every client holds as many messages as it asked for. Add workers, or let each run more jobs at once.",
   why_ack_window: "New messages are not delivered: the Channel has too many unfinished messages, or has reached max_ack_gap. Finish the older ones first.",

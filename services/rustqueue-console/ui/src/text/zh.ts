@@ -242,7 +242,7 @@ export const zh: Record<keyof typeof en, string> = {
   why_channel_paused: "消息没有流动：Channel 已暂停。",
   why_no_clients: "消息没有流动：没有客户端连接。",
   why_ready_zero: "消息没有流动：客户端已连接但 RDY 为 0，即已暂停或正在退避。",
-  why_owner_unread: "{names} 上有消息在等待，但那里没有消费者。请让消费者使用发现服务的地址，并确认它们能连接每个 Broker。",
+  why_owner_unread: "{names} 上有消息在等待，但那里没有消费者。请让 NSQ 消费者使用发现服务的地址，HTTP 消费者使用代理的地址，并确认它们能连接每个 Broker。",
   why_owner_unready: "{names} 上有消息在等待，但客户端在那里的 RDY 为 0。除非它们正在退避，否则请将 max_in_flight 提高到至少 {owners}。",
   why_clients_busy: "每个客户端持有的消息数都已达到其请求的数量。请增加消费者，或提高每个消费者的并发数。",
   why_ack_window: "新消息暂停投递：该 Channel 未完成的消息过多，或已达到 max_ack_gap。请先完成较早的消息。",

@@ -1,0 +1,166 @@
+// The workers that pull over HTTP, as consumers of the Engine. Requests go in, and replies come out. pulls.cc has the receives
+// and watches that wait, and pulls_leases.cc what happens once a message is delivered.
+//
+//  I1 A lease is a consumer that gets one delivery, and goes when that ends. So ownership, timeouts, budgets, drains and dead
+//     letters work as they do over NSQ.
+//  I2 A Channel in use has one watcher, which comes before its first lease and stays for kLingerNs after its last request.
+//  I3 Each request gets exactly one reply, unless it is withdrawn. A receive that is withdrawn uses no attempt.
+//  I4 A receipt counts only in its own Channel, in this start, and once. Any other changes nothing.
+//  I5 One watch is answered for each waiting message, the oldest first. If messages still wait after kWakeNs, all are, because
+//     the proxies that were woken may have no idle worker any more.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "core/broker/node/admission.h"
+#include "core/broker/node/client_row.h"
+#include "core/config/config.h"
+#include "core/http/server.h"
+#include "core/pull/request.h"
+
+namespace rq::broker {
+
+class Pulls {
+ public:
+  static constexpr std::int64_t kLingerNs = 30 * kSecond, kWakeNs = 5 * kMillisecond;
+  static constexpr std::int64_t kOverdueNs = 30 * kSecond;  // beyond its wait, for a request that needs a read or a new Channel
+
+  using Ticket = http::ExchangeId;  // Tickets rise in the order of their requests.
+  struct Worker {
+    std::string address, user_agent;
+  };
+  struct Reply {
+    enum class Kind : std::uint8_t {
+      message,   // `delivery`, for `lease_ms`, with `waiting` more behind it. Call sent() or put_back().
+      waiting,   // no message for a receive, or the end of a watch
+      done,      // A finish, requeue or reject is durable.
+      extended,  // `lease_ms` remain.
+      stale,     // the receipt
+      refused,   // `outcome` says why.
+      retry,     // The request could not be completed, and `outcome.detail` says why.
+      cut,       // The lease has ended while its body was being sent.
+    };
+    Kind kind;
+    Ticket ticket;
+    std::uint64_t waiting = 0;
+    bool lacks_topic = false;
+    std::int64_t lease_ms = 0;
+    queue::Delivery delivery{};
+    queue::Outcome outcome{};
+  };
+
+  Pulls(const Config& config, queue::Engine& engine, const Gates& gates, BrokerCounters& counters)
+      : config_(config), engine_(engine), gates_(gates), counters_(counters) {}
+  Pulls(const Pulls&) = delete;
+
+  // --- requests
+  void wait(Ticket ticket, const pull::Request& request, Worker worker, Now now);                  // a receive or a watch
+  void use_receipt(Ticket ticket, const pull::Request& request, std::string_view error, Now now);  // any other verb
+  void withdraw(Ticket ticket, Now now);  // a receive or a watch whose client has gone
+  std::vector<Reply> take_replies() { return std::exchange(replies_, {}); }
+
+  // --- a message on its way to the worker
+  void put_back(const queue::Delivery& delivery, Now now);      // No byte of it was sent, so the attempt does not count.
+  void keep_sending(const queue::Delivery& delivery, Now now);  // The lease starts again, so a slow link does not use it up.
+  void sent(const queue::Delivery& delivery);
+  void abandon(const queue::Delivery& delivery, Now now);  // The worker has left before it had the whole body.
+
+  // --- the turn
+  void route(const queue::Events& events, Now now);
+  void expire(Now now);
+  void settle(Now now);  // It notices new Topics, and a freeze or a stop.
+  Instant next_deadline() const;
+  void release_all(Now now);  // before the Engine stops
+
+  std::size_t waiting() const { return waits_.size(); }
+  std::size_t leases() const;  // that have their message
+  void clients(std::vector<ClientRow>& out) const;
+  std::optional<ClientRow> client(queue::ConsumerId lease) const;
+  void check_invariants() const;
+
+ private:
+  struct Channel {
+    std::uint64_t number = 0;
+    std::string topic, name;
+    queue::ConsumerId watcher = queue::ConsumerId::none;
+    bool subscribing = false;
+    std::set<Ticket> watches{}, receives{};
+    std::set<Ticket> overdue{};            // of either kind; they end as soon as the Engine says what is waiting
+    std::set<queue::ConsumerId> leases{};  // also those that wait for their message
+    std::uint64_t supply = 0, woken = 0;   // the latest Supply, and the watches that were answered for those messages
+    Instant wake_all_at = Instant::never(), used_at{};
+    // The watcher's row in the statistics has the counts of all leases.
+    Worker latest_worker{};
+    std::int64_t began_unix = 0;
+    std::uint64_t delivered = 0, finished = 0, requeued = 0;
+    std::optional<WallTime> finished_at{};
+  };
+  struct Wait {
+    Channel* channel;
+    Worker worker;
+    std::int64_t lease_ms;
+    Instant deadline;
+    queue::ConsumerId lease = queue::ConsumerId::none;  // of a receive, once the Channel has its watcher
+  };
+  struct Lease {
+    Channel* channel;
+    Ticket receive;  // none once the whole message is sent
+    std::int64_t began_unix;
+    Worker worker{};
+    queue::MessageId message = 0;  // 0 while it waits
+    Ticket answer = Ticket::none;  // the finish, requeue or reject that is not durable yet
+
+    bool matches(const pull::Request& request) const;
+  };
+
+  // pulls.cc
+  bool offers() const { return gates_.delivering() && !gates_.handed_over; }
+  Channel& channel_of(const pull::Request& request, Now now);
+  void tend(Channel& channel, Now now);
+  void add_lease(Ticket ticket, Now now);
+  void update_watched(Channel& channel, Now now);
+  void on_subscribed(Channel& channel, const queue::SubscribeDone& done, Now now);
+  void on_supply(Channel& channel, std::uint64_t waiting, Now now);
+  void on_deadline(Ticket ticket, Now now);
+  void on_closed(const queue::ConsumerClosed& closed, Now now);
+  void wake_watches(Channel& channel, std::uint64_t most, std::uint64_t waiting, Now now);
+  void end_all_waits(Channel& channel, Reply reply, Now now);
+  void end_wait(Reply reply, Now now);
+  queue::ConsumerId forget_wait(Ticket ticket, Now now);
+  void forget_idle_channels(Now now);
+  void drop_watcher(Channel& channel, Now now);
+
+  // pulls_leases.cc
+  void on_delivery(const queue::Delivery& delivery, bool outdated, Now now);
+  void on_command_done(const queue::CommandDone& done, Now now);
+  void on_policy_changed(queue::ConsumerId consumer, Now now);
+  void end_if_timed_out(queue::ConsumerId consumer, Now now);
+  void end_lease(queue::ConsumerId consumer, Now now);
+  queue::Code apply(const pull::Request& request, queue::ConsumerId lease, std::string_view error, Now now);
+
+  const Config& config_;
+  queue::Engine& engine_;
+  const Gates& gates_;
+  BrokerCounters& counters_;
+  std::map<std::uint64_t, Channel> channels_;  // by number
+  std::map<std::pair<std::string_view, std::string_view>, Channel*> by_name_;
+  std::map<queue::ConsumerId, Channel*> by_watcher_;
+  std::set<std::uint64_t> lacking_topic_;  // numbers of Channels
+  std::map<Ticket, Wait> waits_;
+  std::map<queue::ConsumerId, Lease> leases_;
+  std::set<std::pair<Instant, Ticket>> deadlines_;       // one for each Wait
+  std::deque<std::pair<Instant, std::uint64_t>> wakes_;  // Channel::wake_all_at with its number; it may be outdated
+  std::vector<Reply> replies_;
+  std::uint64_t last_number_ = 0, topics_created_ = 0;
+  Instant sweep_at_{};
+};
+
+}  // namespace rq::broker

@@ -1,0 +1,47 @@
+// The forwarder's part in the requests of workers that pull. Receives takes the receives over, and a receipt goes to its Broker.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/host_port.h"
+#include "core/proxy/forwarder.h"
+#include "core/proxy/node_ids.h"
+#include "core/pull/response.h"
+#include "core/wire/message_ids.h"
+
+namespace rq::proxy {
+
+void Forwarder::take_lists() {
+  Receives::Brokers brokers{.whole = !inventory_.stale() && inventory_.missing() == 0 && inventory_.stalled().empty(),
+                            .refusal = refusal_of_shared_node_id(inventory_)};
+  if (brokers.refusal) put_error_in_json(*brokers.refusal);
+  for (const wire::Producer& broker : inventory_.known())
+    if (!std::ranges::binary_search(inventory_.stalled(), broker, wire::precedes))
+      brokers.addresses.push_back(join_host_port(broker.address, broker.http_port));
+  std::ranges::sort(brokers.addresses);
+  receives_.set_brokers(std::move(brokers));
+}
+
+void Forwarder::forward_pull(Exchange& exchange, Now now) {
+  auto request = pull::parse(*pull::verb_of(exchange.target.path), exchange.target.query, text_of(exchange.body.bytes()));
+  exchange.marks_worker = request.has_value();
+  if (!request) return forward_for_refusal(exchange, now);
+  if (exchange.route == HttpRoute::receive) {
+    receives_.add(exchange.id, std::move(*request), now);
+    return end(exchange);
+  }
+  if (auto refusal = refusal_of_shared_node_id(inventory_)) return respond(exchange, std::move(*refusal));
+  const std::uint64_t node_id = wire::node_of(request->receipt.message_id);
+  if (const wire::Producer* broker = broker_of(node_id, inventory_)) return start_attempt(exchange, *broker, true, now);
+  if (inventory_.rules_out(node_id)) return forward_for_refusal(exchange, now);
+  respond(exchange, pull::unavailable(fmt::format("discovery lists no Broker with the node id {}", node_id)));
+}
+
+// Only a Broker knows whether the switch or a credential is missing, and those errors come first.
+void Forwarder::forward_for_refusal(Exchange& exchange, Now now) {
+  exchange.route = HttpRoute::any_broker;
+  dispatch_or_wait(exchange, now);
+}
+
+}  // namespace rq::proxy

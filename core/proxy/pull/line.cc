@@ -1,0 +1,111 @@
+#include "core/proxy/pull/line.h"
+
+#include <algorithm>
+#include <tuple>
+#include <utility>
+
+#include "core/base/check.h"
+#include "core/pull/response.h"
+
+namespace rq::proxy {
+
+void Line::set_brokers(std::span<const std::string> addresses) {
+  for (Broker& each : brokers_) each.listed = std::ranges::binary_search(addresses, each.address);
+  std::erase_if(brokers_,
+                [](const Broker& each) { return !each.listed && each.watch == http::CallId::none && each.in_flight == 0; });
+  for (const std::string& address : addresses) {
+    const auto at = std::ranges::lower_bound(brokers_, address, {}, &Broker::address);
+    if (at == brokers_.end() || at->address != address) brokers_.insert(at, Broker{address});
+  }
+}
+
+Line::Broker& Line::broker(const std::string& address) {
+  const auto at = std::ranges::lower_bound(brokers_, address, {}, &Broker::address);
+  RQ_CHECK(at != brokers_.end() && at->address == address);
+  return *at;
+}
+
+// --- decisions
+
+bool Line::needs_watch(const Broker& broker, Instant now) {
+  if (!broker.listed || broker.watch != http::CallId::none || now < broker.rests_until) return false;
+  return broker.waiting == 0 || now >= broker.heard_at + kFreshNs;
+}
+
+Line::Broker* Line::take_turn(Instant now) {
+  Broker* best = nullptr;
+  for (Broker& each : brokers_) {
+    const std::uint64_t most = std::min<std::uint64_t>(each.waiting, each.timed_out ? 1 : kInFlightMax);
+    if (!each.listed || now < each.rests_until || each.in_flight >= most) continue;
+    if (best == nullptr || std::tie(each.in_flight, each.turn) < std::tie(best->in_flight, best->turn)) best = &each;
+  }
+  if (best == nullptr) return nullptr;
+  ++best->in_flight;
+  best->turn = ++turns_;
+  return best;
+}
+
+// What a Broker says about the request itself helps more than the news that another one is down.
+const http::Response* Line::clearest_refusal() const {
+  const http::Response* clearest = nullptr;
+  for (const Broker& each : brokers_)
+    if (each.listed && each.refusal && (clearest == nullptr || each.refusal->status < clearest->status))
+      clearest = &*each.refusal;
+  return clearest;
+}
+
+const http::Response* Line::refusal(Instant now) const {
+  const bool all_rest = std::ranges::all_of(brokers_, [&](const Broker& each) { return !each.listed || now < each.rests_until; });
+  return all_rest ? clearest_refusal() : nullptr;
+}
+
+http::Response Line::last_word(bool list_is_whole) const {
+  if (std::ranges::none_of(brokers_, [](const Broker& each) { return each.listed && each.answered; })) {
+    const http::Response* refused = clearest_refusal();
+    return refused != nullptr ? *refused : pull::unavailable("no Broker has answered");
+  }
+  const auto lacks_topic = [](const Broker& each) { return !each.listed || (each.answered && each.lacks_topic); };
+  return pull::no_message(list_is_whole && std::ranges::all_of(brokers_, lacks_topic));
+}
+
+Instant Line::next_rest_end(Instant now) const {
+  Instant earliest = Instant::never();
+  for (const Broker& each : brokers_)
+    if (each.listed && now < each.rests_until) earliest = std::min(earliest, each.rests_until);
+  return earliest;
+}
+
+// --- outcomes
+
+void Line::on_count(Broker& broker, std::uint64_t waiting, bool lacks_topic, Instant now) {
+  if (now < broker.rests_until) return;  // It was sent before the refusal.
+  broker.answered = true;
+  broker.refusal.reset();
+  broker.waiting = waiting;
+  broker.lacks_topic = lacks_topic;
+  broker.heard_at = now;
+}
+
+// A Broker whose reads are slow would otherwise time out again with every message.
+void Line::on_head(Broker& broker, std::int64_t took_ns) {
+  broker.timed_out = false;
+  broker.head_ns = std::clamp(std::max(2 * took_ns, broker.head_ns - broker.head_ns / 16), kHeadNsMin, kHeadNsMax);
+}
+
+void Line::on_refusal(Broker& broker, http::Response response, Instant now) {
+  broker.answered = false;
+  broker.waiting = 0;
+  broker.refusal = std::move(response);
+  broker.rests_until = std::max(broker.rests_until, now + kRestNs);
+}
+
+// The limit doubles until the Broker answers. Otherwise a body that takes long to read would never arrive.
+void Line::on_timeout(Broker& broker, std::int64_t limit_ns, http::Response response, Instant now) {
+  on_refusal(broker, std::move(response), now);
+  broker.timed_out = true;
+  broker.head_ns = std::max(broker.head_ns, std::min(2 * limit_ns, kHeadNsMax));
+  const auto serves = [](const Broker& other) { return other.listed && other.answered; };
+  if (std::ranges::any_of(brokers_, serves)) broker.rests_until = now + kRestAfterTimeoutNs;
+}
+
+}  // namespace rq::proxy

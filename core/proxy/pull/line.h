@@ -1,0 +1,70 @@
+// What the proxy knows about one Channel on every Broker, as one credential sees it. From that it decides which Brokers to watch,
+// and where the next receive goes. Losing a Line costs only a few requests.
+//
+//  I1 While a receive waits, each Broker is watched, is known to have messages, or rests after a failure or a refusal.
+//  I2 A receive goes to one Broker at a time, and only to one that has more messages than receives in flight. So no message is
+//     taken without a worker for it.
+//  I3 Brokers with messages take turns, also for a single slow worker.
+//  I4 A Broker that hangs holds one receive at a time, after its first timeout.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "core/base/time.h"
+#include "core/http/client.h"
+#include "core/http/response.h"
+
+namespace rq::proxy {
+
+class Line {
+ public:
+  static constexpr std::int64_t kRestNs = kSecond, kRestAfterTimeoutNs = 10 * kSecond;
+  static constexpr std::int64_t kHeadNsMin = kSecond, kHeadNsMax = 30 * kSecond;
+  // An older count is asked for again. That also tells the Broker that its Channel still has workers.
+  static constexpr std::int64_t kFreshNs = 10 * kSecond;
+  static constexpr std::uint32_t kInFlightMax = 64;  // to one Broker
+
+  struct Broker {
+    std::string address;  // "host:port"
+    bool listed = true;
+    http::CallId watch = http::CallId::none;
+    std::uint32_t in_flight = 0;
+    bool answered = false;  // Its latest response was a count. Otherwise a watch must not wait.
+    std::uint64_t waiting = 0;
+    bool lacks_topic = false;
+    std::optional<http::Response> refusal{};  // until it answers again
+    bool timed_out = false;                   // likewise
+    std::int64_t head_ns = kHeadNsMin;        // for the response to a receive
+    Instant heard_at{}, rests_until{};
+    std::uint64_t turn = 0;  // of its latest receive
+  };
+
+  void set_brokers(std::span<const std::string> addresses);  // sorted
+  std::span<Broker> brokers() { return brokers_; }
+  Broker& broker(const std::string& address);  // which is listed, or has a call in flight
+
+  // --- decisions while a receive waits
+  static bool needs_watch(const Broker& broker, Instant now);
+  Broker* take_turn(Instant now);                      // for the oldest receive; null if none has a message for it
+  const http::Response* refusal(Instant now) const;    // if every Broker has just refused
+  http::Response last_word(bool list_is_whole) const;  // for a receive whose wait is over
+  Instant next_rest_end(Instant now) const;
+
+  // --- outcomes
+  static void on_count(Broker& broker, std::uint64_t waiting, bool lacks_topic, Instant now);
+  static void on_head(Broker& broker, std::int64_t took_ns);  // of the response to a receive
+  static void on_refusal(Broker& broker, http::Response response, Instant now);
+  void on_timeout(Broker& broker, std::int64_t limit_ns, http::Response response, Instant now);
+
+ private:
+  const http::Response* clearest_refusal() const;
+
+  std::vector<Broker> brokers_;  // by address
+  std::uint64_t turns_ = 0;
+};
+
+}  // namespace rq::proxy

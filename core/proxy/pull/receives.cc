@@ -1,0 +1,188 @@
+// The workers' side of the receives: their lines, their deadlines and their responses.
+#include "core/proxy/pull/receives.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "core/base/check.h"
+#include "core/base/probe.h"
+#include "core/pull/response.h"
+
+namespace rq::proxy {
+
+Receives::Receives(io::Host& host, http::Server& server, std::string via, std::uint64_t connections_max)
+    : server_(server),
+      via_(std::move(via)),
+      receives_max_(std::max<std::uint64_t>(1, connections_max / 2)),
+      client_(host, {.connections_max = connections_max + kIdleLinesMax,
+                     .connections_by_origin_max = connections_max + kIdleLinesMax,
+                     .calls_max = connections_max + kIdleLinesMax}) {}
+
+void Receives::set_brokers(Brokers brokers) {
+  const bool changed = brokers.addresses != brokers_.addresses || brokers.refusal.has_value() != brokers_.refusal.has_value();
+  brokers_ = std::move(brokers);
+  if (!changed) return;
+  ++brokers_version_;
+  for (auto& [key, queue] : queues_) dirty_.emplace(queue.number, &queue);
+}
+
+// --- workers
+
+void Receives::add(http::ExchangeId id, pull::Request request, Now now) {
+  if (receives_.size() >= receives_max_) {
+    const auto why = "waiting receives have half of the proxy's connections (--max-connections)";
+    return server_.answer(id, http::error_response(429, "E_THROTTLED", why));
+  }
+  Queue& queue = queue_for(server_.request(id), request);
+  if (queue.receives++ == 0) idle_.erase({queue.idle_since, queue.number});
+  const Instant deadline = now.mono + std::max(kWaitNsMin, stopping_ ? 0 : request.wait_ms * kMillisecond);
+  request.wait_ms = 0;
+  receives_.emplace(id, Receive{&queue, std::move(request), deadline});
+  server_.watch_client(id);
+  put_back(id, now);
+}
+
+Receives::Queue& Receives::queue_for(const http::Request& head, const pull::Request& request) {
+  const auto [at, added] = queues_.try_emplace(fmt::format("{}\n{}\n{}\n{}", request.topic, request.channel,
+                                                           head.header("Authorization"), head.header("X-RustQueue-Token")));
+  if (added) at->second = {.key = &at->first, .number = ++last_number_};
+  return at->second;
+}
+
+void Receives::put_back(http::ExchangeId id, Now now) {
+  const Receive& receive = receives_.at(id);
+  receive.queue->waiting.insert(id);
+  deadlines_.emplace(receive.deadline, id);
+  dirty_.emplace(receive.queue->number, receive.queue);
+  if (now.mono >= receive.deadline + kOvertimeNs) respond(id, receive.queue->line.last_word(brokers_.whole), now);
+}
+
+void Receives::on_event(const http::Arrived& arrived, Now now) {
+  const auto found = receives_.find(arrived.id);
+  if (found == receives_.end()) return;
+  if (arrived.what == http::Arrived::What::gone) {
+    RQ_SOMETIMES(true, "proxy.pull: a worker leaves while it waits");
+    return forget(arrived.id, now);
+  }
+  RQ_CHECK(arrived.what == http::Arrived::What::sent);
+  Call& call = calls_.at(found->second.call);
+  call.writing = false;
+  if (call.part_waits) on_part(found->second.call, call, now);
+}
+
+void Receives::respond(http::ExchangeId id, http::Response response, Now now) {
+  response.close = stopping_;
+  server_.answer(id, std::move(response));
+  forget(id, now);
+}
+
+void Receives::forget(http::ExchangeId id, Now now) {
+  if (const http::CallId call = receives_.at(id).call; call != http::CallId::none) {
+    end_call(call);
+    client_.cancel(call);
+  }
+  const Receive receive = std::move(receives_.extract(id).mapped());
+  Queue& queue = *receive.queue;
+  queue.waiting.erase(id);
+  deadlines_.erase({receive.deadline, id});
+  if (--queue.receives > 0) return;
+  queue.idle_since = now.mono;
+  idle_.emplace(std::pair(now.mono, queue.number), &queue);
+}
+
+// --- the turn
+
+void Receives::expire(Now now) {
+  client_.expire(now);
+  serve_calls(now);
+}
+
+void Receives::settle(Now now) {
+  serve_calls(now);
+  for (; !wakes_.empty() && wakes_.begin()->first.first <= now.mono; wakes_.erase(wakes_.begin()))
+    dirty_.emplace(wakes_.begin()->second->number, wakes_.begin()->second);
+  while (!dirty_.empty()) serve(*dirty_.extract(dirty_.begin()).mapped(), now);
+  while (!deadlines_.empty() && deadlines_.begin()->first <= now.mono) {
+    const http::ExchangeId id = deadlines_.begin()->second;
+    respond(id, receives_.at(id).queue->line.last_word(brokers_.whole), now);
+  }
+  forget_idle_queues(now);
+  client_.settle(now);
+}
+
+// Watches come first, so that every Broker hears of the worker, and not only the one that serves it.
+void Receives::serve(Queue& queue, Now now) {
+  if (queue.waiting.empty()) return;
+  Line& line = queue.line;
+  if (std::exchange(queue.brokers_version, brokers_version_) != brokers_version_) line.set_brokers(brokers_.addresses);
+  if (const http::Response* refusal = brokers_.refusal ? &*brokers_.refusal : line.refusal(now.mono)) {
+    while (!queue.waiting.empty()) respond(*queue.waiting.begin(), *refusal, now);
+    return;
+  }
+  const auto has_worker = [&] {
+    while (!queue.waiting.empty() && !server_.alive(*queue.waiting.begin())) forget(*queue.waiting.begin(), now);
+    return !queue.waiting.empty();
+  };
+  for (Line::Broker& broker : line.brokers())
+    if (Line::needs_watch(broker, now.mono) && has_worker()) start_watch(queue, broker, now);
+  while (const Line::Broker* broker = has_worker() ? line.take_turn(now.mono) : nullptr) forward(queue, *broker, now);
+  wakes_.erase({queue.wake_at, queue.number});
+  queue.wake_at = queue.waiting.empty() ? Instant::never() : line.next_rest_end(now.mono);
+  if (queue.wake_at != Instant::never()) wakes_.emplace(std::pair(queue.wake_at, queue.number), &queue);
+}
+
+void Receives::forget_idle_queues(Now now) {
+  while (!idle_.empty() && (idle_.size() > kIdleLinesMax || idle_.begin()->first.first + kIdleLineNs <= now.mono)) {
+    Queue& queue = *idle_.extract(idle_.begin()).mapped();
+    for (const Line::Broker& broker : queue.line.brokers()) {
+      calls_.erase(broker.watch);
+      client_.cancel(broker.watch);
+    }
+    wakes_.erase({queue.wake_at, queue.number});
+    dirty_.erase(queue.number);
+    queues_.erase(queues_.find(*queue.key));
+  }
+}
+
+Instant Receives::next_deadline() const {
+  if (!dirty_.empty()) return Instant{};
+  return std::min({client_.next_deadline(), deadlines_.empty() ? Instant::never() : deadlines_.begin()->first,
+                   wakes_.empty() ? Instant::never() : wakes_.begin()->first.first,
+                   idle_.empty() ? Instant::never() : idle_.begin()->first.first + kIdleLineNs});
+}
+
+// --- the end
+
+void Receives::stop() {
+  stopping_ = true;
+  deadlines_.clear();
+  for (auto& [id, receive] : receives_) {
+    receive.deadline = Instant{};
+    if (receive.call == http::CallId::none) deadlines_.emplace(receive.deadline, id);
+  }
+}
+
+void Receives::close_all() {
+  client_.close_all();
+  calls_.clear();
+  deadlines_.clear();
+  receives_.clear();
+  wakes_.clear();
+  idle_.clear();
+  dirty_.clear();
+  queues_.clear();
+}
+
+void Receives::check_invariants() const {
+  std::size_t receives = 0, waiting = 0, idle = 0;
+  for (const auto& [key, queue] : queues_) {
+    receives += queue.receives;
+    waiting += queue.waiting.size();
+    idle += queue.receives == 0 ? 1 : 0;
+  }
+  RQ_CHECK(receives == receives_.size() && waiting == deadlines_.size() && idle == idle_.size() && idle <= kIdleLinesMax);
+  for (const auto& [id, receive] : receives_) RQ_CHECK(receive.queue->waiting.contains(id) != calls_.contains(receive.call));
+}
+
+}  // namespace rq::proxy

@@ -1,0 +1,125 @@
+// The receives that wait at the proxy. Those with the same Topic, Channel and credential form a line, and share one watch on each
+// Broker (line.h). receives.cc faces the workers, and receives_calls.cc the Brokers.
+//
+//  I1 A receive is in its line's queue, or at one Broker. The oldest in the queue goes first, also when it has come back.
+//  I2 When a worker leaves, its request at the Broker is closed too, so that it gets no message.
+//  I3 A 204 means that at least one Broker has said that it has nothing. Without that, the response is an error.
+//  I4 A large message is relayed in parts, as fast as the worker reads it, and counts against no byte budget.
+//  I5 Watches are renewed only while a receive waits. At most kIdleLinesMax lines have no receive.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/http/client.h"
+#include "core/http/server.h"
+#include "core/proxy/pull/line.h"
+#include "core/pull/request.h"
+
+namespace rq::proxy {
+
+class Receives {
+ public:
+  static constexpr std::int64_t kWaitNsMin = kSecond;       // A new line needs a moment to hear from the Brokers.
+  static constexpr std::int64_t kOvertimeNs = 5 * kSecond;  // beyond its wait, in which a receive may still try further Brokers
+  static constexpr std::int64_t kIdleLineNs = 900 * kSecond;
+  static constexpr std::size_t kIdleLinesMax = 1'024;
+
+  // `via` is this process in a Via header.
+  Receives(io::Host& host, http::Server& server, std::string via, std::uint64_t connections_max);
+
+  struct Brokers {
+    std::vector<std::string> addresses{};     // sorted, without those whose disk hangs
+    bool whole = false;                       // No Broker is missing from them.
+    std::optional<http::Response> refusal{};  // for every receive
+  };
+  void set_brokers(Brokers brokers);
+
+  // --- workers. From add() on, the exchange is answered here, and its events belong in on_event().
+  void add(http::ExchangeId id, pull::Request request, Now now);
+  void on_event(const http::Arrived& arrived, Now now);
+
+  // --- the turn
+  void expire(Now now);
+  void settle(Now now);
+  Instant next_deadline() const;
+
+  void stop();  // Waiting receives end, so that their workers move to another proxy. Later ones wait only kWaitNsMin.
+  void close_all();
+  bool at_rest() const { return client_.at_rest(); }
+
+  std::size_t size() const { return receives_.size(); }
+  std::uint64_t messages() const { return messages_; }
+  std::uint64_t timeouts() const { return timeouts_; }
+  void check_invariants() const;
+
+ private:
+  using LineKey = std::string;
+  struct Queue {
+    const LineKey* key = nullptr;
+    std::uint64_t number = 0;  // It orders the sets below.
+    Line line{};
+    std::uint64_t brokers_version = 0;
+    std::set<http::ExchangeId> waiting{};
+    std::size_t receives = 0;  // with those at a Broker
+    Instant wake_at = Instant::never(), idle_since{};
+  };
+  struct Receive {
+    Queue* queue;
+    pull::Request request;
+    Instant deadline;
+    http::CallId call = http::CallId::none;
+  };
+  struct Call {
+    Queue* queue;
+    std::string broker;
+    http::ExchangeId receive;  // none for a watch
+    Instant began;
+    std::int64_t head_ns = 0;
+    bool at_broker = false;  // It counts as in flight there.
+    std::string body{};      // of a response that is gathered
+    bool streams = false, writing = false, part_waits = false;
+  };
+
+  // receives.cc
+  Queue& queue_for(const http::Request& head, const pull::Request& request);
+  void serve(Queue& queue, Now now);
+  void respond(http::ExchangeId id, http::Response response, Now now);
+  void forget(http::ExchangeId id, Now now);
+  void forget_idle_queues(Now now);
+
+  // receives_calls.cc
+  http::Call call_for(http::ExchangeId id, const Line::Broker& broker, const pull::Request& request) const;
+  void start_watch(Queue& queue, Line::Broker& broker, Now now);
+  void forward(Queue& queue, const Line::Broker& broker, Now now);
+  void serve_calls(Now now);
+  void on_head(http::CallId id, Call& call, Now now);
+  void on_part(http::CallId id, Call& call, Now now);
+  void on_end(http::CallId id, Now now);
+  void on_failure(http::CallId id, const http::CallFailure& failure, Now now);
+  Call end_call(http::CallId id);
+  void put_back(http::ExchangeId id, Now now);
+  http::Response relayed(http::CallId id, const std::string& broker) const;
+
+  http::Server& server_;
+  const std::string via_;
+  const std::uint64_t receives_max_;
+  http::Client client_;
+  Brokers brokers_;
+  std::uint64_t brokers_version_ = 0;
+  std::map<LineKey, Queue> queues_;
+  std::map<std::uint64_t, Queue*> dirty_;
+  std::map<std::pair<Instant, std::uint64_t>, Queue*> wakes_, idle_;  // by Queue::wake_at and idle_since
+  std::map<http::ExchangeId, Receive> receives_;
+  std::set<std::pair<Instant, http::ExchangeId>> deadlines_;  // of the receives in a queue
+  std::map<http::CallId, Call> calls_;
+  std::uint64_t last_number_ = 0, messages_ = 0, timeouts_ = 0;
+  bool stopping_ = false;
+};
+
+}  // namespace rq::proxy

@@ -1,0 +1,179 @@
+// The Brokers' side of the receives: watches, forwarded receives, and what follows from their responses.
+#include <fmt/format.h>
+
+#include <utility>
+
+#include "core/base/check.h"
+#include "core/base/probe.h"
+#include "core/base/text.h"
+#include "core/proxy/pull/receives.h"
+#include "core/pull/response.h"
+#include "core/wire/proxy_status.h"
+
+namespace rq::proxy {
+namespace {
+
+constexpr std::uint64_t kGatheredBytesMax = 64 * 1024;  // A longer message is relayed in parts.
+constexpr std::int64_t kWatchSlackNs = 5 * kSecond;
+constexpr std::int64_t kBodySilenceNs = 10 * kSecond;
+
+bool says_no_topic(const http::Headers& headers) { return headers.find(pull::kNoTopicHeader) != nullptr; }
+
+// A Broker that knows these routes never answers them with 404.
+http::Response clear_refusal(http::Response response, const std::string& broker) {
+  if (response.status == 404) return pull::unavailable(broker + " is older than 0.15.0, and has no routes for HTTP consumers");
+  return response.status >= 400 ? response : pull::unavailable(broker + " has sent an unusable response");
+}
+
+}  // namespace
+
+// --- requests
+
+http::Call Receives::call_for(http::ExchangeId id, const Line::Broker& broker, const pull::Request& request) const {
+  http::Call call{.origin = {broker.address}, .target = request.target(), .repeatable = true};
+  for (const std::string_view name : {"Authorization", "X-RustQueue-Token", "User-Agent", "Via"})
+    if (const std::string* value = server_.request(id).headers.find(name)) call.headers.add(name, *value);
+  call.headers.add("Via", via_);
+  call.headers.add(pull::kWorkerHeader, server_.peer(id));
+  return call;
+}
+
+void Receives::start_watch(Queue& queue, Line::Broker& broker, Now now) {
+  const http::ExchangeId oldest = *queue.waiting.begin();
+  const pull::Request& request = receives_.at(oldest).request;
+  const std::int64_t wait_ms = broker.answered ? pull::kWaitMsMax : 0;
+  http::Call call = call_for(oldest, broker, {pull::Verb::watch, request.topic, request.channel, wait_ms});
+  call.limits = {.connect_ns = kWatchSlackNs, .all_ns = wait_ms * kMillisecond + kWatchSlackNs};
+  broker.watch = client_.start(std::move(call), now);
+  calls_.emplace(broker.watch, Call{&queue, broker.address, http::ExchangeId::none, now.mono});
+}
+
+void Receives::forward(Queue& queue, const Line::Broker& broker, Now now) {
+  const http::ExchangeId id = queue.waiting.extract(queue.waiting.begin()).value();
+  Receive& receive = receives_.at(id);
+  deadlines_.erase({receive.deadline, id});
+  http::Call call = call_for(id, broker, receive.request);
+  call.method = "POST";
+  call.limits = {.connect_ns = broker.head_ns, .head_ns = broker.head_ns, .silence_ns = kBodySilenceNs};
+  receive.call = client_.start(std::move(call), now);
+  calls_.emplace(receive.call, Call{&queue, broker.address, id, now.mono, broker.head_ns, true});
+}
+
+Receives::Call Receives::end_call(http::CallId id) {
+  Call call = std::move(calls_.extract(id).mapped());
+  if (call.receive == http::ExchangeId::none) {
+    call.queue->line.broker(call.broker).watch = http::CallId::none;
+  } else {
+    receives_.at(call.receive).call = http::CallId::none;
+  }
+  if (call.at_broker) --call.queue->line.broker(call.broker).in_flight;
+  dirty_.emplace(call.queue->number, call.queue);
+  return call;
+}
+
+// --- responses
+
+void Receives::serve_calls(Now now) {
+  using What = http::CallEvent::What;
+  while (const auto event = client_.next()) {
+    Call& call = calls_.at(event->id);
+    if (call.receive != http::ExchangeId::none && !server_.alive(call.receive)) {
+      forget(call.receive, now);
+    } else if (event->what == What::head) {
+      on_head(event->id, call, now);
+    } else if (event->what == What::part) {
+      on_part(event->id, call, now);
+    } else if (event->what == What::end) {
+      on_end(event->id, now);
+    } else {
+      on_failure(event->id, event->failure, now);
+    }
+  }
+}
+
+// A large message leaves its place at the Broker here, because a slow worker must not hold up the others.
+void Receives::on_head(http::CallId id, Call& call, Now now) {
+  const http::ResponseHead& head = client_.head(id);
+  if (call.receive == http::ExchangeId::none || (head.status != 200 && head.status != 204)) return;
+  Line::Broker& broker = call.queue->line.broker(call.broker);
+  const std::string* waiting = head.headers.find(pull::kWaitingHeader);
+  Line::on_head(broker, now.mono - call.began);
+  Line::on_count(broker, waiting == nullptr ? 0 : parse_decimal(*waiting).value_or(0), says_no_topic(head.headers), now.mono);
+  if (head.status != 200 || head.body_bytes.value_or(0) <= kGatheredBytesMax) return;
+  RQ_SOMETIMES(true, "proxy.pull: a message is relayed in parts");
+  --broker.in_flight;
+  call.at_broker = false;
+  dirty_.emplace(call.queue->number, call.queue);
+  call.streams = true;
+  server_.begin_answer(call.receive, relayed(id, call.broker), head.body_bytes);
+}
+
+void Receives::on_part(http::CallId id, Call& call, Now now) {
+  call.part_waits = call.writing;
+  if (call.part_waits) return;
+  const Slice part = client_.take_part(id);
+  if (call.streams) {
+    call.writing = true;
+    return server_.send(call.receive, part.bytes());
+  }
+  call.body += text_of(part.bytes());
+  if (call.body.size() <= kGatheredBytesMax) return;
+  client_.cancel(id);
+  on_failure(id, {http::CallFailure::Stage::body, http::kAnswerTooLong}, now);
+}
+
+void Receives::on_end(http::CallId id, Now now) {
+  Call call = end_call(id);
+  if (call.streams) {
+    ++messages_;
+    server_.end_answer(call.receive);
+    return forget(call.receive, now);
+  }
+  http::Response response = relayed(id, call.broker);
+  response.body = std::move(call.body);
+  Line::Broker& broker = call.queue->line.broker(call.broker);
+  if (call.receive == http::ExchangeId::none) {
+    const std::optional<std::uint64_t> waiting = response.status == 200 ? pull::waiting_of(response.body) : std::nullopt;
+    if (waiting) return Line::on_count(broker, *waiting, says_no_topic(response.headers), now.mono);
+    return Line::on_refusal(broker, clear_refusal(std::move(response), call.broker), now.mono);
+  }
+  const bool is_message = response.status == 200 && response.headers.find(pull::kReceiptHeader) != nullptr;
+  messages_ += is_message ? 1 : 0;
+  // A 400 is about this receive's lease, and says nothing about the others in its line.
+  if (is_message || response.status == 400) return respond(call.receive, std::move(response), now);
+  RQ_SOMETIMES(response.status == 204, "proxy.pull: another consumer was faster");
+  if (response.status != 204) Line::on_refusal(broker, clear_refusal(std::move(response), call.broker), now.mono);
+  put_back(call.receive, now);
+}
+
+void Receives::on_failure(http::CallId id, const http::CallFailure& failure, Now now) {
+  const Call call = end_call(id);
+  if (call.streams) {
+    server_.cut(call.receive);
+    return forget(call.receive, now);
+  }
+  Line& line = call.queue->line;
+  http::Response response = pull::unavailable(fmt::format("no response from {}: {}", call.broker, failure.reason));
+  if (call.receive != http::ExchangeId::none && failure.reason == http::kTimedOut) {
+    RQ_SOMETIMES(true, "proxy.pull: a Broker does not answer a receive");
+    ++timeouts_;
+    line.on_timeout(line.broker(call.broker), call.head_ns, std::move(response), now.mono);
+  } else {
+    Line::on_refusal(line.broker(call.broker), std::move(response), now.mono);
+  }
+  if (call.receive != http::ExchangeId::none) put_back(call.receive, now);
+}
+
+http::Response Receives::relayed(http::CallId id, const std::string& broker) const {
+  const http::ResponseHead& head = client_.head(id);
+  http::Response response;
+  response.status = head.status;
+  response.headers = head.headers;
+  for (const std::string_view name : {"Connection", "Content-Length", "Transfer-Encoding", "Date"}) response.headers.remove(name);
+  response.headers.set(wire::kBrokerHeader, broker);
+  response.nsq_header = false;
+  response.close = stopping_;
+  return response;
+}
+
+}  // namespace rq::proxy

@@ -1,0 +1,46 @@
+// The Engine's calls for workers that pull over HTTP.
+#include "core/queue/engine_impl.h"
+
+namespace rq::queue {
+namespace {
+
+ChannelLane* lane_of(const Shared& shared, ConsumerId id) {
+  const Consumer* consumer = shared.consumers.find(id);
+  return consumer == nullptr ? nullptr : consumer->lane;
+}
+
+}  // namespace
+
+ConsumerId Engine::add_lease(ConsumerId watcher, std::int64_t lease_ms, Now now) {
+  ChannelLane* lane = lane_of(impl_->shared, watcher);
+  if (lane == nullptr) return ConsumerId::none;
+  RQ_CHECK(lane->pulls.watcher == watcher);
+  Consumer& lease = lane->topic().dispatcher.attach(*lane, {.message_timeout_ms = lease_ms, .role = Role::lease});
+  lease.rdy = 1;
+  lane->pulls.asked_at = now.mono;
+  lane->mark();
+  return lease.id;
+}
+
+void Engine::set_watched(ConsumerId watcher, bool watched, Now now) {
+  ChannelLane* lane = lane_of(impl_->shared, watcher);
+  if (lane == nullptr) return;
+  RQ_CHECK(lane->pulls.watcher == watcher);
+  if (watched || lane->pulls.watched) lane->pulls.asked_at = now.mono;
+  lane->pulls.watched = watched;
+  if (watched) lane->mark();
+}
+
+std::uint64_t Engine::waiting_for(ConsumerId consumer, Now now) {
+  ChannelLane* lane = lane_of(impl_->shared, consumer);
+  return lane == nullptr ? 0 : lane->channel().offerable(*lane->topic().log(), now);
+}
+
+std::optional<Instant> Engine::lease_end(ConsumerId consumer, MessageId id) const {
+  ChannelLane* lane = lane_of(impl_->shared, consumer);
+  return lane == nullptr ? std::nullopt : lane->channel().lease_end(id);
+}
+
+std::uint64_t Engine::topics_created() const { return impl_->shared.topics_created; }
+
+}  // namespace rq::queue

@@ -1,0 +1,260 @@
+// Workers that pull from one Broker.
+#include <gtest/gtest.h>
+
+#include "sim/broker/harness.h"
+
+namespace rq::sim {
+namespace {
+
+class Pulling : public testing::Test {
+ protected:
+  Pulling() { h.config().queue.http_consumers = true; }
+
+  void start() {
+    ASSERT_TRUE(h.start());
+    h.http("POST", "/topic/create?topic=t");
+    h.http("POST", "/channel/create?topic=t&channel=c");
+  }
+  HttpReply receive(const std::string& more = "&wait=0") { return h.http("POST", "/v1/receive?topic=t&channel=c" + more); }
+  HttpReply answer(const std::string& verb, const HttpReply& message, const std::string& more = "", std::string_view body = "") {
+    return h.http("POST", "/v1/" + verb + "?topic=t&channel=c&receipt=" + message.header("x-rustqueue-receipt") + more, body);
+  }
+  Client& begin(std::string_view method, std::string_view target, const std::string& token = "") {
+    Client& client = h.client();
+    client.connect(h.http_address(), "");
+    client.send(http_request(method, target, "", {{"X-RustQueue-Token", token}}));
+    h.run_for(20);
+    return client;
+  }
+  HttpReply reply_of(const Client& client) { return parse_reply(client.raw(), client.closed()).value_or(HttpReply{}); }
+  bool shows(std::string_view target, std::string_view text) {
+    return h.http("GET", target).body.find(text) != std::string::npos;
+  }
+
+  BrokerHarness h;
+};
+
+TEST_F(Pulling, AFinishSurvivesAPowerLossWhateverUnsyncedFinishesSays) {
+  h.config().queue.unsynced_finishes = 64;
+  start();
+  h.publish("t", "job");
+  const HttpReply message = receive();
+  EXPECT_EQ(message.body, "job");
+  EXPECT_EQ(message.header("x-rustqueue-attempts"), "1");
+  EXPECT_EQ(message.header("x-rustqueue-lease"), "60000");
+  EXPECT_EQ(answer("finish", message).body, "OK");
+  h.power_loss();
+  ASSERT_TRUE(h.start());
+  EXPECT_EQ(receive().status, 204);
+}
+
+TEST_F(Pulling, AnExtendedLeaseOutlastsItsFirstEndButNotTheLimit) {
+  h.config().queue.message_timeout_ms = 2'000;
+  h.config().queue.max_message_timeout_ms = 5'000;
+  start();
+  h.publish("t", "job");
+  const HttpReply message = receive();
+  for (const int remaining : {2'000, 2'000, 500}) {
+    h.run_for(1'500);
+    EXPECT_NEAR(std::stoi(answer("extend", message).body), remaining, 20);
+    EXPECT_EQ(receive().status, 204);
+  }
+  h.run_for(600);
+  EXPECT_EQ(answer("finish", message).status, 410);
+  EXPECT_EQ(receive().header("x-rustqueue-attempts"), "2");
+  EXPECT_TRUE(shows("/metrics", "rustqueue_http_stale_receipts_total 1\n"));
+}
+
+TEST_F(Pulling, AReceiptEndsWithARestartACancelAndARewind) {
+  start();
+  h.publish("t", "job");
+  const HttpReply before = receive();
+  ASSERT_TRUE(h.restart());
+  const HttpReply after = receive();
+  EXPECT_EQ(answer("finish", before).status, 410);
+  EXPECT_EQ(h.http("POST", "/v1/channels/rewind?topic=t&channel=c&since_ms=0").status, 200);
+  EXPECT_EQ(answer("finish", after).status, 410);
+  const HttpReply again = receive();
+  EXPECT_EQ(h.http("POST", "/topic/cancel?topic=t&id=" + again.header("x-rustqueue-message-id")).status, 200);
+  EXPECT_EQ(answer("requeue", again).status, 410);
+  EXPECT_EQ(receive().status, 204);
+}
+
+TEST_F(Pulling, ARejectionKeepsTheStartOfAHugeError) {
+  h.config().security.open_bodies = true;
+  start();
+  h.publish("t", "job");
+  EXPECT_EQ(answer("reject", receive(), "", "line one\nline two" + std::string(3'000'000, 'x')).status, 200);
+  ASSERT_TRUE(h.run_until([&] { return shows("/v1/dead-letters?topic=t&channel=c", "line two"); }));
+  EXPECT_LT(h.http("GET", "/v1/dead-letters?topic=t&channel=c").body.size(), 1'000u);
+}
+
+TEST_F(Pulling, BadArgumentsNameTheirCauseAndTakeNoMessage) {
+  start();
+  h.publish("t", "job");
+  const std::pair<const char*, const char*> cases[] = {
+      {"&wait=20001", "wait must be"},
+      {"&wait=-1", "wait must be"},
+      {"&wait=1.5", "wait must be"},
+      {"&lease=30", "at least 1000"},
+      {"&lease=99999999999999999999", "queue.max_message_timeout_ms"},
+      {"&count=10", "takes only"},
+      {"&wait=0&wait=0", "at most once"},
+      {"%23ephemeral", "NSQ connection"},
+  };
+  for (const auto& [more, cause] : cases) {
+    const HttpReply reply = receive(more);
+    EXPECT_EQ(reply.status, 400) << more;
+    EXPECT_NE(reply.body.find(cause), std::string::npos) << reply.body;
+  }
+  EXPECT_EQ(h.http("POST", "/v1/receive?topic=t&channel=c", "wait=0").status, 400);
+  EXPECT_EQ(h.http("POST", "/v1/finish?topic=t&channel=c&receipt=1").status, 400);
+  const HttpReply message = receive();
+  EXPECT_EQ(message.header("x-rustqueue-attempts"), "1");
+  EXPECT_EQ(answer("requeue", message, "&defer=soon").status, 400);
+  EXPECT_EQ(answer("finish", message, "%0D").status, 200);
+}
+
+TEST_F(Pulling, AWorkerThatHasLeftUsesNoAttempt) {
+  start();
+  begin("POST", "/v1/receive?topic=t&channel=c").close();
+  h.run_for(20);
+  h.publish("t", "job");
+  EXPECT_EQ(receive().header("x-rustqueue-attempts"), "1");
+}
+
+TEST_F(Pulling, AReceiveWaitsForItsTopicAndAWatchCreatesNothing) {
+  ASSERT_TRUE(h.start());
+  EXPECT_EQ(receive().header("x-rustqueue-no-topic"), "true");
+  const Client& watch = begin("GET", "/v1/waiting?topic=t&channel=watched");
+  const Client& worker = begin("POST", "/v1/receive?topic=t&channel=c");
+  EXPECT_FALSE(h.broker().engine().has_topic("t"));
+  h.publish("t", "job");
+  h.run_for(100);
+  EXPECT_EQ(reply_of(worker).body, "job");
+  EXPECT_EQ(reply_of(watch).body, R"({"waiting":1})");
+  EXPECT_FALSE(h.broker().engine().has_channel("t", "watched"));
+}
+
+TEST_F(Pulling, AWatchIgnoresPausedAndDelayedMessages) {
+  start();
+  h.http("POST", "/pub?topic=t&defer=3000", "later");
+  const Client& watch = begin("GET", "/v1/waiting?topic=t&channel=c");
+  h.http("POST", "/channel/pause?topic=t&channel=c");
+  h.run_for(5'000);
+  EXPECT_EQ(reply_of(watch).status, 0);
+  h.http("POST", "/channel/unpause?topic=t&channel=c");
+  h.run_for(20);
+  EXPECT_EQ(reply_of(watch).body, R"({"waiting":1})");
+  EXPECT_EQ(receive().header("x-rustqueue-attempts"), "1");
+}
+
+TEST_F(Pulling, ADrainDeliversAndAFreezeWaitsForTheLease) {
+  start();
+  h.publish("t", "job");
+  h.broker().set_drain(true, false);
+  const HttpReply message = receive();
+  const Client& idle = begin("POST", "/v1/receive?topic=t&channel=c");
+  h.broker().set_drain(true, true);
+  EXPECT_TRUE(shows("/v1/drain", R"("quiesced":false)"));
+  EXPECT_EQ(reply_of(idle).status, 503);
+  EXPECT_EQ(answer("finish", message).status, 200);
+  EXPECT_TRUE(shows("/v1/drain", R"("quiesced":true)"));
+}
+
+TEST_F(Pulling, WaitingRequestsLeaveRoomForPublishersAndNsqClients) {
+  h.config().limits.max_connections = 8;
+  h.config().limits.max_http_connections = 2;
+  h.config().limits.max_channel_consumers = 1;
+  start();
+  for (int i = 0; i < 4; ++i) EXPECT_EQ(reply_of(begin("POST", "/v1/receive?topic=t&channel=c")).status, 0);
+  EXPECT_EQ(receive("").status, 429);
+  EXPECT_EQ(h.http("POST", "/pub?topic=u", "m").status, 200);
+  EXPECT_EQ(h.publish("u", "m"), "OK");
+}
+
+TEST_F(Pulling, AChannelHasAtMostMaxRdyCountLeases) {
+  h.config().limits.max_rdy_count = 2;
+  start();
+  h.http("POST", "/mpub?topic=t", "a\nb\nc");
+  const HttpReply first = receive();
+  receive();
+  EXPECT_NE(receive().body.find("limits.max_rdy_count"), std::string::npos);
+  answer("finish", first);
+  EXPECT_EQ(receive().body, "c");
+}
+
+TEST_F(Pulling, ItsRowsNameTheWorkerAndGoWhenItHasStopped) {
+  start();
+  h.publish("t", "job");
+  const HttpReply message = h.http("POST", "/v1/receive?topic=t&channel=c", "",
+                                   {{"Via", "1.1 rustqueue-proxy-1"}, {"X-RustQueue-Worker", "10.1.2.3:44"}});
+  EXPECT_TRUE(shows("/stats?format=json", R"("hostname":"10.1.2.3","version":"HTTP")"));
+  EXPECT_TRUE(shows("/v1/find?topic=t&id=" + message.header("x-rustqueue-message-id"), "10.1.2.3:44"));
+  answer("finish", message);
+  h.run_for(32'000);
+  EXPECT_TRUE(shows("/stats?format=json", R"("client_count":0)"));
+}
+
+TEST_F(Pulling, AnOlderProxyIsRefused) {
+  start();
+  const HttpReply reply = h.http("POST", "/v1/receive?topic=t&channel=c", "", {{"Via", "1.1 rustqueue-proxy-1"}});
+  EXPECT_EQ(reply.status, 503);
+  EXPECT_NE(reply.body.find("older than 0.15.0"), std::string::npos);
+}
+
+// The statuses of a receive and of a cancel of an unknown id, without a token and with the admin's.
+TEST(PullAccess, FollowsTheBrokersOtherCredentials) {
+  struct Case {
+    bool on, admin_token, publish_token, auth_server;
+    std::vector<int> statuses;
+    const char* says;
+  };
+  const Case cases[] = {
+      {false, false, false, false, {403, 403, 404, 404}, "queue.http_consumers"},
+      {false, true, false, false, {403, 403, 401, 404}, "queue.http_consumers"},
+      {true, false, false, false, {204, 204, 404, 404}, ""},
+      {true, true, false, false, {204, 204, 404, 404}, ""},
+      {true, true, true, false, {401, 204, 401, 404}, "the admin token"},
+      {true, true, false, true, {401, 204, 401, 404}, "the admin token"},
+      {true, false, true, false, {403, 403, 404, 404}, "security.admin_token_file"},
+      {true, false, false, true, {403, 403, 404, 404}, "security.users_file"},
+  };
+  for (const Case& each : cases) {
+    BrokerHarness h;
+    h.config().queue.http_consumers = each.on;
+    h.disk().put("admin", "admin-secret");
+    h.disk().put("publish", "publish-secret");
+    if (each.admin_token) h.config().security.admin_token_file = "admin";
+    if (each.publish_token) h.config().security.publish_token_file = "publish";
+    if (each.auth_server) h.config().security.auth_http_addresses = {"127.0.0.1:1"};
+    ASSERT_TRUE(h.start());
+    std::vector<int> statuses;
+    for (const char* target : {"/v1/receive?topic=t&channel=c&wait=0", "/topic/cancel?topic=t&id=0001000000000001"}) {
+      for (const char* token : {"", "admin-secret"}) {
+        const HttpReply reply = h.http("POST", target, "", {{"X-RustQueue-Token", token}});
+        statuses.push_back(reply.status);
+        const bool refused = reply.status == 401 || reply.status == 403;
+        EXPECT_TRUE(!refused || reply.body.find(each.says) != std::string::npos) << reply.body;
+      }
+    }
+    EXPECT_EQ(statuses, each.statuses) << &each - cases;
+  }
+}
+
+TEST_F(Pulling, ATokenThatIsReplacedDuringTheWaitGetsNoMessage) {
+  h.disk().put("token", "old");
+  h.config().security.admin_token_file = h.config().security.publish_token_file = "token";
+  ASSERT_TRUE(h.start());
+  const Client& worker = begin("POST", "/v1/receive?topic=t&channel=c", "old");
+  h.disk().put("token", "new");
+  h.run_for(3'000);
+  h.publish("t", "job");
+  h.run_for(100);
+  EXPECT_EQ(reply_of(worker).status, 401);
+  EXPECT_EQ(h.http("POST", "/v1/receive?topic=t&channel=c", "", {{"X-RustQueue-Token", "new"}}).header("x-rustqueue-attempts"),
+            "1");
+}
+
+}  // namespace
+}  // namespace rq::sim

@@ -1,0 +1,93 @@
+"""Workers that pull over HTTP, on the README's installation with small volumes."""
+import collections, contextlib, json, re
+from collections.abc import Iterator
+from typing import Any
+
+from tests.k8s import lost
+from tests.k8s.kube import at, need, ready, until
+from tests.k8s.multi import BROKERS, node_of
+from tests.k8s.pods import pod
+from tests.k8s.rows import row
+
+NODES, DISK_MEGABYTES = "worker-1 worker-2 worker-3", 1024
+PROXY = "http://rustqueue-proxy:4151"
+NAMES = "?topic=orders&channel=billing"
+
+
+def post(test: Any, target: str, body: str | None = None) -> tuple[int, Any]:
+    status, answer = test.clients.ask(PROXY + target, "POST", body=body)
+    return status, answer
+
+
+def receive_and_finish(test: Any) -> str:
+    said = str(test.clients.run("curl", "-sSi", "-X", "POST", f"{PROXY}/v1/receive{NAMES}"))
+    receipt = re.findall(r"X-RustQueue-Receipt: (\S+)", said)
+    need(receipt and post(test, f"/v1/finish{NAMES}&receipt={receipt[0]}") == (200, "OK"), said)
+    return said.split()[-1]
+
+
+def cancel_of_a_reminder(test: Any) -> str:
+    return f"/topic/cancel{NAMES}&id=" + str(post(test, "/pub?topic=orders&defer=600000&ids=true", "later")[1]["first_id"])
+
+
+@contextlib.contextmanager
+def full_disks(test: Any) -> Iterator[None]:
+    fillers = []
+    for broker in BROKERS:
+        volume = test.kube.get("pv", at(test.kube.get("pvc", "data-" + broker), "spec", "volumeName"))
+        fillers.append((node_of(test, broker), volume["spec"]["local"]["path"] + "/filler"))
+    try:
+        for node, path in fillers:
+            test.machine.node("enter", node, "fallocate", "-l", "850M", path)
+        until("no Broker takes publishes", lambda: test.queue.status()["readyBrokers"] == 0, 90, 1)
+        yield
+    finally:
+        for node, path in fillers:
+            test.machine.node("enter", node, "rm", "-f", path)
+
+
+@row("W1", "after the README's installation, curl publishes, receives and finishes", machine=True)
+def install(test: Any) -> None:
+    lost.install_as_printed(test, "--set queue.storageSize=1Gi")
+    until("the proxy takes a publish", lambda: test.clients.shell(f"curl -sd hello '{PROXY}/pub?topic=orders' || true") == "OK", 60, 1)
+    need(receive_and_finish(test) == "hello", "another message came")
+
+
+@row("W2", "a cancel needs no token there", machine=True)
+def open_cancel(test: Any) -> None:
+    need((answer := post(test, cancel_of_a_reminder(test)))[0] == 200, str(answer))
+
+
+@row("W3", "a rollout and a scale-down repeat no job of the example worker", machine=True)
+def undisturbed(test: Any) -> None:
+    test.kube.apply(pod("worker", ["go-worker", "orders", "billing", PROXY]))
+    test.clients.write("jobs.sh", f"""n=0; until [ -e stop ]; do n=$((n + 1))
+        [ "$(curl -sd '{{"text": "'$n'", "seconds": 4}}' '{PROXY}/pub?topic=orders')" != OK ] || echo $n; sleep 0.6; done >sent; touch stopped""")
+    test.clients.shell("sh jobs.sh >/dev/null 2>&1 &")
+    test.queue.ctl("rollout", "restart", "--wait=5m")
+    for brokers in (2, 3):
+        test.queue.run_helm("upgrade", "rustqueue", str(test.chart), "--reuse-values", "--set", f"queue.replicas={brokers}")
+        test.queue.settled(brokers)
+    sent = set(test.clients.shell("touch stop; until [ -e stopped ]; do sleep 0.2; done; cat sent").split())
+
+    def done() -> collections.Counter[str]:
+        return collections.Counter(re.findall(r"^done: (\d+)$", test.kube.run("logs", "worker"), re.M))
+    until("every job is done", lambda: sent <= set(done()), 120, 2)
+    test.note(f"{len(sent)} jobs")
+    need(len(sent) > 50 and set(done().values()) == {1}, json.dumps(done().most_common(5)))
+    test.kube.run("delete", "pod", "worker")
+
+
+@row("W4", "while every disk is full, the proxy's Service takes workers and cancels", machine=True)
+def full_cluster(test: Any) -> None:
+    cancel = cancel_of_a_reminder(test)
+    post(test, "/pub?topic=orders", "waiting")
+    with full_disks(test):
+        proxies = test.kube.list("pods", "app.kubernetes.io/component=proxy")
+        until("the proxies know", lambda: not any(test.kube.metric(f"pods/{each['metadata']['name']}:4151",
+                                                                   "rustqueue_proxy_publish_backends") for each in proxies), 60, 1)
+        test.clients.run("sleep", "10")  # Three probes have run by then.
+        need(all(map(ready, test.kube.list("pods", "app.kubernetes.io/component=proxy"))), "a proxy is not ready")
+        need((answer := post(test, cancel))[0] == 200, str(answer))
+        need(receive_and_finish(test) == "waiting", "another message came")
+    test.queue.settled(3)

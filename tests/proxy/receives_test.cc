@@ -1,0 +1,131 @@
+// The proxy's part in pulling, with Brokers that say what a test wants.
+#include "tests/proxy/http_front.h"
+
+namespace rq::proxy::test {
+namespace {
+
+using sim::WebServer;
+
+constexpr std::string_view kReceive = "/v1/receive?topic=t&channel=c";
+
+class Receiving : public Forwarding {
+ protected:
+  enum class Mood : std::uint8_t { empty, no_topic, backlog, hangs_on_receives, old, off };
+
+  void begin_with(std::vector<Mood> given) {
+    moods = std::move(given);
+    begin(moods.size(), [this](std::size_t broker) { return answer(broker); });
+  }
+  std::string answer(std::size_t broker) const {
+    const std::string& head = servers[broker]->heads.back();
+    const Mood mood = moods[broker];
+    if (mood == Mood::old) return WebServer::status(404, R"({"message":"NOT_FOUND"})");
+    if (mood == Mood::off) return WebServer::status(403, R"({"message":"E_FORBIDDEN"})");
+    const bool has_messages = mood == Mood::backlog || mood == Mood::hangs_on_receives;
+    if (head.starts_with("GET ") && has_messages) return WebServer::document(R"({"waiting":5})");
+    if (head.starts_with("GET ") && head.find("wait=0") == std::string::npos) return "";
+    if (head.starts_with("GET ")) return with(mood == Mood::no_topic ? "X-RustQueue-No-Topic: true\r\n" : "", R"({"waiting":0})");
+    return mood == Mood::backlog ? with("X-RustQueue-Receipt: r\r\nX-RustQueue-Waiting: 5\r\n", std::to_string(broker)) : "";
+  }
+  static std::string with(const std::string& headers, const std::string& body) {
+    return "HTTP/1.1 200 OK\r\nConnection: close\r\n" + headers + "Content-Length: " + std::to_string(body.size()) + "\r\n\r\n" +
+           body;
+  }
+  sim::HttpReply receive() { return post(std::string(kReceive) + "&wait=0"); }
+
+  std::vector<Mood> moods;
+};
+
+TEST_F(Receiving, OneSlowWorkerReadsEveryBrokerInTurn) {
+  begin_with({Mood::backlog, Mood::backlog, Mood::backlog});
+  std::string served;
+  for (int i = 0; i < 6; ++i, world.run_for(100 * kSecond)) served += receive().body;
+  std::ranges::sort(served);
+  EXPECT_EQ(served, "001122");
+}
+
+TEST_F(Receiving, IdleWorkersShareOneWatchOnEachBroker) {
+  begin_with({Mood::empty, Mood::empty});
+  for (int i = 0; i < 50; ++i) begin_request(sim::http_request("POST", kReceive, "", {}));
+  world.run_for(10 * kSecond);
+  EXPECT_EQ(asked(), 4u);
+  EXPECT_EQ(receive().status, 429);
+  EXPECT_EQ(front().balancer.leases(Port::http).of(brokers[0]), 0u);
+  forwarder().stop_keep_alive();
+  process->poke();
+  EXPECT_EQ(callers.front()->reply(kSecond).status, 204);
+}
+
+TEST_F(Receiving, AHungBrokerCostsOneReceiveASecondAndThenRests) {
+  begin_with({Mood::hangs_on_receives, Mood::backlog});
+  const Instant began = world.now();
+  for (int i = 0; i < 20; ++i) EXPECT_EQ(receive().body, "1");
+  EXPECT_LT(world.now() - began, 2 * kSecond);
+  EXPECT_EQ(forwarder().receives().timeouts(), 1u);
+}
+
+TEST_F(Receiving, TheOnlyBrokerGetsMoreTimeUntilItsMessageArrives) {
+  begin_with({Mood::backlog});
+  servers[0]->late_ns = [this] { return servers[0]->heads.back().starts_with("POST ") ? 3 * kSecond : 0; };
+  sim::HttpReply reply;
+  for (int i = 0; i < 3 && reply.status != 200; ++i, world.run_for(kSecond)) reply = receive();
+  EXPECT_EQ(reply.status, 200);
+  EXPECT_EQ(receive().status, 200);
+}
+
+TEST_F(Receiving, OnlyATopicThatNoBrokerHasIsCalledMissing) {
+  begin_with({Mood::no_topic, Mood::no_topic});
+  EXPECT_EQ(receive().header("x-rustqueue-no-topic"), "true");
+  moods[1] = Mood::empty;
+  const sim::HttpReply reply = post("/v1/receive?topic=u&channel=c&wait=0");
+  EXPECT_EQ(reply.status, 204);
+  EXPECT_EQ(reply.header("x-rustqueue-no-topic"), "");
+}
+
+TEST_F(Receiving, ARefusalReachesTheWorkerOnlyIfEveryBrokerRefuses) {
+  begin_with({Mood::old, Mood::old});
+  EXPECT_NE(receive().body.find("older than 0.15.0"), std::string::npos);
+  moods[1] = Mood::off;
+  world.run_for(2 * kSecond);
+  EXPECT_EQ(receive().status, 403);
+  moods[1] = Mood::backlog;
+  world.run_for(2 * kSecond);
+  EXPECT_EQ(receive().body, "1");
+}
+
+TEST_F(Receiving, WithoutAnyAnswerThereIsNo204) {
+  begin_with({Mood::empty});
+  servers[0]->answer = [](const std::string&) { return ""; };
+  EXPECT_EQ(receive().status, 503);
+}
+
+TEST_F(Receiving, AReceiptGoesToItsBrokerAndWaitsFiveSeconds) {
+  begin_with({Mood::backlog, Mood::hangs_on_receives});
+  const auto finish = [&](char node) {
+    return post(std::string("/v1/finish?topic=t&channel=c&receipt=000") + node +
+                "000000000001-0000000000000001-0000000000000001");
+  };
+  EXPECT_EQ(finish('1').body, "0");
+  const Instant began = world.now();
+  EXPECT_EQ(finish('2').status, 503);
+  EXPECT_NEAR(world.now() - began, 5 * kSecond, kSecond);
+  EXPECT_EQ(forwarder().ambiguous(), 0u);
+  brokers[1].node_id = 1;
+  front().set(brokers, brokers);
+  EXPECT_EQ(finish('1').status, 409);
+  EXPECT_EQ(receive().status, 409);
+}
+
+TEST_F(Receiving, ManyDifferentNamesLeaveABoundedNumberOfLines) {
+  begin_with({Mood::off});
+  Caller& caller = begin_request("");
+  for (std::size_t i = 0; i < Receives::kIdleLinesMax + 10; ++i) {
+    caller.send(sim::http_request("POST", std::string(kReceive) + std::to_string(i), "", {{"Connection", "keep-alive"}}));
+    ASSERT_EQ(caller.reply().status, 403);
+    caller.link().inbox.clear();
+  }
+  forwarder().receives().check_invariants();
+}
+
+}  // namespace
+}  // namespace rq::proxy::test
