@@ -207,7 +207,8 @@ if(RQ_FAULT_INJECTION)
   rq_part(simbystanders sim/bystanders/*.cc simdrills ctl)
   rq_part(simworker sim/worker/*.cc simulator rustqueuectl_options console)
   rq_part(simgaps sim/gaps/*.cc simdrills diagnosis)
-  rq_part(simtable sim/table/*.cc simgaps simworker simoperator simconsole simretention simdrills simbystanders)
+  rq_part(simoriginals sim/originals/*.cc simulator)
+  rq_part(simtable sim/table/*.cc simgaps simoriginals simworker simoperator simconsole simretention simdrills simbystanders)
 endif()
 
 # Programs: services/<name>/*.cc becomes bin/<name>.

@@ -1,5 +1,7 @@
 # Writes the unity files of all targets. CMake's own name their sources by absolute paths, so a clone in another folder would find
 # none of their objects in the compiler's cache. The target property UNITY_BUILD_RELOCATABLE can replace this file from CMake 4.0 on.
+set(RQ_ALONE "" CACHE STRING "A regular expression for the sources that are being edited, which then compile alone")
+
 function(rq_unite target)
   get_target_property(sources ${target} SOURCES)
   get_target_property(batch_size ${target} UNITY_BUILD_BATCH_SIZE)
@@ -25,6 +27,13 @@ function(rq_unite target)
   while(members)
     list(SUBLIST members 0 ${batch_size} batch)
     list(REMOVE_ITEM members ${batch})
+    # They leave after the batch is cut, so that no other batch changes.
+    if(RQ_ALONE)
+      set(edited ${batch})
+      list(FILTER edited INCLUDE REGEX "${RQ_ALONE}")
+      list(FILTER batch EXCLUDE REGEX "${RQ_ALONE}")
+      list(APPEND units ${edited})
+    endif()
     set(content "")
     foreach(source ${batch})
       get_source_file_property(generated ${source} GENERATED)

@@ -65,6 +65,7 @@ void put_channel(JsonWriter& json, const Channel& channel, const manage::Resourc
   } else {
     json.null();
   }
+  if (channel.rates && channel.rates->deferred != 0) json.key("deferred_change_per_second").thousandths(channel.rates->deferred);
   json.key("empty_in_seconds").or_null(seconds_until_empty(channel));
   json.key("oldest_unfinished_at_ms").or_null(channel.oldest_ms);
   json.key("dead_letter_topic").value(letters);

@@ -13,6 +13,8 @@ constexpr Field<Fate> kFateFields[] = {
     field<&Fate::cause>("cause", kIfSet),
     field<&Fate::letter_id>("letter_id", kIfSet),
     field<&Fate::redriven_id>("redriven_id", kIfSet),
+    field<&Fate::redriven_state>("redriven_state", kIfSet),
+    field<&Fate::letter_ids>("letter_ids", kIfSet),
 };
 Fields<Fate> fields_of(const Fate&) { return kFateFields; }
 

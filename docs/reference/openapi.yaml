@@ -1027,8 +1027,8 @@ components:
         result:
           type: string
           description: >-
-            One of `cancelled`, `finished`, `dead_letter`, `redriven`, `finished_or_letter` and `unknown`, or from the proxy
-            `unresolved` and `refused`.
+            One of `cancelled`, `finished`, `dead_letter`, `finished_or_letter` and `unknown`, or from the proxy `unresolved` and
+            `refused`. Brokers before 0.15.0 also give `redriven`.
         detail: {type: string}
         channels: {type: array, description: The states before the cancel., items: {$ref: "#/components/schemas/Fate"}}
     Fate:
@@ -1047,7 +1047,9 @@ components:
         holder: {type: string}
         cause: {type: string}
         letter_id: {$ref: "#/components/schemas/MessageId"}
+        letter_ids: {type: array, description: All its dead letters., items: {$ref: "#/components/schemas/MessageId"}}
         redriven_id: {$ref: "#/components/schemas/MessageId"}
+        redriven_state: {type: string, description: "In a find: the state of that copy."}
     Page:
       type: object
       required: [node_id, topic, channel, tail, depth, end, log_id, bodies, next, messages]

@@ -106,11 +106,14 @@ int generate(const service::NewCredentials& asked) {
 int run(const service::CtlLine& line) {
   if (line.generate.wanted()) return generate(line.generate);
   const std::vector<std::string>& worker = line.command.program;
+  const auto fail = [&](const std::string& why) {
+    return line.command.action == ctl::Action::consume ? service::fail_in_log(why, line.json_log) : service::fail(why);
+  };
   if (const std::string why = worker.empty() ? "" : service::why_not_runnable(worker.front()); !why.empty())
-    return service::fail("cannot run " + worker.front() + ": " + why);
+    return fail("cannot run " + worker.front() + ": " + why);
   service::Children children(worker);
   const auto program = make(line);
-  return program ? service::run_on_terminal(*g_ports, **program, children, line.json_log) : service::fail(program.error());
+  return program ? service::run_on_terminal(*g_ports, **program, children, line.json_log) : fail(program.error());
 }
 
 // The first column of what a command prints, without its heading; nothing of one that takes too long for somebody who types.

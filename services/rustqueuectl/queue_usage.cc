@@ -158,10 +158,10 @@ class QueueUsage {
                             "dead-letters purge orders billing\ndead-letters purge orders billing --id - --yes < ids.txt"));
     add_listing(list);
     add_up_to(redrive);
-    add_ids(redrive, "Redrive only the letter with this id or first id")->excludes("--up-to");
+    add_ids(redrive, "Redrive only the dead letters with this ID or original ID")->excludes("--up-to");
     value(redrive, "--limit", words_.limit, "Redrive at most this many letters", "N")->excludes("--id");
     add_up_to(purge);
-    add_ids(purge, "Discard only the letter with this id or first id")->excludes("--up-to");
+    add_ids(purge, "Discard only the dead letters with this ID or original ID")->excludes("--up-to");
     purge->add_flag("--with-refused", command_.with_refused, "Also discard the messages that could not be stored as letters");
     for (CLI::App* each : {list, redrive, purge})
       value(each, "--via", command_.via, "Channel of the dead-letter Topic that holds the letters, if it has Channels", "NAME");

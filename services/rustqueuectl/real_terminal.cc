@@ -75,6 +75,14 @@ int read_input(ctl::Terminal& terminal) {
 
 bool can_ask() { return ::isatty(STDERR_FILENO) == 1 && controlling_terminal() >= 0; }
 
+int fail_in_log(std::string_view reason, bool json_log) {
+  const real::Loop clock;
+  const std::string line = WorkerLog(clock, json_log).error_line(reason, 1);
+  if (line.empty()) return fail(reason);
+  write_all(STDERR_FILENO, line);
+  return 1;
+}
+
 int run_on_terminal(real::Runtime& ports, ctl::Ctl& program, Children& children, bool json_log) {
   catch_stop_signal(SIGINT);
   catch_stop_signal(SIGTERM);

@@ -16,6 +16,8 @@ namespace rq::service {
 
 bool can_ask();  // somebody would see a question, and can answer it
 
+int fail_in_log(std::string_view reason, bool json_log);  // for a worker that cannot start; returns the exit status
+
 int run_on_terminal(real::Runtime& ports, ctl::Ctl& program, Children& children, bool json_log);  // returns the exit status
 
 }  // namespace rq::service

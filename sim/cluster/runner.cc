@@ -196,7 +196,11 @@ class ClusterRun {
       return stage_.fail("CR3: liveness: a Broker does not serve");
     if (!wait([this] { return clients_.idle(); }, kConvergeNs))
       return stage_.fail("CR3: liveness: a producer cannot publish or cancel");
-    if (!wait([this] { return stage_.account.missing().empty(); }, kConvergeNs))
+    // A pulling worker does one job at a time, and each takes two requests through the proxy.
+    const std::int64_t job_ns = stage_.plan.job_ms * kMillisecond + 8 * stage_.plan.net_us * kMicrosecond;
+    const auto jobs = static_cast<std::int64_t>(stage_.account.acknowledgements());
+    const std::int64_t backlog_ns = stage_.plan.workers > 0 ? jobs * job_ns / stage_.plan.workers : 0;
+    if (!wait([this] { return stage_.account.missing().empty(); }, kConvergeNs + backlog_ns))
       return stage_.fail("A1: liveness: " + stage_.account.missing());
     if (!wait([this] { return members_->budgets_are_free(); }, kConvergeNs))
       return stage_.fail("CR3: liveness: a proxy's budget does not return to zero");

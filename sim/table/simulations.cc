@@ -18,6 +18,8 @@
 #include "sim/gaps/runner.h"
 #include "sim/operator/plan.h"
 #include "sim/operator/runner.h"
+#include "sim/originals/plan.h"
+#include "sim/originals/runner.h"
 #include "sim/retention/plan.h"
 #include "sim/retention/runner.h"
 #include "sim/worker/plan.h"
@@ -82,6 +84,12 @@ constexpr Runner kGaps{.name = "gaps",
                        .run = &gaps::run_seed,
                        .plan_defect = &defect<gaps::Plan>,
                        .plan_changes = &changes<gaps::Plan>};
+constexpr Runner kOriginals{.name = "originals",
+                            .flag = "--originals",
+                            .help = "Cancel, find, purge and redrive by original IDs, beside moves, rewinds and crashes",
+                            .run = &originals::run_seed,
+                            .plan_defect = &defect<originals::Plan>,
+                            .plan_changes = &changes<originals::Plan>};
 constexpr Runner kCluster{.name = "cluster",
                           .flag = "--cluster",
                           .help = "Simulate several Brokers with discovery, the proxy and their clients",
@@ -118,6 +126,7 @@ constexpr Simulation kSimulations[] = {
     {"retention", kRetention, "", 1, 100},
     {"drills", kDrills, "", 1, 400},
     {"gaps", kGaps, "", 1, 20},
+    {"originals", kOriginals, "", 1, 60},
     {"cluster", kCluster, "", 2, 100},
     {"cluster-kodo", kCluster, "kodo=1", 1, 20},
     {"console", kConsole, "", 2, 60},

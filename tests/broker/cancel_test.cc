@@ -107,9 +107,45 @@ TEST_P(Cancel, ALetterIsReportedAndStays) {
   EXPECT_EQ(cancel({id}), Texts{"dead_letter c=dead_letter d=waiting"});
   EXPECT_EQ(column("/v1/dead-letters" + letters, "id"), Texts{answer.results[0].channels[0].letter_id});
   ASSERT_EQ(post("/v1/dead-letters/redrive" + letters), "200");
-  EXPECT_EQ(cancel({id}, "&channel=c"), Texts{"redriven c=redriven"});
-  EXPECT_EQ(cancel({answer.results[0].channels[0].redriven_id}, "&channel=c"), Texts{"cancelled c=waiting"});
+  const std::string copy = column("/v1/peek?topic=t&channel=c", "id").at(0);
+  EXPECT_EQ(cancel({id}, "&channel=c"), Texts{"cancelled c=waiting"});
+  EXPECT_EQ(answer.results[0].channels[0].redriven_id, copy);
+  EXPECT_EQ(cancel({id}, "&channel=c"), Texts{"finished c=finished"});
+  EXPECT_EQ(answer.results[0].channels[0].redriven_id, copy);
   EXPECT_EQ(drain(h, "t", "c"), Texts{});
+}
+
+TEST_P(Cancel, TheOriginalIdFollowsAJobThroughTwoRedrivesAndRestarts) {
+  publish("t", {"failed"});
+  const std::string id = ids("t").at(0), letters = "?topic=t&channel=c";
+  for (int round = 0; round < 2; ++round) {
+    ASSERT_EQ(post("/v1/dead-letters/move" + letters + "&id=" + column("/v1/peek" + letters, "id").at(0)), "200");
+    crash();
+    EXPECT_EQ(column("/v1/dead-letters" + letters + "&id=" + id, "first_id"), Texts{id});
+    ASSERT_EQ(post("/v1/dead-letters/redrive-ids" + letters + "&id=" + id), "200");
+    crash();
+  }
+  const wire::Fate found = wire::read_whereabouts(call("GET", "/v1/find?topic=t&id=" + id).body).value().channels.at(0);
+  EXPECT_EQ(found.state + " " + found.redriven_state, "redriven waiting");
+  EXPECT_EQ(Texts{found.redriven_id}, column("/v1/peek" + letters, "id"));
+  EXPECT_EQ(cancel({id}), Texts{"cancelled c=waiting d=waiting"});
+  crash();
+  EXPECT_EQ(drain(h, "t", "c"), Texts{});
+}
+
+TEST_P(Cancel, TheOriginalIdNamesBothLettersAfterARewind) {
+  publish("t", {"failed"});
+  const std::string id = ids("t").at(0), letters = "?topic=t&channel=c", rewind = "/v1/channels/rewind" + letters + "&since_ms=0";
+  for (int round = 0; round < 2; ++round) {
+    ASSERT_EQ(post("/v1/dead-letters/move" + letters + "&id=" + id), "200");
+    ASSERT_EQ(post(rewind), "200");
+  }
+  EXPECT_EQ(cancel({id}, "&channel=c"), Texts{"dead_letter c=dead_letter"});
+  EXPECT_EQ(column("/v1/peek" + letters), Texts{}) << "the rewound message is cancelled all the same";
+  EXPECT_EQ(answer.results[0].channels[0].letter_ids, column("/v1/dead-letters" + letters + "&id=" + id, "id"));
+  EXPECT_EQ(object("POST", "/v1/dead-letters/purge-ids" + letters + "&id=" + id).at("purged"), 2);
+  EXPECT_EQ(cancel({id}, "&channel=c"), Texts{"finished c=finished"});
+  EXPECT_EQ(column("/v1/dead-letters" + letters), Texts{});
 }
 
 TEST_P(Cancel, ALetterWhoseOriginIsForgottenIsNotCalledFinished) {
@@ -130,12 +166,13 @@ TEST_P(Cancel, ALetterWhoseOriginIsForgottenIsNotCalledFinished) {
                                                       "finished c=finished d=finished", "dead_letter c=dead_letter d=waiting"}));
 }
 
-TEST_P(Cancel, ALetterOfOneChannelDoesNotHideARedrivenCopyInAnother) {
+TEST_P(Cancel, ALetterOfOneChannelDoesNotSaveARedrivenCopyInAnother) {
   publish("t", {"failed"});
   const std::string id = ids("t").at(0);
   for (const char* channel : {"c", "d"}) ASSERT_EQ(post("/v1/dead-letters/move?topic=t&id=" + id + "&channel=" + channel), "200");
   ASSERT_EQ(post("/v1/dead-letters/redrive?topic=t&channel=d"), "200");
-  EXPECT_EQ(cancel({id}), Texts{"redriven c=dead_letter d=redriven"});
+  EXPECT_EQ(cancel({id}), Texts{"dead_letter c=dead_letter d=waiting"});
+  EXPECT_EQ(drain(h, "t", "d"), Texts{});
 }
 
 // The cancel is sent at every moment around the move.

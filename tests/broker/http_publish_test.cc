@@ -296,6 +296,22 @@ TEST(HttpPublish, AnAnswerForAConnectionThatIsGoneIsDroppedAndItsBudgetGivenBack
   EXPECT_EQ(drain(h, "t", "c"), (Bodies{"x"}));
 }
 
+TEST(HttpPublish, AnIgnoredDelayIsLoggedOnceAMinute) {
+  BrokerHarness h;
+  ASSERT_TRUE(h.start());
+  const auto warnings = [&] {
+    return std::ranges::count_if(h.log, [](const std::string& line) { return line.starts_with("warn delay_ignored topic=t"); });
+  };
+  EXPECT_EQ(h.http("POST", "/pub?topic=t&defer=1000", "x").status, 200);
+  EXPECT_EQ(warnings(), 0);
+  for (int i = 0; i < 3; ++i) EXPECT_EQ(h.http("POST", "/mpub?topic=t&defer=1000", "x").status, 200);
+  EXPECT_EQ(warnings(), 1);
+  h.run_for(60'000);
+  EXPECT_EQ(h.http("POST", "/pub?topic=t&delay=1000", "x").status, 200);
+  EXPECT_EQ(warnings(), 2);
+  EXPECT_NE(h.http("POST", "/pub?topic=t&defer=3600001", "x").body.find("max_defer_seconds"), std::string::npos);
+}
+
 TEST(HttpPublish, PublishedMessagesAreCounted) {
   BrokerHarness h;
   ASSERT_TRUE(h.start());

@@ -15,7 +15,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 INCLUDE = re.compile(r'^\s*#\s*include\s*"([^"]+)"', re.M)
 # The folders of each group use different namespaces, so clang-tidy can read them as one translation unit.
 GROUPS = {
-    "sim": ("bystanders", "cluster", "console", "drills", "gaps", "operator", "worker"),
+    "sim": ("bystanders", "cluster", "console", "drills", "gaps", "operator", "originals", "worker"),
     "tests": ("admin", "console", "ctl", "discovery", "flags", "gateway", "ledger", "load", "migration", "nsq", "operator", "proxy",
               "queue", "storage", "wire"),
 }

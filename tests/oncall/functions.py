@@ -29,7 +29,10 @@ def secured_cluster(workspace, **options):
 
 
 class Function:
-    """`answer(headers, body)` returns a status. While it is stopped, its port refuses connections."""
+    """`answer(headers, body)` returns a status, or a status and a reason phrase.
+
+    While it is stopped, its port refuses connections.
+    """
 
     def __init__(self, answer, certificate=None, key=None):
         self.answer, self.connections, self.context, self.port = answer, [], None, free_port()
@@ -52,7 +55,8 @@ class Function:
             protocol_version = "HTTP/1.1"
 
             def do_POST(self):
-                self.send_response(function.answer(self.headers, self.rfile.read(int(self.headers["Content-Length"]))))
+                status = function.answer(self.headers, self.rfile.read(int(self.headers["Content-Length"])))
+                self.send_response(*status) if isinstance(status, tuple) else self.send_response(status)
                 self.send_header("Content-Length", "0")
                 self.end_headers()
 

@@ -1,5 +1,5 @@
 """One job on three real Brokers: it is cancelled, or it fails, tells why, and is redriven or purged."""
-import json
+import json, subprocess, threading
 
 import pytest
 
@@ -94,3 +94,48 @@ def test_the_help_as_people_ask_for_it(cluster):
     assert said("version") == said("--version")
     assert said("topic", "list").splitlines()[0] == said("topics").splitlines()[0]
     assert "did you mean --limit?" in said("peek", "t", "--limt", "3", status=2)
+
+
+def test_an_error_has_the_reason_phrase_and_the_timeout_and_the_list_counts_what_is_missing(cluster):
+    cluster.declare("hooks", 'channels = [{ name = "send", max_deliveries = 1 }]')
+    cluster.brokers[0].publish("hooks", ["declined", "plain", "slow"])
+    ended = threading.Event()
+    answers = {b"declined": lambda: (500, "card declined"), b"plain": lambda: 500, b"slow": lambda: ended.wait(60) and 200}
+    with Function(lambda _, body: answers[body]()) as function:
+        log = cluster.ctl("consume", "hooks", "send", "--post", function.url, "--timeout", "2s", "--count", "3", status=1).stderr
+        ended.set()
+    assert b"(--timeout)" in log
+    listing = ("dead-letters", "list", "hooks", "send")
+    until("all are letters", lambda: len(rows(cluster, *listing)) == 3)
+    assert {row["body"]: row["error"] for row in rows(cluster, *listing)} == {
+        "declined": "HTTP 500 card declined", "plain": "HTTP 500", "slow": "no response within 2s (--timeout)"}
+    assert cluster.ctl(*listing).stderr == b""
+    cluster.brokers[0].publish("hooks.send.DLQ", ["by hand"])
+    remarks = cluster.ctl(*listing).stderr
+    assert b"No error is known for 1 of" in remarks and b"No original ID is known for 1 of" in remarks
+
+
+def test_the_log_has_successes_at_debug_and_startup_errors_in_its_format(cluster):
+    cluster.create("logged", "c")
+    cluster.brokers[0].publish("logged", ["m"])
+
+    def events(command):
+        line = cluster.command_line("consume", "logged", "c", "--count", "1", "--log-format", "json", "--", command)
+        done = subprocess.run(line, env=cluster.environment | {"RUST_LOG": "debug"}, capture_output=True, timeout=60, check=False)
+        return [json.loads(text)["fields"]["message"] for text in done.stderr.splitlines()]
+    assert "attempt_succeeded" in events("true")
+    assert events("./missing.sh") == ["exit"]
+
+
+def test_a_job_that_is_cancelled_in_its_run_is_not_said_to_come_again(cluster):
+    cluster.create("late", "c")
+    cluster.brokers[0].publish("late", ["m"])
+
+    def cancel(headers, _):
+        cluster.ctl("cancel", "late", "--id", headers["X-RustQueue-Message-Id"])
+        return 200
+    with Function(cancel) as function:
+        log = cluster.ctl("consume", "late", "c", "--post", function.url, "--count", "1", status=None).stderr
+    assert b"come again" not in log and cluster.depths("late", "c") == [0, 0, 0]
+    for words in ("rewind", "late", "c", "--to", "1h"), ("create", "late", "new", "--from", "oldest"):
+        assert b"Cancelled messages" in cluster.ctl("channel", *words, status=None).stderr

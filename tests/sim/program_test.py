@@ -6,7 +6,8 @@ import pytest
 # A planted bug that an early and short seed of each runner catches.
 PLANTED = {"": "acknowledge_before_barrier", "--liveness": "requeued_always_first", "--retention": "count_finished_messages",
            "--drills": "half_a_lease", "--cluster": "lose_the_last_topic", "--console": "forget_an_owner", "--operator": "replace_two",
-           "--bystanders": "every_volume_is_filling", "--gaps": "pause_small_holders", "--worker": "post_trusts_the_status"}
+           "--bystanders": "every_volume_is_filling", "--gaps": "pause_small_holders", "--worker": "post_trusts_the_status",
+           "--originals": "a_cancel_misses_copies"}
 
 
 @pytest.fixture
@@ -35,7 +36,7 @@ def test_each_simulation_is_listed_once_with_a_share_and_the_planted_bugs_of_its
 
 @pytest.mark.parametrize("flag", PLANTED)
 def test_a_failure_is_minimised_to_a_command_that_fails_too(simulator, flag):
-    plan = {"--drills": "", "--retention": "", "--bystanders": "", "--gaps": "",
+    plan = {"--drills": "", "--retention": "", "--bystanders": "", "--gaps": "", "--originals": "",
             "--worker": "--plan job_ms=21"}.get(flag, "--plan disk_us=301")  # Each key costs a run.
     found = simulator(f"{flag} --plant {PLANTED[flag]} {plan} --seeds 1..300 --minimise", 1)
     replayed = simulator(after("replay: rustqueue-sim", found), 1)

@@ -205,6 +205,7 @@ class HttpApi {
   boost::unordered_flat_map<std::uint64_t, Waiter> waiters_;  // by number
   std::uint64_t waiter_ = 0;                                  // number of the latest one
   Now now_{};
+  Instant delay_warning_at_{};  // An ignored delay is logged at most once a minute.
 };
 
 }  // namespace rq::broker

@@ -12,6 +12,9 @@
 namespace rq::broker {
 namespace {
 
+constexpr std::string_view kDelayIgnored = "the parameter `delay` has no effect; use `defer`, in milliseconds";
+constexpr std::string_view kBatchDelayIgnored = "/mpub cannot delay messages, so they are due at once; use /pub with `defer`";
+
 PublishParse publish_refused(int status, std::string_view code, std::string_view detail = {}) {
   return {http::error_response(status, code, detail), {}};
 }
@@ -91,12 +94,14 @@ PublishParse parse_pub(std::string_view query, const Slice& body, const PublishL
   if (const std::string* defer = topic.query.find("defer")) {
     const std::uint64_t most =
         limits.engine != nullptr ? static_cast<std::uint64_t>(limits.engine->defer_ms_max(request.topic)) : limits.defer_ms_max;
-    const char* key = most == limits.defer_ms_max ? "queue.max_defer_ms" : "the Topic's max_defer_seconds";
+    const char* key =
+        most == limits.defer_ms_max ? "queue.max_defer_ms, or the Topic's max_defer_seconds" : "the Topic's max_defer_seconds";
     const auto value = parse_defer(*defer, most);
     if (!value)
       return publish_refused(400, "INVALID_DEFER", "the delay must be 0 to " + std::to_string(most) + " ms (" + key + ")");
     request.defer_ms = *value;
   }
+  if (topic.query.find("delay") != nullptr) request.ignored = kDelayIgnored;
   request.bodies.push_back(body);
   return {std::nullopt, std::move(request)};
 }
@@ -124,6 +129,7 @@ PublishParse parse_mpub(std::string_view query, const Slice& body, const Publish
   TopicParse topic = parse_topic(query);
   if (topic.refusal) return {std::move(topic.refusal), {}};
   PublishRequest request{std::move(topic.topic), {}, 0};
+  if (topic.query.find("defer") != nullptr || topic.query.find("delay") != nullptr) request.ignored = kBatchDelayIgnored;
   const std::string* binary = topic.query.find("binary");
   const bool text_mode = binary == nullptr || *binary == "0" || *binary == "false";
   return text_mode ? split_lines(std::move(request), body, limits) : split_binary(std::move(request), body, limits);

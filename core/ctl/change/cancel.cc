@@ -20,8 +20,10 @@ using wire::CancelResult;
 
 std::string remark_on(const wire::Fate& fate) {
   if (fate.state == "in_flight") return "a consumer has it, and its work goes on";
+  if (fate.letter_ids.size() > 1) return fmt::format("it stays as the letters {}", fmt::join(fate.letter_ids, ", "));
   if (!fate.letter_id.empty()) return "it stays as the letter " + fate.letter_id;
-  if (!fate.redriven_id.empty()) return "it goes on as the message " + fate.redriven_id;
+  if (fate.state == CancelResult::kRedriven) return "it goes on as the message " + fate.redriven_id;
+  if (!fate.redriven_id.empty()) return "it was redriven as the message " + fate.redriven_id;
   return fate.attempts > 0 && fate.state != "finished" ? "it was delivered " + count_of(fate.attempts, "time") : "";
 }
 
@@ -179,7 +181,8 @@ void Cancel::finish() {
   if (has(CancelResult::kRefused)) left.emplace_back("a refused message is not cancelled");
   if (letters_stay_) left.emplace_back("a dead letter stays until `dead-letters purge TOPIC CHANNEL --id ID`");
   if (has(CancelResult::kFinishedOrLetter))
-    left.emplace_back("a message may be one of the letters whose first ids are unknown, so look for it with `find --contains`");
+    left.emplace_back(
+        "a message may be one of the letters whose original IDs are unknown, so look for it with `find --contains`");
   if (has(CancelResult::kRedriven)) left.emplace_back("a redriven message has a new id, so cancel that one too");
   if (brokers_lack_)
     left.emplace_back("an id of another Broker is not cancelled, so name all Brokers of the cluster");

@@ -1,5 +1,6 @@
 // What `find` prints.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <boost/json/parse.hpp>
@@ -17,15 +18,26 @@ namespace {
 
 std::string moment_text(std::optional<std::int64_t> ms) { return ms ? rfc3339_seconds(*ms / 1'000) : ""; }
 
+std::string progress_of(const std::string& state, const wire::Fate& fate) {
+  if (state == "in_flight") return fate.holder.empty() ? "the Broker is moving it" : "held by " + escaped_controls(fate.holder);
+  if (state == "deferred") return "until " + moment_text(fate.due_at_ms);
+  if (state == "skipped") return "it was not meant for this Channel";
+  if (state == "finished_or_letter") return "the Channel has dead letters whose original IDs are unknown; try --contains";
+  return {};
+}
+
 std::string detail_of(const wire::Fate& fate) {
-  if (fate.state == "in_flight")
-    return fate.holder.empty() ? "the Broker is moving it" : "held by " + escaped_controls(fate.holder);
-  if (fate.state == "deferred") return "until " + moment_text(fate.due_at_ms);
-  if (fate.state == "skipped") return "it was not meant for this Channel";
-  if (fate.state == "finished_or_letter") return "the Channel has dead letters whose first ids are unknown; try --contains";
-  if (fate.letter_id.empty()) return {};
-  return fmt::format("cause: {}; letter {}{}{}", fate.cause.empty() ? "unknown" : fate.cause, fate.letter_id,
-                     fate.redriven_id.empty() ? "" : "; now message ", fate.redriven_id);
+  std::vector<std::string> parts{progress_of(fate.state, fate)};
+  if (!fate.letter_id.empty()) {
+    parts.push_back("cause: " + (fate.cause.empty() ? "unknown" : fate.cause));
+    parts.push_back(fate.letter_ids.size() > 1 ? fmt::format("letters {}", fmt::join(fate.letter_ids, ", "))
+                                               : "letter " + fate.letter_id);
+  }
+  if (!fate.redriven_id.empty()) parts.push_back("now message " + fate.redriven_id);
+  parts.push_back(escaped_controls(fate.redriven_state));
+  parts.push_back(progress_of(fate.redriven_state, fate));
+  std::erase(parts, "");
+  return fmt::format("{}", fmt::join(parts, "; "));
 }
 
 }  // namespace

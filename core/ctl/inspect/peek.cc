@@ -200,6 +200,8 @@ void Peek::take_statistics(const Answer& answer, Now now) {
 
 void Peek::print(Message message, Now now) {
   ++printed_;
+  if (message.first_id.empty()) ++without_origin_;
+  if (message.error.empty() && message.body && message.cause != "moved" && message.cause != "age") ++without_error_;
   if (command_.raw) {
     if (message.body) session_.print_raw(*message.body);
   } else if (command_.format == Format::json) {
@@ -226,6 +228,21 @@ std::string Peek::progress(Now) const {
   return command_.format == Format::table ? "" : fmt::format("listed {} of {}", grouped(printed_), count_of(depth_, "message"));
 }
 
+// Whoever chooses dead letters by one of these fields would miss the others without a word.
+void Peek::explain_missing_fields() const {
+  if (without_error_ > 0)
+    session_.terminal.complain(fmt::format(
+        "No error is known for {} of these dead letters. Either the worker gave none, or newer errors have replaced it: a Broker "
+        "keeps the newest 4 MiB.",
+        grouped(without_error_)));
+  if (without_origin_ > 0)
+    session_.terminal.complain(
+        fmt::format("No original ID is known for {} of these dead letters, so only their own IDs name them. A Broker keeps the "
+                    "original IDs of "
+                    "its newest 65,536 dead letters.",
+                    grouped(without_origin_)));
+}
+
 void Peek::finish(Now now) {
   Terminal& terminal = session_.terminal;
   if (!found_)
@@ -243,6 +260,7 @@ void Peek::finish(Now now) {
   if (command_.channel.empty() && depth_ == 0 && command_.id.empty())
     terminal.complain(fmt::format("No messages wait for a first Channel. To see those of a Channel, run `peek {} CHANNEL`.",
                                   command_.argument));
+  if (command_.action == Action::letters_list) explain_missing_fields();
   if (pending_ > 0) terminal.complain(pending_letters_text(command_.argument, command_.channel, pending_));
   if (bodies_withheld_)
     terminal.complain(

@@ -45,13 +45,15 @@ class Peek final : public Task {
   void print_rows(Now now);
   void conclude(Now now);
   void take_statistics(const Answer& answer, Now now);
+  void explain_missing_fields() const;
   void finish(Now now);
 
   std::vector<Source> sources_;
   std::vector<std::string> failed_;
   std::vector<Message> rows_;  // of a table that is not printed yet
   std::uint64_t printed_ = 0, depth_ = 0, pending_ = 0;
-  std::size_t checking_ = 0;  // Brokers that are asked whether the Channel exists
+  std::uint64_t without_error_ = 0, without_origin_ = 0;  // of the printed dead letters
+  std::size_t checking_ = 0;                              // Brokers that are asked whether the Channel exists
   bool found_ = false, heading_printed_ = false, bodies_withheld_ = false;
 };
 

@@ -159,7 +159,7 @@ void Consume::tend(Owner& owner, Now now) {
     session_.terminal.log(io::Level::warn, "configuration_doubtful", warning, "broker=" + owner.name);
   for (const std::string& id : link.take_lost()) take_loss(owner, id, now);
   for (const std::string& refusal : link.take_refusals()) {
-    in_doubt_ = true;
+    taken_back_ = true;
     session_.terminal.log(io::Level::warn, "message_taken_back",
                           fmt::format("{}: {}; the Broker had taken the message back", owner.name, refusal),
                           "broker=" + owner.name);
@@ -246,6 +246,8 @@ void Consume::end_when_done(Now now) {
   if (!done || (waits && now.mono < end_at_)) return;
   if (!fatal_.empty()) return session_.end(1, fatal_);
   if (waits || (in_doubt_ && !stopping_)) return session_.end(1, "a Broker has not taken an answer, so a message may come again");
+  if (taken_back_ && !stopping_)
+    return session_.end(1, "a Broker took a message back during its run, for example because it was cancelled or timed out");
   if (failed_ > 0 && !stopping_)
     return session_.end(1, fmt::format("the {} failed for {} of {}", work_noun(command_), failed_, count_of(taken_, "message")));
   session_.end(0);

@@ -126,7 +126,7 @@ class Consume final : public Task {
   std::set<std::string> warned_;          // the flags that an owner cannot honour
   Instant settled_at_{}, begin_at_{}, end_at_ = Instant::never();
   std::uint64_t taken_ = 0, runs_ = 0, failed_ = 0;
-  bool announced_ = false, served_ = false, stopping_ = false, in_doubt_ = false;
+  bool announced_ = false, served_ = false, stopping_ = false, in_doubt_ = false, taken_back_ = false;
   bool channel_known_ = false;  // An owner had the Channel, or the user was told that it is new.
   std::string new_channel_note_, hopeless_, fatal_;
 };

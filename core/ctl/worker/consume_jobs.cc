@@ -111,12 +111,16 @@ void Consume::take_outcome(const Handler::Outcome& outcome, Now now) {
   const Message& message = job.message;
   const bool succeeded = outcome.failure.empty();
   if (!succeeded) ++failed_;
+  if (succeeded && job.held)
+    session_.terminal.log(io::Level::debug, "attempt_succeeded",
+                          fmt::format("message {}, attempt {}: it has succeeded", message.id, message.attempts),
+                          fields_about(message));
   if (succeeded && now.mono >= job.kept_until) {
     if (overdue_.size() == kParallelMax) overdue_.pop_front();
     overdue_.push_back(message);
   }
   if (!job.held) {
-    in_doubt_ = true;
+    taken_back_ = true;
     return log_loss(message, fmt::format("message {}: {}; it was taken back before, so it gets no answer", message.id,
                                          succeeded ? "it has succeeded" : outcome.failure));
   }

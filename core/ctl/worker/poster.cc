@@ -9,6 +9,7 @@
 #include "core/base/utc.h"
 #include "core/ctl/common/excerpt.h"
 #include "core/http/fields.h"
+#include "core/http/response.h"
 
 namespace rq::ctl {
 
@@ -116,6 +117,7 @@ void Poster::take_event(const http::CallEvent& event, Now now) {
   }
   const http::ResponseHead& head = http_.head(event.id);
   post.status = head.status;
+  post.reason = lower(head.reason) == lower(http::reason_phrase(head.status)) ? "" : head.reason.substr(0, kReasonBytes);
   if (const std::string* wish = head.headers.find("Retry-After"))
     post.not_before = now.mono + http::retry_after_ns(*wish, now.wall).value_or(0);
 }
@@ -126,7 +128,9 @@ void Poster::take_response(std::uint64_t number, Now now) {
   const int status = post.status;
   if (status / 100 == 2) return take_answer(number, "", now);
   const std::string said = escaped_controls(trimmed(whole_characters(post.explanation), " \t\r\n"));
-  std::string why = said.empty() ? fmt::format("HTTP {}", status) : fmt::format("HTTP {} \"{}\"", status, said);
+  std::string why = fmt::format("HTTP {}", status);
+  if (!post.reason.empty()) why += " " + escaped_controls(whole_characters(post.reason));
+  if (!said.empty()) why += fmt::format(" \"{}\"", said);
   if (is_refusal(status))
     return take_refusal(number, status == 502 && post.not_before <= now.mono ? crash : busy, std::move(why), now);
   if (status / 100 == 3) why += "; redirects are not followed";

@@ -45,7 +45,7 @@ class Poster final : public Handler {
  private:
   static constexpr std::int64_t kConnectNs = 5 * kSecond;
   static constexpr std::int64_t kQuietNs = 10 * kSecond;  // between two reports of refusals, which a rate limit can repeat often
-  static constexpr std::size_t kHeadBytesMax = 256 << 10, kExplanationBytes = 200, kRememberedMax = 65'536;
+  static constexpr std::size_t kHeadBytesMax = 256 << 10, kExplanationBytes = 200, kReasonBytes = 100, kRememberedMax = 65'536;
 
   using Identity = std::pair<std::string, std::int64_t>;  // the id and the timestamp, since Brokers may share ids
   struct Post {
@@ -55,6 +55,7 @@ class Poster final : public Handler {
     bool has_crashed = false;
     Instant not_before{};       // by Retry-After
     int status = 0;             // of the latest request, once its head has come
+    std::string reason{};       // that response's reason phrase, unless it is the standard one
     std::string explanation{};  // the start of that response's body
     std::string refusal{};
   };

@@ -3,11 +3,11 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "core/base/hex.h"
 #include "core/base/probe.h"
-#include "core/queue/jobs/finds.h"
 #include "core/wire/message_ids.h"
 
 namespace rq::queue {
@@ -19,12 +19,35 @@ bool concerns(const CancelRequest& request, std::string_view channel) {
   return request.channel.empty() || request.channel == channel;
 }
 
-bool is_unfinished(std::string_view state) { return std::ranges::count(kMessageStates, state) > 0; }
+// A purged letter is a finished job to whoever cancels.
+wire::Fate cancelled_fate(const std::string& channel, const Trace& trace) {
+  const JobState state = trace.state == JobState::letter_removed ? JobState::finished : trace.state;
+  wire::Fate fate{.channel = channel, .state = std::string(name_of(state))};
+  if (const LetterOrigins::Origin* letter = trace.shown_letter()) fate.attempts = letter->deliveries;
+  for (const MessageId letter : trace.letters) fate.letter_ids.push_back(hex16(letter));
+  if (!trace.letters.empty()) {
+    fate.letter_id = fate.letter_ids.back();
+  } else if (trace.running) {
+    fate.attempts = trace.running->attempts;
+    fate.due_at_ms = trace.running->due_at_ms;
+  }
+  const bool copy_runs = std::ranges::count(trace.unfinished, trace.copy, &MessageMeta::id) > 0;
+  if (copy_runs || (trace.copy != 0 && trace.state == JobState::finished)) fate.redriven_id = hex16(trace.copy);
+  return fate;
+}
+
+// What may still be delivered comes first.
+std::string_view result_of(const std::set<JobState>& states, bool stored) {
+  if (states.contains(JobState::dead_letter)) return CancelResult::kDeadLetter;
+  if (states.contains(JobState::finished_or_letter)) return CancelResult::kFinishedOrLetter;
+  if (!states.empty() && *states.begin() <= JobState::deferred) return CancelResult::kCancelled;
+  return stored || !states.empty() ? CancelResult::kFinished : CancelResult::kUnknown;
+}
 
 }  // namespace
 
 void Cancels::request(CancelRequest request, WaiterId waiter) {
-  if (tasks_.size() < kRequestsMax) return void(tasks_.emplace_back(std::move(request), waiter));
+  if (tasks_.size() < kRequestsMax) return void(tasks_.emplace_back(std::move(request), waiter, origins_));
   shared_.events.cancelled.push_back({.waiter = waiter, .outcome = {Code::busy, "too many cancels wait"}});
 }
 
@@ -72,185 +95,124 @@ bool Cancels::step(Task& task, Now now) {
     if (!task.looked_up || !prepare(task, *topic, now)) return false;
     if (!task.finished) return true;
   }
-  for (; !task.letters.empty(); task.letters.pop_back()) {
-    Letter& letter = task.letters.back();
-    if (!trace(letter, task.done.results[letter.result].channels[letter.fate])) return false;
-  }
-  for (; !task.doubts.empty(); task.doubts.pop_back())
-    if (!resolve(task.doubts.back(), task.done.results[task.doubts.back().result])) return false;
-  if (task.awaited > 0) return false;
-  conclude(task);
-  return true;
+  return task.awaited == 0;
 }
 
 // True when the messages are finished, or the request is refused.
 bool Cancels::prepare(Task& task, Topic& topic, Now now) {
   const CancelRequest& request = task.request;
   const bool stores_any = !task.lookup.found().empty();
-  if (stores_any && shared_.frozen) return refuse(task, {Code::frozen, "deliveries are frozen, so the files must not change"});
-  Lanes lanes;
+  const auto frozen = [&] { return refuse(task, {Code::frozen, "deliveries are frozen, so the files must not change"}); };
+  if (stores_any && shared_.frozen) return frozen();
+  Shares shares;
   for (const auto& [name, lane] : topic.lanes())
-    if (concerns(request, name)) lanes.push_back(lane.get());
+    if (concerns(request, name)) shares.push_back({lane.get(), task.lookup.found()});
   // A Channel that is being created, rewound or deleted takes no command.
-  if (topic.declared.due() || std::ranges::any_of(lanes, &ChannelLane::removing)) return false;
-  if (!request.channel.empty() && lanes.empty() && !topic.provisional.contains(request.channel))
+  if (topic.declared.due() || std::ranges::any_of(shares, &ChannelLane::removing, &Share::lane)) return false;
+  if (!request.channel.empty() && shares.empty() && !topic.provisional.contains(request.channel))
     return refuse(task, {Code::channel_not_found, {}});
   for (const auto& [name, entry] : topic.provisional.entries()) {
     if (!stores_any || !concerns(request, name)) continue;
     ++task.awaited;
     topic.operations.add({.action = Admin::create_channel, .channel = name, .reply = &task, .if_provisional = true});
   }
-  if (task.awaited > 0 || is_moving(task, lanes)) return false;
-  if (Outcome refused = refusal(task, topic, lanes, now); !refused.ok()) return refuse(task, std::move(refused));
-
-  // A live feed or a `tail` does no work, so the answer leaves its Channel out.
-  Lanes shown = lanes;
-  std::erase_if(shown, [&](const ChannelLane* lane) { return lane->watches && request.channel.empty(); });
-  describe(task, shown, now);
-  note_letters(task, shown);
-  for (ChannelLane* lane : lanes) {
-    ++task.awaited;
-    lane->finish_messages(task.lookup.found(), &task, now);
+  if (task.awaited > 0) return false;
+  if (Outcome refused = refusal(task, topic, shares); !refused.ok()) return refuse(task, std::move(refused));
+  if (!trace(task, shares, now)) return false;
+  if (shared_.frozen && !std::ranges::all_of(shares, &std::vector<MessageMeta>::empty, &Share::messages)) return frozen();
+  if (std::ranges::any_of(shares, [this](const Share& share) { return is_moving(share); })) return false;
+  std::uint64_t gaps = 0;
+  for (const Share& share : shares) gaps = std::max(gaps, share.lane->gaps_opened_by(share.messages));
+  if (!topic.delays.admit_gaps(gaps, now)) {
+    ++shared_.metrics.cancels_refused;
+    return refuse(task, {Code::busy, DelayLimit::kNoRoomForGaps});
   }
-  RQ_SOMETIMES(task.done.cancelled > task.lookup.found().size(), "cancel: a message is finished in several Channels");
+
+  describe(task, shares);
+  for (const Share& share : shares) {
+    ++task.awaited;
+    share.lane->finish_messages(share.messages, &task, now);
+  }
+  RQ_SOMETIMES(task.done.cancelled > request.ids.size(), "cancel: a message is finished in several Channels");
   shared_.metrics.cancelled_messages += task.done.cancelled;
-  work_ += task.lookup.found().size() * lanes.size() + task.doubts.size();
+  work_ += request.ids.size() * shares.size();
   return task.finished = true;
 }
 
-bool Cancels::is_moving(const Task& task, const Lanes& lanes) const {
-  return std::ranges::any_of(task.lookup.found(), [&](const MessageMeta& message) {
-    const auto copies = [&](const ChannelLane* lane) {
-      return message.position <= lane->letters.copying_through && !lane->channel().is_finished(message.position) &&
-             lane->channel().standing(message.position).dead != DeadLetterCause::none;
-    };
-    return transfers_.moves(message.id) || std::ranges::any_of(lanes, copies);
+// After a wait it first goes on from where it stopped, so that many waits do not each repeat the traces before them.
+bool Cancels::trace(Task& task, Shares& shares, Now now) {
+  const std::vector<MessageId>& ids = task.request.ids;
+  const std::size_t from = std::exchange(task.waits_at, 0);
+  for (std::size_t channel = from / ids.size(); channel < shares.size(); ++channel) {
+    Share& share = shares[channel];
+    // A live feed or a `tail` does no work, so the answer leaves its Channel out.
+    if (share.lane->watches && task.request.channel.empty()) continue;
+    const Tracer::Place place = Tracer::place_of(shared_, topics_, Backlog::of_lane(*share.lane), share.lane->channel().name());
+    const auto is_held = [&](const LetterOrigins::Origin& letter) { return transfers_.holds(letter); };
+    share.traces.clear();
+    for (std::size_t i = channel == from / ids.size() ? from % ids.size() : 0; i < ids.size(); ++i) {
+      const Tracer::Subject subject{ids[i], task.lookup.find(ids[i]), wire::node_of(ids[i]) == shared_.options.node_id};
+      std::optional<Trace> traced = task.tracer.trace(place, subject, now);
+      if (!traced || std::ranges::any_of(traced->known, is_held)) {
+        RQ_SOMETIMES(traced.has_value(), "cancel: it waits for a redrive or a purge");
+        task.waits_at = channel * ids.size() + i;
+        return false;
+      }
+      share.traces.push_back(std::move(*traced));
+    }
+  }
+  if (from > 0) return trace(task, shares, now);
+  for (Share& share : shares) {
+    for (const Trace& traced : share.traces)
+      share.messages.insert(share.messages.end(), traced.unfinished.begin(), traced.unfinished.end());
+    std::ranges::sort(share.messages, {}, &MessageMeta::position);
+    share.messages.erase(std::ranges::unique(share.messages, {}, &MessageMeta::position).begin(), share.messages.end());
+  }
+  return true;
+}
+
+bool Cancels::is_moving(const Share& share) const {
+  const ChannelLane* lane = share.lane;
+  return std::ranges::any_of(share.messages, [&](const MessageMeta& message) {
+    return transfers_.moves(message.id) ||
+           (message.position <= lane->letters.copying_through && !lane->channel().is_finished(message.position) &&
+            lane->channel().standing(message.position).dead != DeadLetterCause::none);
   });
 }
 
-Outcome Cancels::refusal(const Task& task, Topic& topic, const Lanes& lanes, Now now) {
+Outcome Cancels::refusal(const Task& task, const Topic& topic, const Shares& shares) const {
   const std::vector<MessageMeta>& messages = task.lookup.found();
   const std::optional<Position> unrouted = task.request.channel.empty() ? topic.manifest->unrouted_from : std::nullopt;
   if (unrouted && !messages.empty() && messages.back().position >= *unrouted)
     return {Code::unrouted, topic.name().ends_with(shared_.options.dead_letters.suffix)
                                 ? "no Channel holds these letters; purge them by their ids instead"
                                 : "the message waits for the Topic's first Channel; create that Channel, and cancel it then"};
-  const auto shown = static_cast<std::size_t>(std::ranges::count(lanes, false, &ChannelLane::watches));
-  if (messages.size() * shown > kFatesMax && messages.size() > 1)
-    return {Code::batch_too_large, fmt::format("the Topic has {} Channels, so a request takes at most {} ids", shown,
-                                               std::max<std::size_t>(1, kFatesMax / shown))};
-  std::uint64_t gaps = 0;
-  for (const ChannelLane* lane : lanes) gaps = std::max(gaps, lane->gaps_opened_by(messages));
-  if (topic.delays.admit_gaps(gaps, now)) return {};
-  ++shared_.metrics.cancels_refused;
-  return {Code::busy, DelayLimit::kNoRoomForGaps};
+  const auto shown =
+      static_cast<std::size_t>(std::ranges::count_if(shares, [](const Share& each) { return !each.lane->watches; }));
+  if (messages.size() * shown <= kFatesMax || messages.size() <= 1) return {};
+  return {Code::batch_too_large, fmt::format("the Topic has {} Channels, so a request takes at most {} ids", shown,
+                                             std::max<std::size_t>(1, kFatesMax / shown))};
 }
 
-void Cancels::describe(Task& task, const Lanes& lanes, Now now) const {
-  for (const MessageId id : task.request.ids) {
-    CancelResult& result = task.done.results.emplace_back(CancelResult{.id = hex16(id)});
-    const MessageMeta* message = task.lookup.find(id);
-    if (message == nullptr) continue;
-    result.result = CancelResult::kFinished;
-    for (ChannelLane* lane : lanes) {
-      wire::Fate& fate = result.channels.emplace_back(wire::Fate{.channel = lane->channel().name()});
-      describe_fate(Backlog::of_lane(*lane), *message, fate, now);
-      if (is_unfinished(fate.state)) ++task.done.cancelled;
-    }
-  }
-}
-
-// A letter outlives its message, which the log may have lost by now.
-void Cancels::note_letters(Task& task, const Lanes& lanes) const {
+void Cancels::describe(Task& task, const Shares& shares) const {
   const std::vector<MessageId>& ids = task.request.ids;
-  std::vector<MessageId> settled;
   for (std::size_t i = 0; i < ids.size(); ++i) {
-    const std::vector<wire::Fate>& fates = task.done.results[i].channels;
-    if (fates.empty() || std::ranges::count(fates, "finished", &wire::Fate::state) > 0) settled.push_back(ids[i]);
-  }
-  if (settled.empty()) return;
-  const LetterOrigins::Newest origins = origins_.newest_of(std::move(settled));
-  note_doubts(task, lanes, origins);
-  for (auto lane = lanes.begin(); lane != lanes.end() && !origins.empty(); ++lane) {
-    const std::string& channel = (*lane)->channel().name();
-    const std::string target = dead_letter_target(task.request.topic, channel, shared_.options.dead_letters.suffix);
-    for (std::size_t i = 0; i < ids.size(); ++i) {
-      const auto origin = origins.find({ids[i], LetterOrigins::key_of(target)});
-      if (origin == origins.end()) continue;
-      std::vector<wire::Fate>& fates = task.done.results[i].channels;
-      auto fate = std::ranges::find(fates, channel, &wire::Fate::channel);
-      if (fate == fates.end()) fate = fates.insert(fate, {.channel = channel, .state = "finished"});
-      if (fate->state != "finished") continue;
-      fate->attempts = origin->second.deliveries;
-      if (origin->second.redriven_id != 0) {
-        fate->state = CancelResult::kRedriven;
-        fate->redriven_id = hex16(origin->second.redriven_id);
-      } else {
-        task.letters.push_back({i, static_cast<std::size_t>(fate - fates.begin()), target, IdLookup({origin->second.letter_id})});
-      }
+    CancelResult& result = task.done.results.emplace_back(CancelResult{.id = hex16(ids[i])});
+    std::set<JobState> states;
+    for (const Share& share : shares) {
+      if (share.traces.empty() || share.traces[i].state == JobState::unknown) continue;
+      states.insert(share.traces[i].state);
+      result.channels.push_back(cancelled_fate(share.lane->channel().name(), share.traces[i]));
     }
-  }
-}
-
-bool Cancels::trace(Letter& letter, wire::Fate& fate) {
-  Topic* letters = topics_.live(letter.topic);
-  if (letters == nullptr || (letter.searched != TopicId::none && letter.searched != letters->id())) return true;
-  letter.searched = letters->id();
-  if (!letter.lookup.advance(shared_, *letters)) return false;
-  for (const MessageMeta& stored : letter.lookup.found()) {
-    if (letters->retention.next_backlog_run(stored.position).first != stored.position) continue;
-    fate.state = CancelResult::kDeadLetter;
-    fate.letter_id = hex16(stored.id);
-  }
-  return true;
-}
-
-void Cancels::note_doubts(Task& task, const Lanes& lanes, const LetterOrigins::Newest& origins) const {
-  const std::vector<MessageId>& ids = task.request.ids;
-  std::optional<std::map<std::uint32_t, std::vector<MessageId>>> known;
-  for (const ChannelLane* lane : lanes) {
-    const std::string& channel = lane->channel().name();
-    const std::string target = dead_letter_target(task.request.topic, channel, shared_.options.dead_letters.suffix);
-    Topic* letters = topics_.live(target);
-    for (std::size_t i = 0; letters != nullptr && i < ids.size(); ++i) {
-      const std::vector<wire::Fate>& fates = task.done.results[i].channels;
-      const auto fate = std::ranges::find(fates, channel, &wire::Fate::channel);
-      if (fate != fates.end() && fate->state != "finished") continue;
-      if (origins.contains({ids[i], LetterOrigins::key_of(target)}) || wire::node_of(ids[i]) != shared_.options.node_id) continue;
-      if (!known) known = origins_.letters_after(std::ranges::min(ids));
-      const std::vector<MessageId>& own = (*known)[LetterOrigins::key_of(target)];
-      task.doubts.push_back({i, channel, target, IdSearch(ids[i]), letters->id(), letters->log()->durable_position(),
-                             static_cast<std::uint64_t>(own.end() - std::ranges::upper_bound(own, ids[i]))});
-    }
-  }
-}
-
-bool Cancels::resolve(Doubt& doubt, CancelResult& result) {
-  Topic* letters = topics_.live(doubt.topic);
-  if (letters == nullptr || letters->id() != doubt.searched) return true;
-  const std::optional<Position> before = doubt.search.advance(*letters->log());
-  if (!before) return false;
-  if (letters->log()->stored_after(*before) <= doubt.explained + letters->log()->stored_after(doubt.durable)) return true;
-  auto fate = std::ranges::find(result.channels, doubt.channel, &wire::Fate::channel);
-  if (fate == result.channels.end()) fate = result.channels.insert(fate, {.channel = doubt.channel});
-  fate->state = CancelResult::kFinishedOrLetter;
-  return true;
-}
-
-void Cancels::conclude(Task& task) const {
-  const std::uint64_t node_id = shared_.options.node_id;
-  for (std::size_t i = 0; i < task.done.results.size(); ++i) {
-    CancelResult& result = task.done.results[i];
-    const auto any = [&](std::string_view state) { return std::ranges::count(result.channels, state, &wire::Fate::state) > 0; };
-    const bool known = !result.result.empty() || !result.channels.empty();
-    result.result = any(CancelResult::kRedriven)                                              ? CancelResult::kRedriven
-                    : any(CancelResult::kDeadLetter)                                          ? CancelResult::kDeadLetter
-                    : any(CancelResult::kFinishedOrLetter)                                    ? CancelResult::kFinishedOrLetter
-                    : std::ranges::any_of(result.channels, is_unfinished, &wire::Fate::state) ? CancelResult::kCancelled
-                    : known                                                                   ? CancelResult::kFinished
-                                                                                              : CancelResult::kUnknown;
-    if (const std::uint64_t owner = wire::node_of(task.request.ids[i]); !known && owner != node_id)
+    result.result = result_of(states, task.lookup.find(ids[i]) != nullptr);
+    const std::uint64_t owner = wire::node_of(ids[i]), node_id = shared_.options.node_id;
+    if (result.result == CancelResult::kUnknown && owner != node_id)
       result.detail = fmt::format("the id is of the Broker with the node id {}, and this one has {}", owner, node_id);
+  }
+  for (const Share& share : shares) {
+    const auto is_unfinished = [&](const MessageMeta& message) { return !share.lane->channel().is_finished(message.position); };
+    if (!share.traces.empty())
+      task.done.cancelled += static_cast<std::uint64_t>(std::ranges::count_if(share.messages, is_unfinished));
   }
 }
 

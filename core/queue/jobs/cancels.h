@@ -1,7 +1,7 @@
 // Cancels: the Broker finishes messages that a caller has named by their ids, in one Channel or in all. Requests run side by
 // side, and their commands share the group commit of FIN.
 //
-//   looking up the ids -> [waiting for the Channels] -> finishing -> [tracing letters] -> waiting for the WALs -> answered
+//   looking up the ids -> [waiting for the Channels] -> tracing -> finishing -> waiting for the WALs -> answered
 //
 //  I1 A request finishes its messages in every Channel within one step, so the states that it reports are those of one moment.
 //     A request that is refused has finished none.
@@ -9,6 +9,8 @@
 //     brings back a message that the answer has called finished.
 //  I3 A message that is reported as cancelled does not become a dead letter. If its move has begun, the request waits for it.
 //  I4 A turn looks at about kWorkPerTurn ids, and at most kReadersMax requests wait for a metadata page.
+//  I5 Redriven copies are finished with their message. While a redrive or a purge has one of its dead letters the request waits,
+//     and after every wait it traces all its ids again.
 #pragma once
 
 #include <list>
@@ -16,7 +18,7 @@
 #include <string>
 #include <vector>
 
-#include "core/queue/jobs/letter_origins.h"
+#include "core/queue/jobs/tracer.h"
 #include "core/queue/jobs/transfers.h"
 #include "core/queue/topic/id_lookup.h"
 
@@ -38,50 +40,37 @@ class Cancels final : public Job {
   void fail_all(const Outcome& outcome) override;
 
  private:
-  // A letter that one of the messages has become. It may have been purged since.
-  struct Letter {
-    std::size_t result = 0, fate = 0;
-    std::string topic;
-    IdLookup lookup;
-    TopicId searched = TopicId::none;
-  };
-  // A message without a known letter, beside dead letters. It may be one of the newer ones, unless all their origins are known.
-  struct Doubt {
-    std::size_t result = 0;
-    std::string channel, topic;
-    IdSearch search;
-    TopicId searched = TopicId::none;
-    Position durable = 0;         // of the letters, when `explained` was counted
-    std::uint64_t explained = 0;  // the newer letters whose origins are known
-  };
   struct Task final : Requester {
-    Task(CancelRequest asked, WaiterId waiter) : request(std::move(asked)), done{.waiter = waiter}, lookup(request.ids) {}
+    Task(CancelRequest asked, WaiterId waiter, const LetterOrigins& origins)
+        : request(std::move(asked)), done{.waiter = waiter}, lookup(request.ids), tracer(origins) {}
     void on_answer(const Outcome& outcome, bool changed) override;
 
     CancelRequest request;
     CancelDone done;
     IdLookup lookup;
+    Tracer tracer;
     TopicId topic = TopicId::none;  // once it was found
     bool looked_up = false, finished = false;
-    std::vector<Letter> letters;  // that are left to trace
-    std::vector<Doubt> doubts;    // that are left to resolve
-    std::uint32_t awaited = 0;    // answers to its own requests
+    std::size_t waits_at = 0;   // the index of the trace that has had to wait
+    std::uint32_t awaited = 0;  // answers to its own requests
   };
-  using Lanes = std::vector<ChannelLane*>;
+  // What a request comes to in one Channel.
+  struct Share {
+    ChannelLane* lane;
+    std::vector<MessageMeta> messages{};  // that it finishes, ascending
+    std::vector<Trace> traces{};          // for each id; none if the answer leaves the Channel out
+  };
+  using Shares = std::vector<Share>;
 
   // These return false while the request has to wait.
   bool step(Task& task, Now now);
   bool prepare(Task& task, Topic& topic, Now now);
-  bool trace(Letter& letter, wire::Fate& fate);
-  bool resolve(Doubt& doubt, wire::CancelResult& result);
+  bool trace(Task& task, Shares& shares, Now now);
 
   static bool refuse(Task& task, Outcome outcome);
-  bool is_moving(const Task& task, const Lanes& lanes) const;
-  Outcome refusal(const Task& task, Topic& topic, const Lanes& lanes, Now now);
-  void describe(Task& task, const Lanes& lanes, Now now) const;
-  void note_letters(Task& task, const Lanes& lanes) const;
-  void note_doubts(Task& task, const Lanes& lanes, const LetterOrigins::Newest& origins) const;
-  void conclude(Task& task) const;
+  bool is_moving(const Share& share) const;
+  Outcome refusal(const Task& task, const Topic& topic, const Shares& shares) const;
+  void describe(Task& task, const Shares& shares) const;
 
   Shared& shared_;
   const TopicTable& topics_;

@@ -4,7 +4,6 @@
 #include <set>
 
 #include "core/base/hex.h"
-#include "core/queue/jobs/peeks.h"
 
 namespace rq::queue {
 namespace {
@@ -19,6 +18,29 @@ std::set<std::string> backlog_names(const Topic& topic) {
   return names;
 }
 
+// The message itself comes first while it is unfinished, as after a rewind. A copy's state has a field of its own, because
+// callers expect `redriven` for it.
+wire::Fate found_fate(const std::string& channel, MessageId id, const Trace& trace) {
+  const bool runs_itself = trace.running && trace.running->id == id;
+  wire::Fate fate{.channel = channel, .state = std::string(name_of(runs_itself ? job_state(trace.running->state) : trace.state))};
+  if (const LetterOrigins::Origin* letter = trace.shown_letter(); letter != nullptr && (!runs_itself || !trace.letters.empty())) {
+    fate.attempts = letter->deliveries;
+    fate.cause = kLetterCauses[letter->cause];
+    fate.letter_id = hex16(letter->letter_id);
+  }
+  for (const MessageId letter : trace.letters) fate.letter_ids.push_back(hex16(letter));
+  if (trace.running && (runs_itself || trace.letters.empty())) {
+    fate.attempts = trace.running->attempts;
+    fate.due_at_ms = trace.running->due_at_ms;
+  }
+  if (trace.copy == 0 || runs_itself) return fate;
+  if (!trace.running && (trace.state == JobState::dead_letter || trace.state == JobState::letter_removed)) return fate;
+  fate.redriven_id = hex16(trace.copy);
+  fate.redriven_state = name_of(trace.running ? job_state(trace.running->state) : trace.state);
+  if (trace.letters.empty()) fate.state = "redriven";
+  return fate;
+}
+
 }  // namespace
 
 void Finds::request(std::string topic, MessageId id, WaiterId waiter) {
@@ -29,28 +51,16 @@ void Finds::request(std::string topic, MessageId id, WaiterId waiter) {
 void Finds::advance(Now now) {
   for (; !queue_.empty() && !shared_.fault; queue_.pop_front()) {
     FindDone done{.waiter = queue_.front().waiter};
+    if (!tracer_) tracer_.emplace(origins_);
     if (!answer(queue_.front(), done, now)) return;
     shared_.events.found.push_back(std::move(done));
-    searches_.clear();
+    tracer_.reset();
   }
 }
 
 void Finds::fail_all(const Outcome& outcome) {
   for (const Request& request : queue_) shared_.events.found.push_back({.waiter = request.waiter, .outcome = outcome});
   queue_.clear();
-}
-
-const MessageMeta* Finds::at_or_before(Topic& topic, MessageId id) {
-  Search& search = searches_.try_emplace({topic.id(), id}, Search{IdSearch(id)}).first->second;
-  if (search.result) return &*search.result;
-  const std::optional<Position> position = search.steps.advance(*topic.log());
-  MessageMeta message;
-  const Lookup lookup = !position ? Lookup::loading : *position == 0 ? Lookup::absent : topic.log()->find(*position, message);
-  return lookup == Lookup::loading ? nullptr : &search.result.emplace(lookup == Lookup::found ? message : MessageMeta{});
-}
-
-std::string Finds::letters_of(const Topic& topic, std::string_view channel) const {
-  return channel.empty() ? "" : dead_letter_target(topic.name(), channel, shared_.options.dead_letters.suffix);
 }
 
 std::string_view Finds::status_without_message(MessageId id) const {
@@ -66,13 +76,14 @@ bool Finds::answer(const Request& request, FindDone& done, Now now) {
   MessageId id = request.id;
   if (const LetterOrigins::Origin* origin = origins_.of_letter(id))
     for (const std::string& name : names)
-      if (LetterOrigins::key_of(letters_of(*topic, name)) == origin->target) id = origin->first_id;
+      if (LetterOrigins::key_of(dead_letter_target(request.topic, name, shared_.options.dead_letters.suffix)) == origin->target)
+        id = origins_.original_id(*origin);
   out.id = hex16(id);
   out.status = status_without_message(id);
   out.has_topic = topic != nullptr;
   if (topic == nullptr) return true;
 
-  const MessageMeta* message = at_or_before(*topic, id);
+  const MessageMeta* message = tracer_->at_or_before(*topic, id);
   if (message == nullptr) return false;
   const Position position = message->position, expired = topic->manifest->expired_through;
   if (const std::int64_t ns = topic->log()->oldest_timestamp_after(expired); ns != INT64_MAX)
@@ -86,7 +97,7 @@ bool Finds::answer(const Request& request, FindDone& done, Now now) {
     out.status = "absent";  // No position is missing where it would be.
   }
 
-  auto traces = origins_.traces_of(id);
+  const Tracer::Subject subject{id, stored ? message : nullptr, stored || out.status == "gone"};
   for (const std::string& name : names) {
     const tl::expected<Backlog, Outcome> backlog = Backlog::find(shared_, topics_, request.topic, name, now);
     if (!backlog && backlog.error().code == Code::channel_tombstoned) continue;
@@ -94,59 +105,20 @@ bool Finds::answer(const Request& request, FindDone& done, Now now) {
       done.outcome = backlog.error();
       return true;
     }
-    wire::Fate fate{.channel = name, .state = out.status == "gone" ? "finished" : ""};
-    const ConsumerId holder = stored ? describe_fate(*backlog, *message, fate, now) : ConsumerId::none;
-    const std::string target = letters_of(*topic, name);
-    Topic* letters = topics_.live(target);
-    if (letters != nullptr) out.letter_topics.push_back(target);
-    if ((!stored || fate.state == "finished") && !follow_letter(letters, id, traces[LetterOrigins::key_of(target)], fate))
-      return false;
-    if (fate.state.empty() || (!stored && fate.state == "finished")) continue;  // Nobody knows whether the Channel had it.
+    const Tracer::Place place = Tracer::place_of(shared_, topics_, *backlog, name);
+    if (place.letters != nullptr) out.letter_topics.emplace_back(place.letters->name());
+    const std::optional<Trace> trace = tracer_->trace(place, subject, now);
+    if (!trace) return false;
+    wire::Fate fate = found_fate(name, id, *trace);
+    // The id may be that of a letter whose origin is unknown.
+    if (!stored && place.letters != nullptr && trace->known.empty()) {
+      const std::optional<JobState> state = tracer_->state_of_letter(*place.letters, id);
+      if (!state) return false;
+      if (*state != JobState::unknown) fate = {.channel = name, .state = std::string(name_of(*state)), .letter_id = hex16(id)};
+    }
+    if (fate.state == name_of(JobState::unknown)) continue;
+    done.holders.push_back(trace->running ? trace->running->holder : ConsumerId::none);
     out.channels.push_back(std::move(fate));
-    done.holders.push_back(holder);
-  }
-  return true;
-}
-
-ConsumerId describe_fate(const Backlog& backlog, const MessageMeta& message, wire::Fate& fate, Now now) {
-  const Position position = message.position;
-  const RedrivenCopies& redriven = backlog.topic().redriven;
-  const bool of_another = redriven.positions().contains(position) && redriven.of_others(fate.channel).contains(position);
-  const Channel* channel = backlog.lane() != nullptr ? &backlog.lane()->channel() : nullptr;
-  const bool finished = channel != nullptr ? channel->is_finished(position) : position <= backlog.floor() || of_another;
-  if (finished) {
-    const Position start = channel != nullptr ? channel->barrier() : backlog.provisional() ? backlog.floor() : 0;
-    fate.state = of_another || position <= start ? "skipped" : "finished";
-    return ConsumerId::none;
-  }
-  const PeekedMessage row = describe_message(backlog, message, now);
-  fate.state = kMessageStates[static_cast<std::size_t>(row.state)];
-  fate.attempts = row.attempts;
-  fate.due_at_ms = row.due_at_ms;
-  return row.holder;
-}
-
-// Without a trace, `id` may itself be that of a letter whose origin is unknown.
-bool Finds::follow_letter(Topic* letters, MessageId id, LetterOrigins::Trace trace, wire::Fate& fate) {
-  if (const LetterOrigins::Origin* origin = trace.letter) {
-    id = origin->letter_id;
-    fate.state = origin->redriven_id != 0 ? "redriven" : "letter_removed";
-    fate.attempts = origin->deliveries;
-    fate.cause = kLetterCauses[origin->cause];
-    fate.letter_id = hex16(id);
-    if (origin->redriven_id != 0) fate.redriven_id = hex16(origin->redriven_id);
-  }
-  if (letters == nullptr || !fate.redriven_id.empty()) return true;
-  const MessageMeta* letter = at_or_before(*letters, id);
-  if (letter == nullptr) return false;
-  const storage::MessageLog& log = *letters->log();
-  if (letter->position != 0 && letter->id == id) {
-    fate.state =
-        letters->retention.next_backlog_run(letter->position).first == letter->position ? "dead_letter" : "letter_removed";
-    fate.letter_id = hex16(id);
-  } else if (fate.state == "finished" &&
-             log.stored_after(letter->position) > trace.newer_letters + log.stored_after(log.durable_position())) {
-    fate.state = "finished_or_letter";
   }
   return true;
 }

@@ -35,9 +35,28 @@ void LetterOrigins::record(const Origin& origin) {
 
 void LetterOrigins::keep(const Origin& origin) {
   const auto at = std::ranges::lower_bound(origins_, origin.letter_id, {}, &Origin::letter_id);
-  if (at != origins_.end() && at->letter_id == origin.letter_id) return void(*at = origin);
-  origins_.insert(at, origin);
-  if (origins_.size() > kLettersMax) origins_.pop_front();
+  if (at != origins_.end() && at->letter_id == origin.letter_id) {
+    links_.erase({at->redriven_id, at->letter_id});
+    at->redriven_id = origin.redriven_id;  // Nothing else of a letter changes.
+  } else {
+    origins_.insert(at, origin);
+    links_.emplace(origin.first_id, origin.letter_id);
+    std::deque<MessageId>& ids = ids_by_target_[origin.target];
+    ids.insert(std::ranges::lower_bound(ids, origin.letter_id), origin.letter_id);
+  }
+  if (origin.redriven_id != 0) links_.emplace(origin.redriven_id, origin.letter_id);
+  if (origins_.size() > kLettersMax) forget_oldest();
+  RQ_CHECK(links_.size() >= origins_.size() && links_.size() <= 2 * origins_.size());
+}
+
+void LetterOrigins::forget_oldest() {
+  const Origin& oldest = origins_.front();
+  links_.erase({oldest.first_id, oldest.letter_id});
+  links_.erase({oldest.redriven_id, oldest.letter_id});
+  const auto ids = ids_by_target_.find(oldest.target);
+  ids->second.pop_front();
+  if (ids->second.empty()) ids_by_target_.erase(ids);
+  origins_.pop_front();
 }
 
 const LetterOrigins::Origin* LetterOrigins::of_letter(MessageId letter_id) const {
@@ -45,43 +64,48 @@ const LetterOrigins::Origin* LetterOrigins::of_letter(MessageId letter_id) const
   return at != origins_.end() && at->letter_id == letter_id ? &*at : nullptr;
 }
 
-MessageId LetterOrigins::letter_id(std::string_view target, MessageId either_id) const {
-  const Origin* origin = traces_of(either_id)[key_of(target)].letter;
-  return origin != nullptr ? origin->letter_id : either_id;
+std::vector<LetterOrigins::Origin> LetterOrigins::letters_of(MessageId id, std::uint32_t target) const {
+  std::vector<Origin> letters;
+  const auto add_letters_of = [&](MessageId message) {
+    for (auto link = links_.upper_bound({message, message}); link != links_.end() && link->first == message; ++link)
+      if (const Origin* letter = of_letter(link->second); letter->target == target) letters.push_back(*letter);
+  };
+  add_letters_of(id);
+  for (std::size_t i = 0; i < letters.size(); ++i)
+    if (letters[i].redriven_id != 0) add_letters_of(letters[i].redriven_id);
+  std::ranges::sort(letters, {}, &Origin::letter_id);
+  return letters;
 }
 
-std::map<std::uint32_t, LetterOrigins::Trace> LetterOrigins::traces_of(MessageId first_id) const {
-  std::map<std::uint32_t, Trace> traces;
-  for (auto at = std::ranges::upper_bound(origins_, first_id, {}, &Origin::letter_id); at != origins_.end(); ++at) {
-    Trace& trace = traces[at->target];
-    ++trace.newer_letters;
-    if (at->first_id == first_id) trace.letter = &*at;
+std::vector<MessageId> LetterOrigins::letter_ids(MessageId id, std::string_view target) const {
+  std::vector<MessageId> ids{id};
+  for (const Origin& letter : letters_of(id, key_of(target))) ids.push_back(letter.letter_id);
+  return ids;
+}
+
+MessageId LetterOrigins::original_id(const Origin& letter) const {
+  for (MessageId id = letter.first_id;;) {
+    const auto link = links_.lower_bound({id, 0});
+    if (link == links_.end() || link->first != id || link->second > id) return id;
+    id = of_letter(link->second)->first_id;
   }
-  return traces;
 }
 
-LetterOrigins::Newest LetterOrigins::newest_of(std::vector<MessageId> first_ids) const {
-  Newest letters;
-  if (first_ids.empty()) return letters;
-  std::ranges::sort(first_ids);
-  for (auto at = std::ranges::upper_bound(origins_, first_ids.front(), {}, &Origin::letter_id); at != origins_.end(); ++at)
-    if (std::ranges::binary_search(first_ids, at->first_id)) letters[{at->first_id, at->target}] = *at;
-  return letters;
-}
-
-std::map<std::uint32_t, std::vector<MessageId>> LetterOrigins::letters_after(MessageId id) const {
-  std::map<std::uint32_t, std::vector<MessageId>> letters;
-  for (auto at = std::ranges::upper_bound(origins_, id, {}, &Origin::letter_id); at != origins_.end(); ++at)
-    letters[at->target].push_back(at->letter_id);
-  return letters;
+std::uint64_t LetterOrigins::count_from(MessageId letter_id, std::uint32_t target) const {
+  const auto ids = ids_by_target_.find(target);
+  if (ids == ids_by_target_.end()) return 0;
+  return static_cast<std::uint64_t>(ids->second.end() - std::ranges::lower_bound(ids->second, letter_id));
 }
 
 // --- the file
 
 bool LetterOrigins::take_stored(ConstBuf content) {
   const std::vector<Origin> stored = storage::decode_origins(content);
-  for (const Origin& origin : stored)
-    if (check_stored(std::max(origin.letter_id, origin.redriven_id))) keep(origin);
+  for (const Origin& origin : stored) {
+    const bool in_order =
+        origin.first_id < origin.letter_id && (origin.redriven_id == 0 || origin.letter_id < origin.redriven_id);
+    if (check_stored(std::max(origin.letter_id, origin.redriven_id)) && in_order) keep(origin);
+  }
   return stored.size() == content.size() / storage::kOriginBytes;
 }
 

@@ -2,10 +2,12 @@
 //
 //  I1 It keeps kLettersMax letters, and its file has at most twice as many records.
 //  I2 A change is recorded once the copy is durable.
+//  I3 No query looks at the letters of other messages, so a past storm of dead letters costs later requests nothing.
 #pragma once
 
 #include <deque>
 #include <map>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -28,27 +30,26 @@ class LetterOrigins final : public RecordFile {
   void redriven(MessageId letter_id, MessageId new_id);
 
   const Origin* of_letter(MessageId letter_id) const;
-  MessageId letter_id(std::string_view target, MessageId either_id) const;
-  struct Trace {
-    const Origin* letter = nullptr;   // the message's newest one
-    std::uint64_t newer_letters = 0;  // of any message
-  };
-  std::map<std::uint32_t, Trace> traces_of(MessageId first_id) const;  // by key_of()
-  // The newest letters of these messages, by the first id and key_of(). It takes one pass, however many there are.
-  using Newest = std::map<std::pair<MessageId, std::uint32_t>, Origin>;
-  Newest newest_of(std::vector<MessageId> first_ids) const;
-  // The ids of the letters that are newer than a message, in ascending order, by key_of().
-  std::map<std::uint32_t, std::vector<MessageId>> letters_after(MessageId id) const;
-  static std::uint32_t key_of(std::string_view target);
+  // The dead letters in one dead-letter Topic that a message and its redriven copies have become, the oldest first.
+  std::vector<Origin> letters_of(MessageId id, std::uint32_t target) const;
+  std::vector<MessageId> letter_ids(MessageId id, std::string_view target) const;  // `id` itself too, which may be a letter's
+  MessageId original_id(const Origin& letter) const;                               // from before any redrive
+  std::uint64_t count_from(MessageId letter_id, std::uint32_t target) const;
+  static std::uint32_t key_of(std::string_view target);  // what an Origin has as its `target`
 
  private:
   bool take_stored(ConstBuf content) override;
   std::size_t kept_bytes() const override { return origins_.size() * storage::kOriginBytes; }
   void put_kept(std::string& out) const override;
   void keep(const Origin& origin);
+  void forget_oldest();
   void record(const Origin& origin);
 
   std::deque<Origin> origins_;  // by the letter's id
+  // Pairs of a message and a letter, where the message became that letter or was redriven from it. A letter is newer than the
+  // message that it was, and older than its copy.
+  std::set<std::pair<MessageId, MessageId>> links_;
+  std::map<std::uint32_t, std::deque<MessageId>> ids_by_target_;  // ascending
 };
 
 }  // namespace rq::queue

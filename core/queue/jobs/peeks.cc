@@ -66,10 +66,10 @@ void Peeks::begin(Queued queued) {
       task.done.pending = lane.channel().dead_count();
       task.done.refused = task.done.pending > 0 && !lane.letters.refused.empty();
     }
-    if (request.id) request.id = origins_.letter_id(task.done.topic, *request.id);
+    if (request.id) task.lookup.emplace(origins_.letter_ids(*request.id, task.done.topic));
   }
   if (request.since_ms > 0) task.search = IdSearch::by_time(request.since_ms * kMillisecond - 1);
-  if (request.id) task.search.emplace(*request.id);
+  if (request.id && !task.lookup) task.lookup.emplace(std::vector{*request.id});
 }
 
 tl::expected<Backlog, Outcome> Peeks::backlog(Now now) {
@@ -114,6 +114,11 @@ bool Peeks::step(Now now) {
 
 // A message that its Channel has never met is not in flight, and is deferred only within `delayed`.
 Position Peeks::next_candidate(const Backlog& backlog, const std::vector<storage::Range>& delayed) const {
+  if (task_->lookup) {
+    for (const MessageMeta& message : task_->lookup->found())
+      if (message.position >= task_->position && backlog.contains(message.position)) return message.position;
+    return backlog.log().next_position();
+  }
   const Position position = backlog.next(task_->position);
   const std::optional<MessageState> wanted = task_->request.state;
   if (!wanted || wanted == MessageState::waiting) return position;
@@ -127,11 +132,11 @@ bool Peeks::select(const Backlog& backlog, Now now) {
   Task& task = *task_;
   const PeekRequest& request = task.request;
   storage::MessageLog& log = backlog.log();
+  if (task.lookup && !task.lookup->advance(shared_, backlog.topic())) return false;
   if (task.search) {
     const std::optional<Position> found = task.search->advance(log);
-    if (!found || (request.id && *found > log.deliverable() && awaits_fsync(shared_, backlog.topic(), *found))) return false;
-    task.position = request.id ? *found : std::max(task.position, *found + 1);
-    if (request.id) task.last = *found;
+    if (!found) return false;
+    task.position = std::max(task.position, *found + 1);
     task.search.reset();
   }
   if (const storage::TopicLog* disk = backlog.topic().disk();
@@ -146,18 +151,18 @@ bool Peeks::select(const Backlog& backlog, Now now) {
       request.state == MessageState::deferred ? log.maybe_delayed(now.wall.ms()) : std::vector<storage::Range>{};
   for (;; ++task.position, ++task.looks) {
     task.position = next_candidate(backlog, delayed);
-    if (task.position > std::min(task.last, log.deliverable())) return true;
+    if (task.position > log.deliverable()) return true;
     if (task.selected.size() == request.limit || task.looks == kLooksMax) break;
     MessageMeta message;
     const Lookup lookup = log.find(task.position, message);
     if (lookup == Lookup::loading) return false;
     if (lookup == Lookup::absent || backlog.topic().expiry.expired(message.timestamp_ns, now)) continue;
     PeekedMessage row = describe_message(backlog, message, now);
-    if (request.id.value_or(row.id) != row.id || request.state.value_or(row.state) != row.state) continue;
+    if (request.state.value_or(row.state) != row.state) continue;
     task.bytes += std::min(message.body_bytes, request.body_bytes);
     if (task.bytes > kPageBytesMax && !task.selected.empty()) break;
     if (const LetterOrigins::Origin* origin = origins_.of_letter(row.id)) {
-      row.first_id = origin->first_id;
+      row.first_id = origins_.original_id(*origin);
       if (request.body_bytes > 0) row.error = errors_.of(*origin);
       if (origin->cause != 0) row.letter = {static_cast<DeadLetterCause>(origin->cause), origin->deliveries};
     }

@@ -16,7 +16,7 @@
 #include "core/queue/jobs/job.h"
 #include "core/queue/jobs/letter_errors.h"
 #include "core/queue/topic/backlog.h"
-#include "core/queue/topic/id_search.h"
+#include "core/queue/topic/id_lookup.h"
 
 namespace rq::queue {
 
@@ -48,7 +48,8 @@ class Peeks final : public Job {
     PeekDone done;
     TopicId topic = TopicId::none;  // once it was found
     std::optional<IdSearch> search;
-    Position position = 1, last = ~Position{0};  // what is left to look at
+    std::optional<IdLookup> lookup;
+    Position position = 1;  // the next to look at
     std::size_t looks = 0;
     std::uint64_t bytes = 0;
     std::vector<MessageMeta> selected;

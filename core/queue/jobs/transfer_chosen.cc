@@ -1,4 +1,4 @@
-// Transfers of the messages that a request names by their ids. A letter may be named by its own id or by its first one.
+// Transfers of the messages that a request names by their ids. An original id names all dead letters of its job.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -13,12 +13,12 @@ bool Transfers::choose(const Backlog& from, Now now) {
   const std::vector<MessageId>& ids = task.request.ids;
   const bool move = is(TransferRequest::Kind::move);
   if (!task.lookup) {
-    const LetterOrigins::Newest letters = origins_.newest_of(move ? std::vector<MessageId>() : ids);
+    std::vector<MessageId> all;
     for (const MessageId id : ids) {
-      const auto letter = letters.find({id, LetterOrigins::key_of(task.done.dead_letter_topic)});
-      task.source_ids.push_back(letter == letters.end() ? id : letter->second.letter_id);
+      task.source_ids.push_back(move ? std::vector{id} : origins_.letter_ids(id, task.done.dead_letter_topic));
+      all.insert(all.end(), task.source_ids.back().begin(), task.source_ids.back().end());
     }
-    task.lookup.emplace(task.source_ids);
+    task.lookup.emplace(std::move(all));
     if (!move) from.topic().redriven.retry();
   }
   if (!task.lookup->advance(shared_, from.topic())) return false;
@@ -29,8 +29,9 @@ bool Transfers::choose(const Backlog& from, Now now) {
 
   std::vector<MessageMeta> chosen = task.lookup->found();
   std::erase_if(chosen, [&](const MessageMeta& message) { return !from.contains(message.position); });
+  const auto is_chosen = [&](MessageId id) { return std::ranges::binary_search(chosen, id, {}, &MessageMeta::id); };
   for (std::size_t i = 0; i < ids.size(); ++i)
-    if (!std::ranges::binary_search(chosen, task.source_ids[i], {}, &MessageMeta::id)) task.done.not_found.push_back(ids[i]);
+    if (std::ranges::none_of(task.source_ids[i], is_chosen)) note_missing(ids[i]);
   // An id that is missing may be that of a letter which an earlier request has chosen, and could not save.
   if (needs_runs && runs.failed() && !task.done.not_found.empty()) return end({Code::busy, kChoiceUnsaved});
   if (Outcome refused = move && !from.provisional() ? refusal(now) : Outcome{}; !refused.ok()) return end(std::move(refused));
@@ -47,6 +48,17 @@ bool Transfers::choose(const Backlog& from, Now now) {
   return true;
 }
 
+void Transfers::note_missing(MessageId id) {
+  if (std::ranges::count(task_->refused.served, id) == 0) task_->done.not_found.push_back(id);
+}
+
+std::vector<MessageId> Transfers::with_copies(MessageId id) const {
+  std::vector<MessageId> ids{id};
+  for (const LetterOrigins::Origin& letter : origins_.letters_of(id, LetterOrigins::key_of(task_->done.dead_letter_topic)))
+    if (letter.redriven_id != 0) ids.push_back(letter.redriven_id);
+  return ids;
+}
+
 // The first position from `position` on that the transfer takes.
 Position Transfers::next_in(const Backlog& from, Position position) const {
   if (!by_id()) return from.next(position);
@@ -60,7 +72,10 @@ bool Transfers::end_without_any() {
   Task& task = *task_;
   if (!by_id()) return end({});
   task.done.remaining = 0;
-  if (!task.chosen) task.done.not_found = task.request.ids;
+  if (!task.chosen) {
+    task.done.not_found.clear();
+    for (const MessageId id : task.request.ids) note_missing(id);
+  }
   if (task.done.count + task.done.refused > 0) return end({});
   return end({Code::message_not_found, is(TransferRequest::Kind::move)
                                            ? "the Channel has no unfinished message with this id on this Broker"

@@ -1,6 +1,7 @@
 // The dead messages whose move is refused are still in their Channel. A redrive revives them there, and a purge may finish them
 // there. Neither makes a copy. They come before the letters, whose removal would make room for their move.
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "core/queue/jobs/transfers.h"
@@ -63,16 +64,24 @@ bool Transfers::take_refused_slice(ChannelLane& lane, Now now) {
 bool Transfers::take_chosen_refused(ChannelLane& lane, Now now) {
   Task& task = *task_;
   RefusedPass& pass = task.refused;
-  if (!pass.lookup) pass.lookup.emplace(task.request.ids);
+  if (!pass.lookup) {
+    std::vector<MessageId> all;
+    for (const MessageId id : task.request.ids) std::ranges::copy(with_copies(id), std::back_inserter(all));
+    pass.lookup.emplace(std::move(all));
+  }
   if (!pass.lookup->advance(shared_, lane.topic())) return false;
-  for (const MessageMeta& message : pass.lookup->found()) {
-    if (message.position <= lane.letters.copying_through || lane.channel().is_finished(message.position) ||
-        lane.channel().standing(message.position).dead == DeadLetterCause::none)
-      continue;
-    take_in_place(lane, message, now);
-    std::erase(task.request.ids, message.id);
-    ++pass.unsynced;
-    ++task.done.refused;
+  for (const MessageId asked : task.request.ids) {
+    for (const MessageId id : with_copies(asked)) {
+      const MessageMeta* message = pass.lookup->find(id);
+      if (message == nullptr || message->position <= lane.letters.copying_through ||
+          lane.channel().is_finished(message->position) ||
+          lane.channel().standing(message->position).dead == DeadLetterCause::none)
+        continue;
+      take_in_place(lane, *message, now);
+      pass.served.push_back(asked);
+      ++pass.unsynced;
+      ++task.done.refused;
+    }
   }
   return pass.over = true;
 }

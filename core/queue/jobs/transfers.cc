@@ -30,6 +30,12 @@ void Transfers::advance(Now now) {
   }
 }
 
+bool Transfers::holds(const LetterOrigins::Origin& letter) const {
+  if (!task_ || task_->step == Step::selecting || is(TransferRequest::Kind::move)) return false;
+  if (is(TransferRequest::Kind::purge)) return letter.target == LetterOrigins::key_of(task_->done.dead_letter_topic);
+  return std::ranges::binary_search(reader_.messages(), letter.letter_id, {}, &MessageMeta::id);
+}
+
 void Transfers::on_answer(const Outcome& outcome, bool) {
   RQ_CHECK(task_ && task_->awaited > 0);
   --task_->awaited;
@@ -43,7 +49,6 @@ void Transfers::begin(Queued queued) {
   task.done.dead_letter_topic = dead_letter_target(task.request.topic, task.request.channel, shared_.options.dead_letters.suffix);
   task.done.tail = task.request.tail.value_or(shared_.meta->newest_id());
   task.refused.over = !is(TransferRequest::Kind::redrive) && !task.request.with_refused;
-  task.by_id = !task.request.ids.empty();
   RQ_CHECK(!is(TransferRequest::Kind::move) || task.request.ids.size() == 1);
   if (!by_id()) task.search.emplace(task.done.tail);
 }
@@ -56,7 +61,7 @@ bool Transfers::step(Now now) {
     case Step::selecting:
       if (shared_.state == EngineState::stopping) return end({Code::exiting, "exiting"});
       if (!task.refused.over) return take_refused(now);
-      return by_id() && task.request.ids.empty() ? end({}) : select(now);
+      return select(now);
     case Step::reading:
       return reader_.advance() && copy(now);
     case Step::copying:

@@ -47,6 +47,8 @@ class Transfers final : public Job, private Requester {
   bool idle() const override { return !task_ && queue_.empty(); }
   void fail_all(const Outcome& outcome) override;
   bool moves(MessageId id) const { return task_ && is(TransferRequest::Kind::move) && task_->request.ids.front() == id; }
+  // A redrive is copying this letter, or its removal is not durable yet.
+  bool holds(const LetterOrigins::Origin& letter) const;
 
  private:
   static constexpr const char* kChoiceUnsaved =
@@ -62,7 +64,8 @@ class Transfers final : public Job, private Requester {
   struct RefusedPass {
     std::uint64_t lane = 0;  // its serial, once the pass has begun
     Position from = 0, end = 0;
-    std::optional<IdLookup> lookup;  // of the request's ids
+    std::optional<IdLookup> lookup;  // of the request's ids and their redriven copies
+    std::vector<MessageId> served;   // the request's ids that have named a refused message
     std::uint64_t unsynced = 0;
     std::uint64_t left = 0;  // at most, when the limit has ended it
     bool over = false;
@@ -71,11 +74,10 @@ class Transfers final : public Job, private Requester {
     TransferRequest request;
     TransferDone done;
     Step step = Step::selecting;
-    bool by_id = false;              // The pass over the refused messages takes their ids out of the request.
     TopicId source = TopicId::none;  // once it was found
     std::optional<IdSearch> search;
     Position position = 1, last = 0;                 // what is left to select
-    std::vector<MessageId> source_ids;               // what the request's ids are called in the source
+    std::vector<std::vector<MessageId>> source_ids;  // what each of the request's ids names in the source
     std::optional<IdLookup> lookup;                  // of those
     std::optional<std::vector<MessageMeta>> chosen;  // the messages that it has found in the backlog
     bool saves_chosen = false;                       // The running removal is durable with the source's runs.
@@ -93,7 +95,7 @@ class Transfers final : public Job, private Requester {
     WaiterId waiter;
   };
   bool is(TransferRequest::Kind kind) const { return task_->request.kind == kind; }
-  bool by_id() const { return task_->by_id; }
+  bool by_id() const { return !task_->request.ids.empty(); }
 
   void on_answer(const Outcome& outcome, bool changed) override;
   void on_appended(Topic& topic, storage::Range positions, MessageId first_id) override;
@@ -116,6 +118,8 @@ class Transfers final : public Job, private Requester {
   bool choose(const Backlog& from, Now now);
   Position next_in(const Backlog& from, Position position) const;
   bool end_without_any();
+  std::vector<MessageId> with_copies(MessageId id) const;
+  void note_missing(MessageId id);
 
   // transfer_refused.cc
   ChannelLane* refusing_lane(Now now);

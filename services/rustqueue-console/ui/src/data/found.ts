@@ -8,6 +8,8 @@ export interface Fate {
   cause?: string;
   letter_id?: string;
   redriven_id?: string;
+  redriven_state?: string;
+  letter_ids?: string[];
 }
 
 export interface Found {

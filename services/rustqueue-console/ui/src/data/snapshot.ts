@@ -49,6 +49,8 @@ export interface Channel extends Counts, Managed {
   requeued_per_second: number | null;
   timed_out_per_second: number | null;
   depth_change_per_second: number | null;
+  /** Absent while it is 0 or unknown. */
+  deferred_change_per_second?: number;
   empty_in_seconds: number | null;
   /** It exists only once the Channel has had a dead letter. */
   dead_letter_topic: string;

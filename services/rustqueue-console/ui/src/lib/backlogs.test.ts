@@ -12,9 +12,10 @@ test("dead letters are not waiting, also on a silent Broker", () => {
   expect(waitingInSample({ waiting: 198, missing_waiting: 10, waiting_letters: 41 })).toBe(167);
 });
 
-test("backlogs are ordered by their unfinished messages, and dead letters are none", () => {
+test("backlogs are ordered by their due messages, and dead letters and delayed messages are none", () => {
   const unread = topic("unread", [], { waiting: 1 });
-  expect(backlogs([letters, unread, orders]).map(({ of }) => of.name)).toEqual(["billing", "audit", "unread"]);
+  const reminders = topic("reminders", [channel("send", { deferred: 900 })], { deferred: 900 });
+  expect(backlogs([letters, unread, reminders, orders]).map(({ of }) => of.name)).toEqual(["audit", "billing", "unread"]);
   expect(worst(orders)?.name).toBe("billing");
 });
 

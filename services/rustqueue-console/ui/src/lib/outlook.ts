@@ -3,11 +3,14 @@ import type { Channel } from "../data/snapshot";
 
 export type Outlook = { kind: "unknown" | "empty" | "still" } | { kind: "growing"; perSecond: number } | { kind: "emptying" | "emptyingExceptDeferred"; seconds: number };
 
-export function outlook(channel: Pick<Channel, "depth" | "deferred" | "depth_change_per_second" | "empty_in_seconds">): Outlook {
+export function outlook(channel: Pick<Channel, "depth" | "deferred" | "depth_change_per_second" | "deferred_change_per_second" | "empty_in_seconds">): Outlook {
   if (channel.depth === 0) return { kind: "empty" };
   const change = channel.depth_change_per_second;
   if (change === null) return { kind: "unknown" };
-  if (change > 0) return { kind: "growing", perSecond: change };
+  // New delayed messages add to the depth, and are no backlog.
+  const growth = change - Math.max(0, channel.deferred_change_per_second ?? 0);
+  if (growth > 0 && channel.depth > channel.deferred) return { kind: "growing", perSecond: growth };
+  if (change > 0) return { kind: "unknown" };
   if (channel.empty_in_seconds === null) return { kind: "still" };
   // The pace of the consumers says nothing about messages that are not due.
   const due = Math.max(0, channel.depth - channel.deferred);

@@ -26,6 +26,11 @@ test("a backlog grows, stands still, or is empty some time", () => {
   expect([of(0, 5), of(9, null), of(9, 3), of(9, 0), of(9, -3, 3)]).toEqual(["empty", "unknown", "growing", "still", "emptying"]);
 });
 
+test("new delayed messages are no growing backlog", () => {
+  const of = (depth: number, change: number) => outlook({ depth, deferred: 900, depth_change_per_second: change, deferred_change_per_second: 5, empty_in_seconds: null });
+  expect([of(900, 5), of(902, 5), of(950, 8)]).toEqual([{ kind: "unknown" }, { kind: "unknown" }, { kind: "growing", perSecond: 3 }]);
+});
+
 test("the forecast promises no time for deferred messages", () => {
   const of = (deferred: number) => outlook({ depth: 10, deferred, depth_change_per_second: -1, empty_in_seconds: 10 });
   expect([of(0), of(4), of(10)]).toEqual([{ kind: "emptying", seconds: 10 }, { kind: "emptyingExceptDeferred", seconds: 6 }, { kind: "unknown" }]);

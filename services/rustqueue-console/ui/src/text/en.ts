@@ -82,7 +82,7 @@ export const en = {
   brokersReady: "Brokers ready",
   connections: "{count} {count?connection|connections}",
   deepest: "Deepest backlogs",
-  noBacklog: "No Channel has unfinished messages.",
+  noBacklog: "No Channel has messages that are due.",
   anomalies: "Anomalies",
   noAnomaly: "No anomalies.",
   backlog: "Waiting messages",

@@ -22,7 +22,7 @@ export const search = {
   searchState_dead_letter: "Dead letter",
   searchState_redriven: "Dead letter, redriven",
   searchState_letter_removed: "Dead letter, consumed or purged",
-  searchState_finished_or_letter: "Finished, or a dead letter whose first ID is unknown",
+  searchState_finished_or_letter: "Finished, or a dead letter whose original ID is unknown",
   searchCause_attempts: "out of deliveries",
   searchCause_age: "too old",
   searchCause_rejected: "rejected by its worker",

@@ -83,7 +83,7 @@ export const zh: Record<keyof typeof en, string> = {
   brokersReady: "就绪的 Broker",
   connections: "{count} 个连接",
   deepest: "最大的积压",
-  noBacklog: "所有 Channel 都没有未完成的消息。",
+  noBacklog: "所有 Channel 都没有到期未完成的消息。",
   anomalies: "异常",
   noAnomaly: "没有异常。",
   backlog: "等待的消息",

@@ -1,0 +1,126 @@
+#include "core/queue/jobs/tracer.h"
+
+#include <algorithm>
+
+#include "core/base/probe.h"
+#include "core/queue/jobs/peeks.h"
+
+namespace rq::queue {
+namespace {
+
+// Adds a stored message to the trace if it is unfinished, and returns its own state.
+JobState note_message(const Tracer::Place& place, const MessageMeta& message, Trace& trace, Now now) {
+  const Backlog& backlog = place.backlog;
+  const Position position = message.position;
+  const Channel* channel = backlog.lane() != nullptr ? &backlog.lane()->channel() : nullptr;
+  const RedrivenCopies& redriven = backlog.topic().redriven;
+  const bool of_another = redriven.positions().contains(position) && redriven.of_others(place.channel).contains(position);
+  const bool finished = channel != nullptr ? channel->is_finished(position) : position <= backlog.floor() || of_another;
+  if (finished) {
+    const Position start = channel != nullptr ? channel->barrier() : backlog.provisional() ? backlog.floor() : 0;
+    return of_another || position <= start ? JobState::skipped : JobState::finished;
+  }
+  const PeekedMessage row = describe_message(backlog, message, now);
+  if (!trace.running || row.state == MessageState::in_flight) trace.running = row;
+  trace.unfinished.push_back(message);
+  return job_state(row.state);
+}
+
+std::vector<MessageId> copies_of(const std::vector<LetterOrigins::Origin>& letters) {
+  std::vector<MessageId> copies;
+  for (const LetterOrigins::Origin& letter : letters)
+    if (letter.redriven_id != 0) copies.push_back(letter.redriven_id);
+  std::ranges::sort(copies);
+  return copies;
+}
+
+}  // namespace
+
+std::string_view name_of(JobState state) {
+  constexpr std::string_view kNames[] = {"dead_letter",    "in_flight", "waiting", "deferred", "finished_or_letter",
+                                         "letter_removed", "finished",  "skipped", "unknown"};
+  return kNames[static_cast<std::size_t>(state)];
+}
+
+JobState job_state(MessageState state) {
+  if (state == MessageState::in_flight) return JobState::in_flight;
+  return state == MessageState::waiting ? JobState::waiting : JobState::deferred;
+}
+
+const LetterOrigins::Origin* Trace::shown_letter() const {
+  if (known.empty()) return nullptr;
+  return letters.empty() ? &known.back() : &*std::ranges::find(known, letters.back(), &LetterOrigins::Origin::letter_id);
+}
+
+Tracer::Place Tracer::place_of(const Shared& shared, const TopicTable& topics, const Backlog& backlog,
+                               const std::string& channel) {
+  if (channel.empty()) return {backlog, channel};
+  const std::string target = dead_letter_target(backlog.topic().name(), channel, shared.options.dead_letters.suffix);
+  return {backlog, channel, topics.live(target), LetterOrigins::key_of(target)};
+}
+
+std::optional<Trace> Tracer::trace(const Place& place, const Subject& subject, Now now) {
+  Trace trace{.known = origins_.letters_of(subject.id, place.key)};
+  if (subject.stored != nullptr) trace.state = note_message(place, *subject.stored, trace, now);
+  for (const MessageId id : copies_of(trace.known)) {
+    const MessageMeta* copy = at_or_before(place.backlog.topic(), id);
+    if (copy == nullptr) return std::nullopt;
+    if (copy->id == id) note_message(place, *copy, trace, now);
+    trace.copy = id;
+  }
+  for (auto letter = trace.known.begin(); letter != trace.known.end() && place.letters != nullptr; ++letter) {
+    const std::optional<JobState> state = state_of_letter(*place.letters, letter->letter_id);
+    if (!state) return std::nullopt;
+    if (state == JobState::dead_letter) trace.letters.push_back(letter->letter_id);
+  }
+  const MessageId newest = trace.known.empty() ? subject.id : std::max(trace.copy, trace.known.back().letter_id);
+  if (trace.running && trace.running->id != subject.id) trace.copy = trace.running->id;
+  RQ_SOMETIMES(trace.letters.size() > 1, "trace: a job has several dead letters");
+  RQ_SOMETIMES(trace.running && copies_of(trace.known).size() > 1, "trace: an unfinished job was redriven twice");
+
+  if (!trace.letters.empty()) {
+    trace.state = JobState::dead_letter;
+  } else if (trace.running) {
+    trace.state = job_state(trace.running->state);
+  } else if (!trace.known.empty()) {
+    trace.state = newest == trace.copy ? JobState::finished : JobState::letter_removed;
+  }
+  const bool seems_over = trace.letters.empty() && !trace.running && trace.state != JobState::skipped;
+  if (!seems_over || place.letters == nullptr || (trace.known.empty() && !subject.may_have_been_stored)) return trace;
+  const std::optional<bool> in_doubt = has_unknown_letters_after(place, newest);
+  if (!in_doubt) return std::nullopt;
+  if (*in_doubt) trace.state = JobState::finished_or_letter;
+  return trace;
+}
+
+const MessageMeta* Tracer::at_or_before(Topic& topic, MessageId id) {
+  Search& search = searches_.try_emplace({topic.id(), id}, Search{IdSearch(id)}).first->second;
+  if (search.result) return &*search.result;
+  const std::optional<Position> position = search.steps.advance(*topic.log());
+  MessageMeta message;
+  const Lookup lookup = !position ? Lookup::loading : *position == 0 ? Lookup::absent : topic.log()->find(*position, message);
+  return lookup == Lookup::loading ? nullptr : &search.result.emplace(lookup == Lookup::found ? message : MessageMeta{});
+}
+
+std::optional<JobState> Tracer::state_of_letter(Topic& letters, MessageId id) {
+  const MessageMeta* letter = at_or_before(letters, id);
+  if (letter == nullptr) return std::nullopt;
+  if (letter->position == 0 || letter->id != id) return JobState::unknown;
+  const bool remains = letters.retention.next_backlog_run(letter->position).first == letter->position;
+  return remains ? JobState::dead_letter : JobState::letter_removed;
+}
+
+// It compares two counts from the first stored letter on, because the origins outlive the letters that have been collected.
+std::optional<bool> Tracer::has_unknown_letters_after(const Place& place, MessageId id) {
+  const MessageMeta* before = at_or_before(*place.letters, id);
+  if (before == nullptr) return std::nullopt;
+  storage::MessageLog& log = *place.letters->log();
+  const std::uint64_t stored = log.stored_after(before->position), not_durable = log.stored_after(log.durable_position());
+  if (stored <= not_durable) return false;
+  if (before->position != 0) return stored > origins_.count_from(id + 1, place.key) + not_durable;
+  MessageMeta first;
+  if (log.find(log.next_present(1), first) == Lookup::loading) return std::nullopt;
+  return stored > origins_.count_from(first.id, place.key) + not_durable;
+}
+
+}  // namespace rq::queue
