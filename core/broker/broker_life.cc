@@ -139,7 +139,10 @@ std::vector<std::pair<const char*, const io::Listener*>> Broker::Impl::listeners
 bool Broker::Impl::step(Now at) {
   const Phase before = phase;
   if (phase == Phase::ended || phase == Phase::idle) return false;
-  gates.disk_pressure = guard.pressure();
+  const bool overdue = engine.write_overdue();
+  guard.set_write_overdue(overdue, at);
+  gates.disk_pressure = guard.pressure() || overdue;
+  gates.disk_starved = guard.starved();
   gates.disk_key = guard.key();
   gates.charges_max = guard.charges_max();
   check_fault(at);

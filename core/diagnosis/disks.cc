@@ -127,11 +127,22 @@ Text users_of(const Space& space, const wire::Health& health) {
              bytes_text(used_of(volume) - space.bytes));
 }
 
+// If the writes are larger than what is free, the volume simply lacks bytes.
+bool lacks_inodes_or_quota(const wire::Volume& volume) {
+  return volume.starved && volume.awaited_bytes <= volume.available_bytes / 2;
+}
+
 }  // namespace
 
 std::optional<Finding> Diagnoser::judge_disk(const BrokerReport& broker) const {
   if (broker.health == nullptr) return std::nullopt;
   const wire::Health& health = *broker.health;
+  if (lacks_inodes_or_quota(health.volume))
+    return about(broker, kCritical, "disk_pressure",
+                 say("it refuses publishes because a write finds no space, although {} of {} are free; check the volume's inodes "
+                     "(`df -i`) and quotas",
+                     "有写入得不到空间，因此它拒绝发布，尽管仍剩余 {}（共 {}）；请检查存储卷的 inode（`df -i`）和配额",
+                     bytes_text(health.volume.available_bytes), bytes_text(health.volume.total_bytes)));
   const Space space = space_on(broker.name, topics_);
   if (!health.disk_pressure && !nearly_full(health.volume, space)) return std::nullopt;
   const Text state = health.disk_pressure ? say("it refuses publishes for lack of disk space", "它因磁盘空间不足而拒绝发布")

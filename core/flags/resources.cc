@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <bit>
 
+#include "core/config/memory_fit.h"
+
 namespace rq::flags {
 
 broker::ConfigFile fitted_keys(const broker::Config& config, const Resources& resources) {
@@ -18,15 +20,15 @@ broker::ConfigFile fitted_keys(const broker::Config& config, const Resources& re
   const broker::Config::Storage& storage = config.storage;
   const broker::Config::Limits& limits = config.limits;
 
-  // The shares add up to more than the whole, because budgets charge more than the memory in use, and are rarely full together.
   const std::uint64_t memory = std::max(resources.memory_bytes.value_or(UINT64_MAX), kMemoryBytesMin);
-  lower("storage.entry_cache_bytes", storage.entry_cache_bytes, memory / 16);
-  lower("storage.message_index_cache_bytes", storage.message_index_cache_bytes, memory / 16);
-  lower("limits.node_publish_inflight_bytes", limits.node_publish_inflight_bytes, memory / 2);
-  lower("limits.connection_publish_inflight_bytes", limits.connection_publish_inflight_bytes, memory / 8);
-  lower("limits.node_delivery_inflight_bytes", limits.node_delivery_inflight_bytes, memory / 4);
-  lower("limits.connection_delivery_inflight_bytes", limits.connection_delivery_inflight_bytes, memory / 32);
-  lower("limits.node_delivery_inflight_messages", limits.node_delivery_inflight_messages, memory / 1'024);
+  const broker::MemoryShares shares(memory);
+  lower("storage.entry_cache_bytes", storage.entry_cache_bytes, shares.cache_bytes);
+  lower("storage.message_index_cache_bytes", storage.message_index_cache_bytes, shares.cache_bytes);
+  lower("limits.node_publish_inflight_bytes", limits.node_publish_inflight_bytes, shares.node_publish_bytes);
+  lower("limits.connection_publish_inflight_bytes", limits.connection_publish_inflight_bytes, shares.connection_publish_bytes);
+  lower("limits.node_delivery_inflight_bytes", limits.node_delivery_inflight_bytes, shares.node_delivery_bytes);
+  lower("limits.connection_delivery_inflight_bytes", limits.connection_delivery_inflight_bytes, shares.connection_delivery_bytes);
+  lower("limits.node_delivery_inflight_messages", limits.node_delivery_inflight_messages, shares.delivery_messages);
   lower("limits.node_ephemeral_bytes", limits.node_ephemeral_bytes, memory / 4);
   lower("limits.node_gap_bytes", limits.node_gap_bytes, memory / 4);
 

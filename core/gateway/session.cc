@@ -41,7 +41,7 @@ void Session::serve(Instant now) {
   do {
     if (router_.halted() && client_.taking()) stop();
     take_commands(now);
-    if (now >= command_deadline()) stop(opened_ ? "E_INVALID command read timed out" : "");
+    if (now >= command_deadline()) time_out();
     router_.forward(now);
   } while (deliver(now));
   if (!client_.taking() && router_.size() == 0 && !client_.ending()) {
@@ -57,6 +57,9 @@ Instant Session::command_deadline() const {
   if (!client_.taking() || router_.size() >= kPipelineMax) return Instant::never();
   return waiting_since_ + (opened_ ? context_.limits.command_ns : proxy::ClientConnection::kHandshakeNs);
 }
+
+// An idle client gets no frame, because it would take an error for the response to a publish.
+void Session::time_out() { stop(opened_ && client_.parser.inside_command() ? "E_INVALID command read timed out" : ""); }
 
 Instant Session::next_deadline() const {
   if (client_.socket.closed()) return Instant::never();

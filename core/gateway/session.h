@@ -54,6 +54,7 @@ class Session {
   void serve(Instant now);
   bool wants_input() const { return router_.size() < kPipelineMax && !client_.congested(); }
   Instant command_deadline() const;
+  void time_out();
   bool deliver(Instant now);
   void deliver(proxy::Outcome outcome);
   void stop(std::string last_words = {});

@@ -29,7 +29,7 @@ void Session::follow(Instant now) {
   if (phase_ == Phase::securing && client_.socket.input_ended()) return fail_tls(now);
   if (client_.socket.broken()) return cut();
   router_.receive(now);
-  if (phase_ == Phase::commands && client_.taking() && router_.greeting() && router_.greeting()->error) turn_away(now);
+  if (phase_ == Phase::commands && client_.taking() && router_.greeting() && router_.greeting()->error) turn_away_late(now);
   if (unread_since_ && command_since_) *command_since_ = *command_since_ + (now - *unread_since_);
   do {
     if (router_.halted()) client_.stop_taking();

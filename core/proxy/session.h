@@ -11,6 +11,8 @@
 //  I2 No OK follows an E_AMBIGUOUS. Nothing follows any error to a client that fails all its outstanding publishes at an error,
 //     because it would match the response to a later publish.
 //  I3 Memory is bounded by the retry budget, kBacklogBytesMax and one receive chunk.
+//  I4 An error frame is the only response to one command. Without such a command the connection just closes, because go-nsq
+//     panics at an error that it did not ask for.
 #pragma once
 
 #include <memory>
@@ -83,6 +85,7 @@ class Session {
   bool authenticate(Instant now);
   void resume(std::string_view response, Instant now);
   void turn_away(Instant now);
+  void turn_away_late(Instant now);
   void fail_tls(Instant now);
 
   TcpContext& context_;

@@ -67,6 +67,14 @@ void Session::turn_away(Instant now) {
   stop(std::string(kNoBroker));
 }
 
+// A Broker has refused an IDENTIFY that the proxy had answered. The Router gives that error to each publish in its queue, so only
+// a command that is still arriving lacks a response.
+void Session::turn_away_late(Instant now) {
+  const bool inside_command = !client_.parser.awaited().empty();
+  turn_away(now);
+  if (!inside_command) last_words_.clear();
+}
+
 void Session::fail_tls(Instant now) {
   ++context_.counters.failed_handshakes;
   const std::string peer = context_.host.net.info(client_.socket.stream()).address;

@@ -142,6 +142,7 @@ void Engine::set_volume_room(VolumeRoom room) { impl_->shared.copies.on_reading(
 std::uint64_t Engine::reserve_held() const { return impl_->shared.reserve.held(); }
 std::uint64_t Engine::reserve_missing() const { return impl_->shared.reserve.missing(); }
 std::uint64_t Engine::reserve_awaited() const { return impl_->shared.reserve.awaited(); }
+bool Engine::write_overdue() const { return impl_->shared.reserve.write_overdue(); }
 
 std::uint64_t Engine::redriven_tail_bytes() const {
   std::uint64_t bytes = 0;

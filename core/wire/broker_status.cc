@@ -83,7 +83,10 @@ Readiness read_readiness(std::string_view json) {
     return {"it is waiting for the Console to send the management fences: start the Console, or turn management off", true,
             false};
   if (reason == "disk_pressure")
-    return {"disk pressure: its volume is above spec.diskHighWatermarkPercent, or has less than spec.minFreeBytes free", true};
+    return {
+        "disk pressure: its volume is above spec.diskHighWatermarkPercent, or has less than spec.minFreeBytes free, or "
+        "has run out of inodes or quota",
+        true};
   if (reason == "recovering") return {fmt::format("it has recovered {} of {} Topics", recovered, recoverable)};
   if (reason == "storage_stalled") return {"its disk does not answer"};
   if (reason == "draining") return {"it is drained"};
@@ -112,6 +115,7 @@ std::optional<Health> read_health(ConstBuf json) {
   disk.add("low_watermark_percent", out.volume.low_watermark_percent, JsonObject::Need::optional);
   disk.add("min_free_bytes", out.volume.min_free_bytes, JsonObject::Need::optional);
   disk.add("awaited_bytes", out.volume.awaited_bytes, JsonObject::Need::optional);
+  disk.add("starved", out.volume.starved, JsonObject::Need::optional);
   disk.add("volume_id", out.volume.id, JsonObject::Need::optional);
   limits.add("bootstrap_retention_seconds", out.bootstrap_retention_seconds, JsonObject::Need::optional);
   runtime.add("finished_messages", out.finished_messages);

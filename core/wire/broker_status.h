@@ -95,6 +95,7 @@ struct Volume {
   std::uint64_t high_watermark_percent = 100, low_watermark_percent = 100, min_free_bytes = 0;
   std::string id{};                 // Brokers on one file system report the same one. It is empty if it is unknown.
   std::uint64_t awaited_bytes = 0;  // Writes wait for so much space, because the reserve is used up.
+  bool starved = false;             // A write has waited for seconds, although the free bytes are within the limits.
 };
 
 // The faults of a Broker that make no call fail.

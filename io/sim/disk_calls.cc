@@ -21,7 +21,7 @@ io::Error DiskPort::io_error(const char* op) {
 
 io::Error DiskPort::name_error(const char* op, bool takes_space) {
   if (fault(disk_.streams.names, disk_.faults.write_io_error)) return io_error(op);
-  if (!takes_space || !fault(disk_.streams.names, disk_.faults.no_space)) return {};
+  if (!takes_space || !(disk_.lacks_inodes || fault(disk_.streams.names, disk_.faults.no_space))) return {};
   ++kernel_.counts.no_space;
   return {io::Errc::no_space, ENOSPC, op};
 }
@@ -139,7 +139,7 @@ DiskPort::Outcome DiskPort::do_open(Call& call) {
   const bool creates = exclusive || (call.mode != io::OpenMode::read && call.mode != io::OpenMode::rewrite);
   if (place.node == nullptr) {
     if (!creates || place.dir == nullptr) return {not_found(name)};
-    if (fault(disk_.streams.space, disk_.faults.no_space)) {
+    if (disk_.lacks_inodes || fault(disk_.streams.space, disk_.faults.no_space)) {
       ++kernel_.counts.no_space;
       return {{io::Errc::no_space, ENOSPC, name}};
     }

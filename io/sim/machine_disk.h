@@ -51,6 +51,8 @@ class MachineDisk final : public SimDisk {
   // Called just before a call takes effect. If it returns an error, the call fails with that and has no effect.
   std::function<io::Error(const TracedCall&)> tracer;
 
+  bool lacks_inodes = false;  // No file or directory can be created, whatever is free. A neighbour takes each freed inode.
+
   // What the device does in a second; 0 is no limit. All calls share one queue, and their latency comes on top of it.
   std::int64_t requests_per_second = 0, bytes_per_second = 0;
 

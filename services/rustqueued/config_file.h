@@ -1,7 +1,9 @@
 // From the TOML file and the environment to a Config. Every error says where it comes from: the file, or the variable.
 #pragma once
 
+#include <optional>
 #include <string>
+#include <string_view>
 #include <tl/expected.hpp>
 #include <vector>
 
@@ -15,6 +17,8 @@ struct Loaded {
   std::vector<broker::Override> overrides;
   std::vector<std::string> warnings{};  // about the options of nsqd
   std::vector<std::string> spelling_doubts{};
+  std::optional<std::uint64_t> memory_limit{};
+  std::vector<std::string_view> lowered_keys{};  // to fit that limit
 
   std::vector<std::string> doubts() const;  // about the values and their spelling
 };

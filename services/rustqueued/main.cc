@@ -10,10 +10,12 @@
 #include "core/broker/http/native_json.h"
 #include "core/config/config.h"
 #include "core/config/config_sizes.h"
+#include "core/config/memory_fit.h"
 #include "core/config/throwaway.h"
 #include "core/flags/table.h"
 #include "io/real/process.h"
 #include "services/program/run.h"
+#include "services/rustqueued/allowance.h"
 #include "services/rustqueued/as_nsqd.h"
 #include "services/rustqueued/command_line.h"
 #include "services/rustqueued/config_file.h"
@@ -91,6 +93,8 @@ int run(int argc, char** argv) {
     fmt::print(stderr,
                "Warning: no configuration file was read, only the defaults and the environment; name one with --config\n");
   if (line.check_config) return approve(*loaded, line.strict);
+  loaded->memory_limit = service::memory_limit();
+  if (loaded->memory_limit) loaded->lowered_keys = broker::fit_to_memory(loaded->config, *loaded->memory_limit);
   if (line.dev) return serve_throwaway(*loaded);
   if (const auto wrong = service::wrong_directory(loaded->config.storage.data_path, environment)) return fail(*wrong);
   if (!line.import_path.empty()) return service::import_nsqd(loaded->config, line.import_path);

@@ -105,6 +105,14 @@ void log_notes(real::StdoutLog& log, const Loaded& loaded) {
     log.log(io::Level::warn, "configuration_doubtful", "reason=" + rq::json_quoted(doubt));
 }
 
+void log_lowered_keys(real::StdoutLog& log, const Loaded& loaded) {
+  if (loaded.lowered_keys.empty()) return;
+  std::string fields = fmt::format("memory_limit_bytes={}", loaded.memory_limit.value());
+  for (const std::string_view key : loaded.lowered_keys)
+    fields += fmt::format(" {}={}", key, broker::config_value_text(loaded.config, key));
+  log.log(io::Level::warn, "budgets_lowered", fields);
+}
+
 void log_volume(real::StdoutLog& log, const broker::Config::Storage& storage) {
   const real::FileSystem volume = real::file_system_at(storage.data_path);
   const std::string refusal = real::syncfs_refusal(strategy_of(storage.barrier), real::kernel_release(), volume);
@@ -142,6 +150,7 @@ io::End serve(const Loaded& loaded, real::LogOptions log, const RunOptions& run_
   real::Runtime& ports = real_ports(std::move(options));
   log_start(ports.log(), config, process);
   log_notes(ports.log(), loaded);
+  log_lowered_keys(ports.log(), loaded);
   log_volume(ports.log(), config.storage);
   if (owner_lost) ports.log().log(io::Level::warn, "data_owner_not_kept", "reason=" + rq::json_quoted(*owner_lost));
 

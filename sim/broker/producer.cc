@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "sim/kit/unasked.h"
+
 namespace rq::sim {
 
 Producer::Producer(Stage& stage, io::Host& host, std::string address, std::uint32_t number)
@@ -81,12 +83,9 @@ void Producer::publish(Now now) {
 
 void Producer::on_frame(Frame& frame, Now now) {
   if (frame.payload == "_heartbeat_") return;
-  // The first command, or the rest of one, came too late: the connection closes, and what is outstanding stays open.
+  if (outstanding_.empty()) return stage_.fail(unasked_failure(frame));
+  // The rest of a command came too late: the connection closes, and what is outstanding stays open.
   if (frame.is_error("E_INVALID") && frame.payload.ends_with("timed out")) return;
-  if (outstanding_.empty()) {
-    stage_.complain("a producer got an answer that it did not wait for: " + frame.payload);
-    return;
-  }
   const ledger::PublishRef publish = outstanding_.front();
   outstanding_.pop_front();
   if (publish == ~ledger::PublishRef{0}) {

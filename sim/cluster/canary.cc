@@ -37,7 +37,8 @@ void Canary::begin(Instant now) {
   Attempt& attempt = attempts_.emplace_back(host_);
   attempt.give_up_at = now + kAttemptNs;
   attempt.link.open(role_.address(), attempt.give_up_at);
-  if (role_.kind == Kind::lookup) return attempt.link.send(http_request("GET", fmt::format("/lookup?topic={}", kTopic), "", {}));
+  if (role_.kind == Kind::lookup)
+    return attempt.link.send(http_request("GET", fmt::format("/lookup?topic={}", role_.topic), "", {}));
   attempt.link.send("  V2" + role_.credentials->identify());
   attempt.login = Login(*role_.credentials);
 }
@@ -56,7 +57,7 @@ void Canary::follow_nsq(Attempt& attempt, Instant now) {
   if (consumes && attempt.login.is_outdated(*role_.credentials)) link.close();
   if (link.ended() || !attempt.login.run(link, now)) return;
   if (!std::exchange(attempt.sent, true))
-    link.send(consumes ? fmt::format("SUB {} {}\nRDY 100\n", kTopic, kChannel) : pub_command(kTopic, "alive"));
+    link.send(consumes ? fmt::format("SUB {} {}\nRDY 100\n", role_.topic, kChannel) : pub_command(role_.topic, "alive"));
   bool broken = false;
   while (const auto frame = take_frame(link.inbox, now, broken)) {
     if (consumes || attempt.served) attempt.give_up_at = now + kSilenceNs;

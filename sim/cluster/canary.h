@@ -27,6 +27,7 @@ class Canary final : public io::Shard {
     const Credentials* credentials = nullptr;
     std::function<std::string()> broker{};  // its broadcast address
     std::int64_t pause_ns = 5 * kSecond;    // between two attempts
+    const char* topic = kTopic;
   };
 
   Canary(io::Host& host, Role role) : host_(host), role_(std::move(role)) {}

@@ -59,6 +59,12 @@ void DiagnosisTrial::watch_proxy(const Server& proxy, const std::vector<const Cr
     watch(proxy.name, true, {Canary::Kind::producer, [host = proxy.host] { return host() + ":4150"; }, own});
 }
 
+void DiagnosisTrial::watch_new_topic(const Server& broker, const Credentials& credentials) {
+  const auto address = [host = broker.host] { return host() + ":4150"; };
+  for (const Canary::Kind kind : {Canary::Kind::producer, Canary::Kind::consumer})
+    watch(broker.name, false, {.kind = kind, .address = address, .credentials = &credentials, .topic = "canary-new"});
+}
+
 void DiagnosisTrial::leak(const Server& server, const Credentials& credentials) {
   Process& process = start({Canary::Kind::leaker, [host = server.host] { return host() + ":4150"; }, &credentials, {}, kSecond});
   culprits_.push_back(&process);

@@ -41,6 +41,8 @@ class DiagnosisTrial {
                     std::function<std::string()> discovery);
   void watch_proxy(const Server& proxy, const std::vector<const Credentials*>& credentials);
 
+  void watch_new_topic(const Server& broker, const Credentials& credentials);  // during the fault; it needs new files
+
   // The clients' own faults, which end with the fault that is held.
   void leak(const Server& server, const Credentials& credentials);  // It returns once a connection has been refused.
   void try_in_vain(const Server& server, const Credentials& credentials);

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "sim/kit/nsq_wire.h"
+#include "sim/kit/unasked.h"
 
 namespace rq::sim::cluster {
 
@@ -71,7 +72,7 @@ void GoProducer::read(Instant now) {
           {sent_.front().id, ok ? Failure::none : Failure::error_frame, ok ? "" : frame->payload, sent_.front().at});
       sent_.pop_front();
     } else {
-      RQ_CHECK(frame->type == 1);  // an OK for nothing would be matched to the next publish
+      check_failed(__FILE__, __LINE__, unasked_failure(*frame).c_str());  // go-nsq panics here.
     }
   }
   RQ_CHECK(!broken);

@@ -13,7 +13,7 @@ enum class Held : std::uint8_t {
   broker_dead = 1,
   broker_stands_still = 2,
   disk_hangs = 3,
-  disk_full = 4,
+  disk_full = 4,  // In the cluster simulation, it runs out of inodes in half of the seeds.
   broker_drained = 5,
   deliveries_frozen = 6,
   channel_paused = 7,

@@ -3,6 +3,7 @@
 #include <memory>
 #include <utility>
 
+#include "io/sim/machine_disk.h"
 #include "sim/cluster/diagnosis_trial.h"
 #include "sim/cluster/shell.h"
 
@@ -45,7 +46,7 @@ class HeldTrial final : public DiagnosisTrial {
       case Held::disk_hangs:
         return members_.hang(broker_, kHeldNs);
       case Held::disk_full:
-        broker_.disk.claims_full = true;
+        fill_disk();
         return record(broker_.name);
       case Held::broker_drained:
       case Held::deliveries_frozen:
@@ -81,6 +82,14 @@ class HeldTrial final : public DiagnosisTrial {
     }
   }
 
+  // It runs out of bytes or of inodes.
+  void fill_disk() {
+    broker_.disk.claims_full = draws_.below(2) == 0;
+    if (broker_.disk.claims_full) return;
+    static_cast<MachineDisk&>(broker_.disk).lacks_inodes = true;
+    watch_new_topic(server_of(broker_), stage_.credentials);
+  }
+
   // The Brokers often share one certificate.
   void spoil_certificates() {
     const bool shared = draws_.below(2) == 0;
@@ -96,7 +105,7 @@ class HeldTrial final : public DiagnosisTrial {
 
   void end_fault() override {
     for (const auto& [process, files] : spoiled_) process->tls = files;
-    broker_.disk.claims_full = false;
+    broker_.disk.claims_full = static_cast<MachineDisk&>(broker_.disk).lacks_inodes = false;
     if (fault_ == Held::channel_paused) shell_.run(ctl::Action::unpause, Canary::kTopic, Canary::kChannel);
     members_.heal();
   }

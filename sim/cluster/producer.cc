@@ -6,6 +6,7 @@
 #include "sim/cluster/steady_producer.h"
 #include "sim/kit/http_text.h"
 #include "sim/kit/nsq_wire.h"
+#include "sim/kit/unasked.h"
 
 namespace rq::sim::cluster {
 namespace {
@@ -113,6 +114,8 @@ Publisher::Fate NsqPublisher::judge(bool closed, Now now) {
   while (const auto frame = take_frame(link_->inbox, now.mono, broken)) {
     if (frame->type == 0 && frame->payload == "_heartbeat_") {
       link_->send("NOP\n");
+    } else if (!outstanding() && !identifying_) {
+      stage_.fail(unasked_failure(*frame));
     } else if (frame->type == 0) {
       if (!std::exchange(identifying_, false)) return Fate::stored;
     } else {

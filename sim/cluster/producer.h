@@ -42,6 +42,7 @@ class Publisher : public Workload {
   virtual Fate judge(bool closed, Now now) = 0;
   virtual bool again(Fate fate) const = 0;
   virtual bool keeps_connection() const = 0;
+  bool outstanding() const { return outstanding_; }
 
   std::unique_ptr<Link> link_;
   Login login_;

@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "sim/kit/unasked.h"
+
 namespace rq::sim::cluster {
 namespace {
 constexpr std::int64_t kPyConnectNs = 3 * kSecond;
@@ -67,6 +69,7 @@ void PyProducer::connect(Instant now) {
 void PyProducer::on_frame(const Frame& frame) {
   if (frame.type == 0 && frame.payload == "_heartbeat_") return link_->send("NOP\n");
   const std::uint64_t answered = answered_++;
+  if (answered >= sent_) return stage_.fail(unasked_failure(frame));
   if (frame.type == 1) {
     // Such an error says nothing about the other publishes, so the account keeps them as possibly stored.
     const std::size_t failed = std::exchange(pending_, {}).size();

@@ -97,7 +97,7 @@ void the_reply_with_tls_is_that_of_a_broker(SecuredScene& s) {
   for (int i = 0; i < 6; ++i) compare(draw_wishes(s));
   s.equal(s.dials(), 1, "dials");
 
-  // A reply does not show all limits. Beyond the usual ones a Broker is asked, and within them its refusal comes after TLS.
+  // A reply does not show all limits. Beyond the usual ones a Broker is asked, and within them its refusal ends the connection.
   for (int i = 0; i < 2; ++i) compare(R"({"feature_negotiation":true,"tls_v1":true,"heartbeat_interval":120000})");
   s.equal(s.dials(), 2, "dials");
   compare(R"({"feature_negotiation":true,"tls_v1":true,"heartbeat_interval":120001})");
@@ -105,8 +105,7 @@ void the_reply_with_tls_is_that_of_a_broker(SecuredScene& s) {
   s.answers(late, R"("tls_v1":true)");
   late.start_tls();
   s.answers(late, "OK");
-  if (s.coin()) s.coin() ? late.pub("t", "m") : late.send(SecuredScene::auth_command());
-  s.answers(late, "E_BAD_BODY IDENTIFY output buffer timeout (2001) is invalid");
+  s.closes(late);
 }
 
 void tls_clients_wait_while_no_broker_serves(SecuredScene& s) {

@@ -154,7 +154,9 @@ namespace rq::sim::drills {
   X(BrokerScene, connections_are_accepted_once_there_are_descriptors) \
   X(ProxyScene, a_grant_lasts_exactly_its_time_for_every_client) \
   X(ProxyScene, a_cancel_is_unresolved_for_as_long_as_its_broker_is_away) \
-  X(BrokerScene, discovery_offers_each_replaced_token_for_five_minutes)
+  X(BrokerScene, discovery_offers_each_replaced_token_for_five_minutes) \
+  X(SecuredScene, a_late_refusal_answers_only_commands) \
+  X(BrokerScene, a_lack_of_inodes_refuses_publishes_and_deletes_nothing)
 // clang-format on
 
 #define RQ_DECLARE_DRILL(Stage, name) void name(Stage& s);

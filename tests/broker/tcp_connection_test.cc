@@ -70,8 +70,7 @@ TEST(TcpConnection, WhereAuthIsRequiredTheFirstCommandHasFiveSeconds) {
   ASSERT_TRUE(client.wait_closed());
   EXPECT_GE(h.now() - connected, 4'990 * kMillisecond);
   EXPECT_LE(h.now() - connected, 5'200 * kMillisecond);
-  ASSERT_EQ(client.frames().size(), 1u);
-  EXPECT_EQ(client.frames()[0].payload, "E_INVALID command timed out");
+  EXPECT_EQ(client.raw(), "") << "it has asked nothing";
 }
 
 TEST(TcpConnection, B_16_NoMagicForFiveSecondsIsClosedWithoutAFrame) {

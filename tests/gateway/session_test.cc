@@ -185,6 +185,15 @@ TEST_F(GatewaySession, AStalledBodyTimesOutAndReachesNoBroker) {
   EXPECT_EQ(scripted[0].connections, 0u);
 }
 
+TEST_F(GatewaySession, AnIdleProducerIsClosedWithoutAFrame) {
+  start();
+  sim::Client& client = connect("  V2" + sim::identify_command(R"({"heartbeat_interval":-1})"));
+  EXPECT_EQ(client.answer().type, 0);
+  EXPECT_FALSE(client.wait_closed(119'000));
+  EXPECT_EQ(last_frames(client, 2'000), Texts{});
+  EXPECT_TRUE(client.closed());
+}
+
 // G-11
 TEST_F(GatewaySession, WithoutABrokerAPublishClosesWithoutAFrame) {
   start();

@@ -1,4 +1,4 @@
-"""rustqueue-nsqd in as little memory and space as installations give nsqd."""
+"""The Broker in as little memory and space as installations give nsqd, mostly under the name rustqueue-nsqd."""
 import concurrent.futures, os, pathlib, shutil, subprocess, tempfile
 
 import pytest
@@ -61,6 +61,31 @@ def test_a_million_messages_are_imported_held_and_recovered(workspace, mib):
             consumer.subscribe(topic, "c", 2500)
             assert set(consumer.take(count)) == {body}
     print(f"note: under {mib} MiB the resident peak is {peak // MIB} MiB, and {server.peak_bytes() // MIB} MiB after the kill")
+    server.stop()
+
+
+def test_rustqueued_fits_its_budgets_to_the_limit(workspace):
+    """With the default budgets, the kernel kills it when these workers read the backlog."""
+    server = workspace.broker(wrapper=limited(workspace, 128), base={"storage": {"min_free_bytes": 0}}).wait_healthy()
+    assert f"budgets_lowered memory_limit_bytes={128 * MIB} storage.entry_cache_bytes={8 * MIB} " in server.output()
+    server.create("t", "c")
+    with server.connect() as producer:
+        for _ in range(200):
+            producer.mpub("t", [b"x" * 100_000] * 25)
+    workers = [workspace.enter_context(server.connect()) for _ in range(30)]
+    for worker in workers:
+        worker.subscribe("t", "c", 200)
+    until("the workers have filled the budget", lambda: server.metric("rustqueue_delivery_budget_waits_total") > 0)
+    for worker in workers:
+        worker.close()
+    with server.connect() as client:
+        client.subscribe("t", "c", 200)
+        assert len(client.take(5000)) == 5000
+    server.create("large", "c")
+    with server.connect() as client:
+        client.mpub("large", [b"x" * (20 * MIB)] * 3)
+        client.subscribe("large", "c", 1)
+        assert [len(body) for body in client.take(3)] == [20 * MIB] * 3
     server.stop()
 
 

@@ -4,6 +4,7 @@
 #include "core/base/host_port.h"
 #include "core/base/prefetch.h"
 #include "core/base/probe.h"
+#include "core/nsq/error_log.h"
 #include "core/nsq/rejections.h"
 
 namespace rq::broker {
@@ -272,8 +273,10 @@ void Session::expire(Now now) {
   if (due(write_deadline()) || due(idle_deadline())) return close();
   if (due(command_deadline())) {
     const std::string_view name = parser_.awaited();
-    fail("E_INVALID " + std::string(name.empty() ? "command" : name) + " timed out", now);
-    return;
+    const std::string error = "E_INVALID " + std::string(name.empty() ? "command" : name) + " timed out";
+    if (parser_.inside_command()) return fail(error, now);
+    nsq::log_closing_error(env_.host, remote_, error);
+    return fail({}, now);  // The client has asked nothing, so it gets no frame.
   }
   if (heartbeats_on() && due(next_tick_)) heartbeat(now);
 }

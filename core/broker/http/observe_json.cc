@@ -41,6 +41,7 @@ void put_disk(JsonWriter& json, const NodeView& node) {
   json.key("low_watermark_percent").value(storage.disk_low_watermark_percent);
   json.key("min_free_bytes").value(storage.min_free_bytes);
   if (const std::uint64_t bytes = node.engine.reserve_awaited(); bytes > 0) json.key("awaited_bytes").value(bytes);
+  if (node.gates.disk_starved) json.key("starved").value(true);
   if (!storage.volume_id.empty()) json.key("volume_id").value(storage.volume_id);
   json.key("protective_eviction_enabled").value(storage.protective_eviction_enabled).end_object();
 }

@@ -44,6 +44,7 @@ struct Gates {
   bool stopping = false;        // both
   bool handed_over = false;     // it drains for good and has given up its Channels: SUB is refused
   bool disk_pressure = false;   // publishes throttled
+  bool disk_starved = false;    // DiskGuard::starved()
   std::string_view disk_key{};  // DiskGuard::key()
   // Publishes that arrive together can exceed a small storage.min_free_bytes between two readings of the volume. So the charges
   // of those that were answered and of those in flight must stay below this.

@@ -68,8 +68,19 @@ void DiskGuard::set_aside(std::uint64_t bytes) {
   if (charges_max_ > charges_) charges_max_ -= std::min(bytes, charges_max_ - charges_);
 }
 
+void DiskGuard::set_write_overdue(bool overdue, Now now) {
+  if (pressure_) explained_until_ = now.mono + 2 * kPeriodNs;
+  const bool starved = overdue && now.mono >= explained_until_;
+  if (std::exchange(starved_, starved) == starved || pressure_) return;
+  RQ_SOMETIMES(starved, "broker.write_overdue_with_free_bytes");
+  constexpr std::string_view kReason = R"( reason="a write has waited 5 s for space; check the volume's inodes and quotas")";
+  host_.log.log(
+      starved ? io::Level::warn : io::Level::info, starved ? "disk_pressure_on" : "disk_pressure_off",
+      fmt::format("used_percent={} available={} failed=false{}", used_percent(usage_), usage_.available, starved ? kReason : ""));
+}
+
 std::string_view DiskGuard::key() const {
-  if (failed_) return {};
+  if (failed_ || starved_) return {};
   const io::DiskUsage free = beside_reserve(usage_, missing_);
   if (!pressure_ || free.available <= storage_.min_free_bytes) return "storage.min_free_bytes";
   return used_percent(free) >= storage_.disk_high_watermark_percent ? "storage.disk_high_watermark_percent"

@@ -3,6 +3,9 @@
 // failed reading counts as pressure. What is missing of the reserve (core/storage/write/space_reserve.h) is not free for
 // publishing: here it counts as used until the reserve is whole again. Writers that could fill the volume within that second
 // bring the next reading forward, so that they are throttled before they meet its end.
+//
+// A volume can also refuse writes while it has free bytes, for lack of inodes or at a quota. Publishes are then refused too, but
+// pressure() stays false, because nothing may be deleted for that.
 #pragma once
 
 #include <cstdint>
@@ -42,7 +45,9 @@ class DiskGuard {
   bool known() const { return readings_ > 0; }  // a first reading is there, good or bad
   bool failed() const { return failed_; }       // the latest reading failed
   bool pressure() const { return pressure_; }
-  std::string_view key() const;  // the setting that a lack of space is measured against; empty after a failed reading
+  std::string_view key() const;  // the setting that a lack of space is measured against; empty if none is the cause
+  void set_write_overdue(bool overdue, Now now);
+  bool starved() const { return starved_; }              // A write is overdue, and the free bytes do not explain it.
   const io::DiskUsage& usage() const { return usage_; }  // of the latest good reading
   // Once after each reading.
   bool take_reading() { return std::exchange(fresh_, false); }
@@ -75,7 +80,9 @@ class DiskGuard {
   io::Op op_;
   io::DiskUsage reading_, usage_;
   bool begun_ = false, failed_ = false, pressure_ = false, fresh_ = false, lacks_redrives_ = true;
+  bool starved_ = false;
   Instant pressure_since_{};
+  Instant explained_until_{};                // A write that has waited under pressure is repeated by then.
   Instant margin_since_ = Instant::never();  // Every reading since then has been good, and has had the margin.
   std::uint64_t free_at_pressure_ = 0;
   std::uint64_t readings_ = 0;

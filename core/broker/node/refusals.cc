@@ -67,7 +67,8 @@ void log_refusal(io::Host& host, std::string_view key) {
 }
 
 http::Response disk_pressure_response(const Gates& gates) {
-  const std::string_view cause = gates.disk_key.empty() ? "the volume does not report its usage" : gates.disk_key;
+  std::string_view cause = gates.disk_key.empty() ? "the volume does not report its usage" : gates.disk_key;
+  if (gates.disk_starved) cause = "a write waits for space: check the volume's inodes and quotas";
   return http::error_response(429, "E_THROTTLED", fmt::format("disk pressure ({})", cause));
 }
 

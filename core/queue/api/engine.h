@@ -140,6 +140,7 @@ class Engine {
   std::uint64_t reserve_held() const;
   std::uint64_t reserve_missing() const;      // bytes that were used for draining, and are not taken again
   std::uint64_t reserve_awaited() const;      // bytes that writes wait for, because the reserve is used up
+  bool write_overdue() const;                 // A write has waited five seconds for space, whatever is free.
   std::uint64_t redriven_tail_bytes() const;  // of the stored copies that no publish has followed in their Topic
   // While deliveries are frozen, the Engine makes the directory ready to be copied: it empties the journal and compacts nothing.
   void set_frozen(bool frozen);

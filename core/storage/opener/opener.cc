@@ -126,6 +126,20 @@ void Opener::Impl::on_script(void* self, Script&) {
   impl.resume();
 }
 
+namespace {
+
+// A salvage gives up data, so it is named only where the call may have met damage.
+const char* advice_for_call(const Fault& fault) {
+  if (is_on_read_only_volume(fault))
+    return "The volume is read-only. Mount it for writing. If the kernel has remounted it after an error, check the device first";
+  if (fault.errc == io::Errc::denied) return "Check the owner and the permissions of the path";
+  if (fault.errc == io::Errc::no_space) return "Free some space, and check the volume's inodes and quotas";
+  if (fault.errc == io::Errc::no_handles) return "Raise ulimit -n";
+  return "Check the path and the device. For a lost file or a bad sector, run rustqueued --salvage";
+}
+
+}  // namespace
+
 Opener::Opener(io::Host& host, OpenOptions options) : impl_(std::make_unique<Impl>(host, std::move(options))) {}
 Opener::~Opener() = default;
 
@@ -145,9 +159,7 @@ std::uint64_t Opener::topics_total() const { return impl_->topics_total_; }
 
 std::string Opener::next_step() const {
   if (impl_->next_step_ != nullptr) return impl_->next_step_;
-  if (!impl_->faults_.empty() && impl_->faults_.front().errc != io::Errc::ok)
-    return "Check the path, its permissions, the free space and the device. For a lost file or a bad sector, run rustqueued "
-           "--salvage";
+  if (!impl_->faults_.empty() && impl_->faults_.front().errc != io::Errc::ok) return advice_for_call(impl_->faults_.front());
   const bool of_segment = !impl_->faults_.empty() && impl_->faults_.front().file.ends_with(".rqlog");
   return std::string(impl_->options_.read_only ? "" : "rustqueued --verify lists all damage. ") +
          (of_segment ? "A sealed segment can be put back from a backup. " : "") +

@@ -195,10 +195,8 @@ void Committer::drop_if_done(Log& log) {
   if (log.life != Life::ending || log.in_flight > 0 || log.in_barrier || log.syncing || log.space == Space::cutting_back) return;
   if (log.handle.state() == WriteHandles::State::opening || log.handle.state() == WriteHandles::State::closing) return;
   note_synced(log);  // Nobody needs what the journal has of it.
-  if (std::exchange(log.space, Space::enough) != Space::enough) {
-    reserve_->forget(log.space_request);
-    log.again = {};
-  }
+  if (log.space_request.waits()) reserve_->forget(log.space_request);
+  if (std::exchange(log.space, Space::enough) != Space::enough) log.again = {};
   if (log.handle.is_open()) return handles_.close(log.handle);
   if (log.dirty || log.wish != Wish::none) return;  // A list still names it, and it is dropped when that list is walked.
   log.life = Life::free;
@@ -254,6 +252,7 @@ void Committer::on_appended(io::Op& op) noexcept {
     c.fail(log.path, {io::Errc::io, 0, "append (short)"});
     c.locate_fault(log.path, log.written + op.value);
   }
+  if (log.space_request.waits()) c.reserve_->forget(log.space_request);
   log.written += op.value;  // appends to one file take effect in order
   if (log.reports_writes && log.life == Life::active && !c.fault_) c.advances_.push_back({log.id, log.owner, log.sub, log.role});
   job.pieces.clear();

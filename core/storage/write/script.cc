@@ -2,15 +2,26 @@
 
 #include <fmt/format.h>
 
+#include <cerrno>
+#include <utility>
+
 #include "core/base/probe.h"
 #include "core/storage/format/paths.h"
 #include "core/storage/write/committer.h"
 
 namespace rq::storage {
+namespace {
+constexpr std::string_view kReadOnlyVolume = "read-only file system";  // The ports class it with missing permissions.
+}  // namespace
 
 std::string describe(const io::Error& error) {
-  if (error.os != 0) return fmt::format("{}: {} (errno {})", error.op, io::errc_name(error.code), error.os);
-  return fmt::format("{}: {}", error.op, io::errc_name(error.code));
+  const std::string_view reason = error.os == EROFS ? kReadOnlyVolume : io::errc_name(error.code);
+  if (error.os != 0) return fmt::format("{}: {} (errno {})", error.op, reason, error.os);
+  return fmt::format("{}: {}", error.op, reason);
+}
+
+bool is_on_read_only_volume(const Fault& fault) {
+  return fault.errc == io::Errc::denied && fault.what.find(kReadOnlyVolume) != std::string::npos;
 }
 
 // A short read or a wrong checksum has no errno. It is a defect of the file, so its Fault has no Errc.
@@ -287,12 +298,13 @@ void Script::on_done(io::Op& op) {
   if (error_) return end();
   if (kind == Kind::pieces) return next();
   if (wanted_ > 0) return retries_->reserve()->ask(space_, std::exchange(wanted_, 0), own_);
-  if (at_ >= failed_at_) repeats_ = 0;
+  if (at_ >= failed_at_ && std::exchange(repeats_, 0) > 0) retries_->reserve()->forget(space_);
   if (++at_ == steps_.size()) return end();
   next();
 }
 
 void Script::end() {
+  if (space_.waits()) retries_->reserve()->forget(space_);
   running_ = false;
   done_(self_, *this);
 }

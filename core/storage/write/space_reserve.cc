@@ -29,11 +29,20 @@ void SpaceReserve::ask(Request& request, std::uint64_t bytes, io::FileId file) {
   RQ_CHECK(std::find(waiting_.begin(), waiting_.end(), &request) == waiting_.end());
   request.file = file;
   request.bytes = whole_blocks(std::max<std::uint64_t>(bytes, 1));
+  note_wait(request, host_.clock.now());
   waiting_.push_back(&request);
   if (!answering_) serve();
 }
 
+void SpaceReserve::note_wait(Request& request, Instant now) {
+  request.since = std::min(request.since, now);
+  if (patient_ && now - request.since >= kOverdueNs && !std::exchange(request.overdue, true)) ++overdue_;
+}
+
 void SpaceReserve::forget(Request& request) {
+  RQ_CHECK(!request.overdue || overdue_ > 0);
+  if (std::exchange(request.overdue, false)) --overdue_;
+  request.since = Instant::never();
   const auto found = std::find(waiting_.begin(), waiting_.end(), &request);
   if (found == waiting_.end()) return;
   if (static_cast<std::size_t>(found - waiting_.begin()) < served_) --served_;

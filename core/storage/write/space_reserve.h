@@ -7,6 +7,8 @@
 //     it is not free for publishing, also after a restart.
 //  I2 Requests are answered one after the other, in their order. One that has to wait for space holds up no smaller one.
 //  I3 The last kForOpening bytes are for those that cannot wait: an opening or a stop, which fail where a write of theirs fails.
+//  I4 A write waits from its first request until it is forgotten. An answer does not end that, because blocks do not help on a
+//     volume that has no inodes or quota left.
 #pragma once
 
 #include <algorithm>
@@ -21,6 +23,7 @@ namespace rq::storage {
 class SpaceReserve {
  public:
   static constexpr std::int64_t kRetryNs = 60 * kSecond;  // after the file could not be made
+  static constexpr std::int64_t kOverdueNs = 5 * kSecond;
   static constexpr std::uint64_t kForOpening = 256 * 1024;
   static constexpr std::uint64_t kBlockBytes = 4096;
   static constexpr std::uint64_t kAmpleBytes = 256 << 20;  // With so much free, many files may be replaced at once.
@@ -34,13 +37,16 @@ class SpaceReserve {
     void* self = nullptr;
     io::FileId file = io::FileId::none;
     std::uint64_t bytes = 0;
+    Instant since = Instant::never();  // I4
+    bool overdue = false;
+    bool waits() const { return since != Instant::never(); }
   };
 
   // The reserve is one of kVolumeParts of its volume, at least `bytes` and at most `more_bytes` above that.
   SpaceReserve(io::Host& host, std::string path, std::uint64_t bytes, std::uint64_t more_bytes = 0);
 
   void ask(Request& request, std::uint64_t bytes, io::FileId file = io::FileId::none);
-  void forget(Request& request);
+  void forget(Request& request);  // Its write has succeeded, or was given up.
   // Requests wait while nothing is left and are answered once a second by hold(), since space may have come from elsewhere.
   // Otherwise, and at first, they are refused.
   void set_patient(bool patient);
@@ -61,6 +67,8 @@ class SpaceReserve {
   // The largest file that can be written now. The reserve takes free space back for it, up to its own size.
   std::uint64_t for_one_file() const { return std::max(free_, held_ + std::min(free_, missing())); }
   std::uint64_t awaited() const { return awaited_; }  // by the writes that the reserve could not serve at the latest hold()
+  // A write still found no space kOverdueNs after its first attempt. Only patient requests count.
+  bool write_overdue() const { return overdue_ > 0; }
   bool loaded() const { return looked_; }
   bool idle() const { return !op_.in_flight; }
 
@@ -73,6 +81,7 @@ class SpaceReserve {
   void on_op(io::Op& op);
   void on_open(const io::Op& op);
   void on_taken(const io::Op& op);
+  void note_wait(Request& request, Instant now);
   bool can_serve(const Request& request) const;
   void help_waiting();
   void serve();
@@ -93,8 +102,9 @@ class SpaceReserve {
   bool patient_ = false;
   std::uint64_t held_ = 0, free_ = 0, awaited_ = 0;
   std::vector<Request*> waiting_;
-  bool named_ = false;      // the file's name is durable
-  std::size_t served_ = 0;  // of them, from the first on, by the call under way: one, or all that are told to try again
+  bool named_ = false;       // the file's name is durable
+  std::size_t served_ = 0;   // of them, from the first on, by the call under way: one, or all that are told to try again
+  std::size_t overdue_ = 0;  // requests, also those whose writes are being repeated
   bool answering_ = false;
   Instant next_{};  // the file is not made before
   bool said_given_ = false, said_used_up_ = false, said_unavailable_ = false;
