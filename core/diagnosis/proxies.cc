@@ -25,8 +25,11 @@ void Diagnoser::judge_proxies(std::span<const ProxyReport> proxies, std::vector<
   const auto tell = [&](std::string_view severity, std::string_view code, const Text& detail) {
     out.push_back(about({.name = "proxy"}, severity, code, detail));
   };
+  // Producers can use the others, and any dead Node has a silent proxy.
+  const bool another_answers = silent.size() < proxies.size();
   if (!silent.empty())
-    tell(kCritical, "proxy_unreachable", quoting(say("there is no answer from {}", "{} 没有应答", listed(silent)), failure));
+    tell(another_answers ? kWarning : kCritical, "proxy_unreachable",
+         quoting(say("there is no answer from {}", "{} 没有应答", listed(silent)), failure));
   if (!without_broker.empty() && !judge_outage())
     tell(kCritical, "proxy_without_broker",
          say("publishes through {} fail, because no Broker that accepts them is known or reachable there",

@@ -2,6 +2,7 @@
 
 #include "core/base/bytes.h"
 #include "core/base/host_port.h"
+#include "core/base/json_reader.h"
 
 namespace rq::op {
 namespace {
@@ -13,6 +14,13 @@ std::string failure_of(const admin::Reply& reply) {
   return reply.failure();
 }
 
+bool names_disk_pressure(std::string_view health) {
+  std::optional<std::string> reason;
+  JsonObject document;
+  document.add("reason", reason, JsonObject::Need::optional);
+  return !read_json(bytes_of(health), document) && reason == "disk_pressure";
+}
+
 }  // namespace
 
 std::string Interview::address_of(const std::string& ip) { return join_host_port(ip, api::kBrokerHttpPort); }
@@ -22,12 +30,14 @@ void Interview::ask(const std::vector<Pod>& brokers, const std::map<std::string,
   letters_suffix_ = letters_suffix;
   answers_.clear();
   registry_requests_.clear();
+  ready_.clear();
   for (const Pod& pod : brokers) {
     const auto own = tokens.find(pod.name);
     if (pod.ip.empty() || own == tokens.end()) continue;
     const admin::Broker broker{pod.name, address_of(pod.ip)};
     client_.start({.tag = kCapabilities, .target = "/v1/capabilities", .token = own->second.registry}, broker);
     client_.start({.tag = kDrain, .target = "/v1/drain", .token = own->second.registry}, broker);
+    if (pod.ready) ready_.insert(pod.name);
     if (!pod.ready) client_.start({.tag = kHealth, .target = "/v1/health"}, broker);
     if (hands_over)
       registry_requests_.push_back({{.tag = kRegistry,
@@ -78,8 +88,10 @@ void Interview::take(const admin::Reply& reply) {
   }
   Answer& answer = answers_[reply.broker];
   const std::string_view body = text_of(reply.body.bytes());
+  answer.was_ready = ready_.contains(reply.broker);
   if (reply.tag == kHealth) {
     if (reply.responded()) answer.health = wire::read_readiness(body);
+    answer.disk_pressure = reply.responded() && names_disk_pressure(body);
   } else if (reply.tag == kRegistry) {
     if (auto registry = wire::read_registry(reply.body.bytes()); registry && reply.done()) answer.registry = std::move(*registry);
   } else if (!reply.done()) {

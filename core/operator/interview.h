@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -48,6 +49,7 @@ class Interview {
   admin::BrokerClient client_;
   std::map<std::string, Answer> answers_;
   std::vector<std::pair<admin::Request, admin::Broker>> registry_requests_;  // not sent yet
+  std::set<std::string> ready_;                                              // Pods, when they were asked
   std::string letters_suffix_;
   std::string refusal_;
   bool commanded_ = false;

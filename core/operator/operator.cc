@@ -10,6 +10,15 @@
 #include "core/operator/pass/secrets.h"
 
 namespace rq::op {
+namespace {
+
+// A refusal is a response too.
+bool is_response(const kube::Event& event) {
+  const bool failed = event.what == kube::Event::What::failed || event.what == kube::Event::What::troubled;
+  return !failed || event.failure.status != 0;
+}
+
+}  // namespace
 
 Operator::Operator(io::Host& host, Options options)
     : host_(host),
@@ -62,6 +71,7 @@ Instant Operator::next_deadline() const {
 
 void Operator::serve(Now now) {
   while (auto event = client_.next()) {
+    has_reached_api_ |= is_response(*event);
     if (election_.take(*event, now) || cache_.take(*event) || definitions_.take(*event, now)) continue;
     for (auto& [name, controller] : controllers_)
       if (controller->take(*event, now)) break;
@@ -73,6 +83,9 @@ void Operator::serve(Now now) {
     if (target == "/metrics") {
       response = http::text_response(metrics(now));
       response.content_type = "text/plain; version=0.0.4; charset=utf-8";
+    } else if (target == "/readyz" && !has_reached_api_) {
+      response = http::text_response("the API server has not responded yet");
+      response.status = 503;
     } else if (target != "/healthz" && target != "/readyz") {
       response = http::text_response("not found");
       response.status = 404;

@@ -60,6 +60,7 @@ class Operator final : public io::Program {
   std::map<std::string, std::unique_ptr<Controller>> controllers_;  // by RustQueue
   std::uint64_t queue_changes_ = 0, pod_changes_ = 0;
   bool led_ = false, told_ = false, stop_asked_ = false;
+  bool has_reached_api_ = false;  // It stays true, since a restart or a missing endpoint would mend no outage of the server.
   std::string trouble_;
   std::optional<Instant> stop_by_;
   std::optional<io::End> ended_;

@@ -210,8 +210,11 @@ queue:
     # The controller that makes the load balancers. Empty means the default one. An existing load balancer cannot change it.
     loadBalancerClass: ""
   networkPolicy:
-    # Creates NetworkPolicies that admit every Pod of the cluster and nothing else.
+    # Creates NetworkPolicies for the queue and the operator. By default they admit every Pod of the cluster and nothing else.
     enabled: true
+    # The peers to admit instead of every Pod, such as [{namespaceSelector: {matchLabels: {team: shop}}}]. List Prometheus too.
+    # The installation's own Pods stay admitted.
+    allowedFrom: []
     # Further peers to admit, each with ipBlock, podSelector or namespaceSelector.
     extraFrom: []
   # IP families of the Services: SingleStack, PreferDualStack or RequireDualStack. Empty leaves it to the cluster.
@@ -322,7 +325,7 @@ console:
   # The URL path under which a reverse proxy serves the Console, such as /queue.
   basePath: ""
   # The only NetworkPolicy peers that may connect, such as your login proxy: [{podSelector: {matchLabels: {app: oauth2-proxy}}}].
-  # If this is empty, every Pod of the cluster may connect, and so may the peers in queue.networkPolicy.extraFrom.
+  # If this is empty, the Console admits the same peers as the queue: see queue.networkPolicy.
   # With both management.enabled and queue.requireCredentials, an empty list admits no Pod. kubectl port-forward still works.
   allowedFrom: []
   # Changes of Topics and Channels: create, pause, empty, delete and more.

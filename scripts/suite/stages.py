@@ -194,7 +194,7 @@ GATE = (
 K8S_ACCEPTANCE = (
     Stage("k8s-multi", Load.WAITS,
           ("scripts/k8s-multi-acceptance --part main", "python3 -m tests.k8s.swap", "HELM=helm4 python3 -m tests.k8s.swap",
-           "scripts/k8s-acceptance pull"),
+           "scripts/k8s-acceptance pull", "scripts/k8s-acceptance degraded"),
           after=("kubernetes",), needs="nodes prometheus"),
     Stage("acceptance", Load.WAITS,
           ("K8S_CLUSTER=2 scripts/k8s-multi-acceptance --part incidents", "K8S_CLUSTER=2 IPV6=1 HELM=helm4 scripts/k8s-acceptance"),

@@ -68,14 +68,7 @@ class DataFaults final : public Part {
     if (volume == nullptr || volume->faults.stall > 0) return;
     site_.count("hung disks");
     site_.ledger().on_freeze(pod, site_.world().now() + (ns + 3 * kSecond));
-    hold_calls(*volume, site_.world().now() + ns);
-  }
-
-  // Every call that begins before `until` ends within a second of it.
-  void hold_calls(SimDisk& volume, Instant until) {
-    volume.faults.stall_ns_max = until - site_.world().now();
-    volume.faults.stall = volume.faults.stall_ns_max > 0 ? 1'024 : 0;
-    if (volume.faults.stall > 0) site_.world().at(kSecond, [this, &volume, until] { hold_calls(volume, until); });
+    hold_calls(site_, *volume, site_.world().now() + ns);
   }
 
   void arm_blackout() { armed_ = true; }

@@ -7,7 +7,7 @@
 
 namespace rq::sim::ops {
 
-Errands::Errands(Site& site) : site_(site), caller_(site.world(), site.world().make_disk("errands"), "errands") {}
+Errands::Errands(Site& site, const std::string& name) : site_(site), caller_(site.world(), site.world().make_disk(name), name) {}
 
 void Errands::run(std::function<void()> when_idle) {
   when_idle_ = std::move(when_idle);

@@ -21,7 +21,7 @@ class Errands {
     bool once = false;          // It is never repeated, and `then` gets every outcome; status 0: no response.
   };
 
-  explicit Errands(Site& site);
+  explicit Errands(Site& site, const std::string& name = "errands");
 
   void add(Errand errand) { script_.push_back(std::move(errand)); }
   // A script is also abandoned when its Broker is removed, lost or without a Node, when it refuses a publish because it drains,

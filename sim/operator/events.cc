@@ -126,6 +126,12 @@ bool fill_disk(Site& site, Random& draws) {
   return true;
 }
 
+void hold_calls(Site& site, SimDisk& volume, Instant until) {
+  volume.faults.stall_ns_max = until - site.world().now();
+  volume.faults.stall = volume.faults.stall_ns_max > 0 ? 1'024 : 0;
+  if (volume.faults.stall > 0) site.world().at(kSecond, [&site, &volume, until] { hold_calls(site, volume, until); });
+}
+
 bool hurt_operator(Site& site, Random& draws) {
   ProgramProcess& one = site.operator_named(fmt::format("operator-{}", draws.below(site.operators().size())));
   const auto ns = static_cast<std::int64_t>(1 + draws.below(40)) * kSecond;

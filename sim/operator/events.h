@@ -18,5 +18,7 @@ bool hurt_node(Site& site, Random& draws);
 bool fill_disk(Site& site, Random& draws);
 bool hurt_operator(Site& site, Random& draws);
 bool kill_api(Site& site, Random& draws);
+// Every call that begins before `until` ends within a second of it.
+void hold_calls(Site& site, SimDisk& volume, Instant until);
 
 }  // namespace rq::sim::ops

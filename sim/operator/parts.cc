@@ -11,6 +11,7 @@ MakePart console_users;
 MakePart controls;
 MakePart ctl_users;
 MakePart data_faults;
+MakePart disk_drill;
 MakePart drain_rules;
 MakePart foresight;
 MakePart held_trial;
@@ -73,6 +74,7 @@ Parts make_parts(Site& site, Traffic& traffic) {
            true_status,
            tuning,
            waiting_scale_down,
+           disk_drill,
            held_trial,
            loss_beside_work,
        })

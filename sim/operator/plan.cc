@@ -50,6 +50,7 @@ constexpr Plan::Key kOperatorKeys[] = {
     RQ_KEY(door_ms),
     RQ_KEY(stall_ms),
     RQ_KEY(held),
+    RQ_KEY(full),
     RQ_KEY(reinstall),
     RQ_KEY(declared),
     RQ_KEY(keep_s),
@@ -154,6 +155,7 @@ Plan Plan::draw(const Random& random) {
   // This cluster has no AUTH, and other parts freeze deliveries and pause Channels.
   if (draws.maybe("holds", 2, 1, 1) > 0)
     plan.held = draws.one_of("held", {1, 2, 3, 4, 5, 8, 9, 10, 11, 12, 13, 14, 15, 16, 19, 20, 21, 22, 23, 24, 25});
+  plan.full = draws.maybe("full", 3, 1, 4);
   plan.declared = draws.maybe("declared", 2, 1, 2);
   plan.keep_s = draws.one_of("keep_s", {0, 40, 40, 3'600});
   plan.quiesce_s = draws.one_of("quiesce_s", {0, 1, 8, 60});

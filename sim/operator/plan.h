@@ -37,6 +37,7 @@ struct Plan : WrittenPlan<Plan> {
   std::int64_t balancer_s = 0;  // until a load balancer comes, at most
   std::int64_t missing = 0;     // 1: one load balancer does not come while the faults last; 2: a quota refuses all for a while
   std::int64_t held = 0;        // the fault of sim/cluster/held_fault.h with which the seed ends (held_trial.cc)
+  std::int64_t full = 0;        // The seed ends with 1 a full disk, 2 only full ones, 3 a hung one, 4 only hung ones.
   std::int64_t reinstall = 0;   // 1: the settled cluster is removed, and installed again at level 1 (reinstall.cc)
   std::int64_t declared = 0;    // 1: spec.topics, with floods and rewinds (spec_topics.cc); 2: a crash follows some rewinds
   std::int64_t keep_s = 0;      // how long one of those Topics keeps finished messages

@@ -30,7 +30,7 @@ Plan plan_of(const World& world, const RunOptions& options) {
   if (!options.plain && !options.overrides.empty() && !only_the_level) plan.planned = plan.journal = 0;
   if (!options.overrides.empty() && options.overrides != "journal=1") {
     plan.declared = plan.linger = plan.reinstall = plan.secure = plan.external = plan.tail_s = plan.stall_ms = plan.held = 0;
-    plan.reap_ms = plan.fixed = plan.renew_ms = plan.users = plan.tune_ms = 0;
+    plan.reap_ms = plan.fixed = plan.renew_ms = plan.users = plan.tune_ms = plan.full = 0;
     if (plan.lost == 4) plan.lost = 0;
   }
   std::string error;
@@ -53,6 +53,7 @@ Plan plan_of(const World& world, const RunOptions& options) {
   if (plan.lost != 0) plan.network = plan.slip_ms = plan.blunder_ms = plan.rotate_ms = plan.tune_ms = 0;
   if (plan.lost != 0 || (plan.linger > 0 && plan.secure > 0)) plan.held = plan.users = 0;  // Both need a whole, open cluster.
   if (plan.held != 0) plan.users = 0;
+  if (plan.lost != 0 || plan.held != 0) plan.full = 0;
   if (plan.follow == 0) plan.external = 0;
   if (plan.lost == 2) plan.console = std::min<std::int64_t>(plan.console, 1);
   return plan;

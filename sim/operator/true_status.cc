@@ -7,7 +7,8 @@
 //  JY4 Reachable: with ExternalAccessReady, the lookup and every Broker have a load balancer. A refused one is no ReconcileError.
 //  JY5 Emptied: a volume with that mark has no Broker and no unfinished message. The message names a retained one without it.
 //  JY6 Degraded: it is true while a Broker that has served is down outside its turn, its start and its maintenance, while one
-//     admits nobody, or lacks its name for the proxy. Without such a cause, only the phase makes it true.
+//     admits nobody, lacks its name for the proxy, or has a full or hung disk outside a drain and its start. Without such a
+//     cause, only the phase makes it true.
 //  JY7 UsersApplied: it is true exactly while every Broker runs with the file in the Secret.
 //
 // These two hold for every status that is written:
@@ -76,6 +77,7 @@ class TrueStatus final : public Part {
     const std::string_view kind = change.place.kind->name;
     const Instant now = site_.world().now();
     if (change.after == nullptr) return;
+    if (kind == "Pod" && change.before == nullptr) created_[change.place.name] = now;
     if (kind == "Pod" && is_ready(*change.after) && label_of(*change.after, "app.kubernetes.io/component") == "broker")
       served_on_[change.place.name] = claim_of(change.place.name);
     const bool edited =
@@ -197,11 +199,21 @@ class TrueStatus final : public Part {
            site_.was_troubled(troubled::turn(pod), 0);
   }
 
+  // A hang shows only once it holds a write, and the kubelet's probe tells that it does.
+  std::string harm_by_disk(const std::string& pod, const broker::Broker& broker) {
+    const std::int64_t start_ns = kStartNs + site_.plan().skew_s * kSecond;
+    if (broker.draining() || site_.world().now() - created_[pod] < start_ns) return {};
+    if (site_.was_troubled(troubled::space(pod), 0) && broker.disk_pressure()) return "is full";
+    const bool hangs = site_.k8s().disk("data-" + pod)->faults.stall > 0;
+    return hangs && !site_.k8s().ready(pod) && broker.engine().fences_ready() ? "hangs" : "";
+  }
+
   // Why the queue is certainly degraded by this Broker; empty: it need not be.
   std::string harm_by(const std::string& pod, const kube::Json& queue) {
     const broker::Broker* broker = running(pod);
     if (broker == nullptr) return may_be_away(pod, queue) ? "" : "is down";
     if (!broker->serving() || site_.was_troubled(troubled::kTokens, 0)) return {};
+    if (std::string harm = harm_by_disk(pod, *broker); !harm.empty() && !may_be_away(pod, queue)) return harm;
     const wire::AccessState access = broker->access_state();
     if (access.refused_in_a_row > 0 && !access.clients_at_fault) return "admits nobody";
     const auto& certificate = site_.k8s().process(pod)->process().tls.certificate;
@@ -216,7 +228,8 @@ class TrueStatus final : public Part {
     for (std::int64_t i = 0; i < site_.replicas(); ++i) {
       const std::string pod = fmt::format("q-{}", i), harm = harm_by(pod, queue);
       if (!degraded && !harm.empty()) return fmt::format("JY6: it is not Degraded, and {} {}", pod, harm);
-      has_cause |= !harm.empty() || running(pod) == nullptr || !running(pod)->serving() || site_.was_troubled(pod, 0);
+      has_cause |= !harm.empty() || running(pod) == nullptr || !running(pod)->serving() || site_.was_troubled(pod, 0) ||
+                   running(pod)->disk_pressure();
     }
     return degraded && !has_cause ? "JY6: it is Degraded without a cause" : "";
   }
@@ -239,6 +252,7 @@ class TrueStatus final : public Part {
   std::int64_t untrue_ns_ = 0;
   Instant changed_{};                             // the spec, a Secret or the configuration
   std::map<std::string, Instant> added_;          // when the StatefulSet last got each Broker
+  std::map<std::string, Instant> created_;        // the latest Pod of each name
   std::map<std::string, std::string> served_on_;  // the uid of the PVC with which each Broker was last ready
 };
 

@@ -47,6 +47,8 @@ std::vector<Knob> all_knobs(const Plan& plan) {
       {"proxyService",
        R"({"type":"LoadBalancer","annotations":{"tuned":"1"},"sourceRanges":["192.0.2.0/24"],"loadBalancerClass":"a.example/lb"})",
        "Service/q-external", "192.0.2.0/24"},
+      {"networkPolicy.allowedFrom", R"([{"podSelector":{"matchLabels":{"app":"tuned-client"}}}])", "NetworkPolicy/q-internal",
+       "tuned-client"},
       {"networkPolicy.extraFrom", R"([{"ipBlock":{"cidr":"198.51.100.0/24"}}])", "NetworkPolicy/q-broker-ingress",
        "198.51.100.0/24"},
   };

@@ -385,8 +385,17 @@ TEST_F(Scraped, a_proxy_hangs) {
   begin(R"(,"maxBrokers":1)");
   const std::string proxy = pods("proxy").at(0);
   watch(3, [&] { process(proxy).stand_still(30 * kSecond); });
-  outage({"proxy_unreachable"});
+  outage({});
   fires({"ProxyDown"});
+}
+
+TEST_F(Scraped, every_proxy_hangs) {
+  begin(R"(,"maxBrokers":1)");
+  watch(3, [&] {
+    for (const std::string& proxy : pods("proxy")) process(proxy).stand_still(30 * kSecond);
+  });
+  outage({"proxy_unreachable"});
+  fires({"ProxyDown", "ProxyHasNoPublishBackend"});
 }
 
 TEST_F(Scraped, discovery_reaches_no_Broker) {

@@ -167,6 +167,10 @@ TEST_F(Operations, DoctorSaysWhomTheProxiesAvoidAndWhatTheyLack) {
                                      std::string("proxy_without_discovery"), std::string("proxy_without_dns")})
     EXPECT_TRUE(has(result.out, finding)) << result.out;
   EXPECT_TRUE(has(result.err, "found 4 problems")) << result.err;
+  EXPECT_TRUE(has(result.out, "warning\tproxy_unreachable") && !has(result.err, "No proxy was checked")) << result.out;
+  EXPECT_TRUE(has(run("doctor --proxies " + sick + ":1" + by_address()).out, "critical\tproxy_unreachable"));
+  const Result none = run("doctor" + by_address());
+  EXPECT_TRUE(none.status == 0 && has(none.err, "No proxy was checked") && has(none.err, "--proxies")) << none.err;
   const Result other = run("doctor --proxies " + address(0) + by_address());
   EXPECT_TRUE(other.status == 0 && has(other.err, "1 of the proxies is unknown")) << other.err;
   EXPECT_EQ(run("doctor --proxies " + sick).status, 2);

@@ -10,6 +10,7 @@
 #include "core/ctl/ctl.h"
 #include "core/operator/operator.h"
 #include "services/rustqueuectl/command_line.h"
+#include "sim/kit/client.h"
 #include "sim/kit/program_process.h"
 #include "sim/kube/nodes/kubernetes.h"
 
@@ -50,6 +51,11 @@ class WholeCluster : public testing::Test {
     if (!process.ended) return -1;
     said += process.ended->reason;
     return process.ended->status;
+  }
+  bool says(std::string_view words) const { return said.find(words) != std::string::npos; }
+  void change(const std::string& spec) {
+    const kube::Json patch = boost::json::parse(R"({"spec":)" + spec + "}");
+    EXPECT_EQ(k8s.store().merge({&sim::kind_named("RustQueue"), "default", "q"}, patch, {.now = k8s.now().wall}).status, 200);
   }
   std::string image_of(const char* pod) const {
     return std::string(kube::text_at(kube::list_at(*k8s.find("Pod", pod), {"spec", "containers"}).at(0), {"image"}));
@@ -97,6 +103,60 @@ TEST_F(WholeCluster, DoctorNamesAVolumeThatHasLostItsBroker) {
   world.run_for(60 * kSecond);
   EXPECT_EQ(run({"doctor"}), 1) << said;
   EXPECT_NE(said.find("no Broker reads data-q-2"), std::string::npos) << said;
+}
+
+TEST_F(WholeCluster, DoctorNamesAFailedRolloutAfterItsCauseHasGone) {
+  ASSERT_EQ(run({"rollout", "status"}), 0) << said;
+  k8s.disk("data-q-0")->faults = {.stall = 1024, .stall_ns_max = 200 * kSecond};
+  sim::Client producer(world, world.make_disk("producer"), "producer");
+  ASSERT_TRUE(producer.connect(std::string(kube::text_at(*k8s.find("Pod", "q-0"), {"status", "podIP"})) + ":4150"));
+  producer.pub("t", "m");
+  world.run_for(10 * kSecond);
+  k8s.disk("data-q-0")->faults.stall = 0;
+  change(R"({"maxTopics":77,"rollout":{"timeoutSeconds":60}})");
+  world.run_for(300 * kSecond);
+  EXPECT_EQ(run({"doctor"}), 1) << said;
+  EXPECT_TRUE(says("cluster_not_ready") && says("RolloutFailed: not done within 60 s") && !says("storage_stalled")) << said;
+  EXPECT_EQ(said.find("not done within"), said.rfind("not done within")) << said;
+  change(R"({"rollout":{"timeoutSeconds":600}})");
+  ASSERT_EQ(run({"rollout", "retry", "--wait"}), 0) << said;
+  run({"doctor"});
+  EXPECT_FALSE(says("cluster_not_ready")) << said;
+}
+
+TEST_F(WholeCluster, DoctorNamesAReconcileErrorAndAnImageThatCannotBePulled) {
+  ASSERT_EQ(run({"rollout", "status"}), 0) << said;
+  change(R"({"storageClassName":"misspelt"})");
+  world.run_for(20 * kSecond);
+  EXPECT_EQ(run({"doctor"}), 1) << said;
+  EXPECT_TRUE(says("ReconcileError: ") && says("misspelt")) << said;
+  change(R"({"storageClassName":null,"image":"rq:missing"})");
+  world.run_for(180 * kSecond);
+  EXPECT_EQ(run({"doctor"}), 1) << said;
+  EXPECT_TRUE(says("PreflightBlocked: ") && says("rq:missing")) << said;
+}
+
+TEST_F(WholeCluster, DoctorRepeatsTheOperatorOnlyWhereItSeesNoCauseItself) {
+  ASSERT_EQ(run({"rollout", "status"}), 0) << said;
+  k8s.disk("data-q-0")->claims_full = true;
+  world.run_for(180 * kSecond);
+  EXPECT_EQ(run({"doctor"}), 1) << said;
+  EXPECT_TRUE(says("disk_pressure") && !says("cluster_not_ready")) << said;
+  world.partition("operator", k8s.process("q-1")->process().name());
+  world.run_for(60 * kSecond);
+  EXPECT_EQ(run({"doctor"}), 1) << said;
+  EXPECT_TRUE(says("BrokerUnavailable: q-1")) << said;
+}
+
+TEST_F(WholeCluster, DoctorHasNoFindingFromTheOperatorDuringARollout) {
+  ASSERT_EQ(run({"rollout", "status"}), 0) << said;
+  change(R"({"image":"rq:2"})");
+  for (int i = 0; i < 30; ++i) {
+    run({"doctor", "--interval", "1s"});
+    EXPECT_FALSE(says("cluster_not_ready")) << said;
+    world.run_for(kSecond);
+  }
+  EXPECT_EQ(image_of("q-0"), "rq:2");
 }
 
 TEST_F(WholeCluster, DoctorReadsThePodsOfTheProxy) {

@@ -9,7 +9,7 @@ import yaml
 
 from tests.helm import alerts, chart, files, health, notes, refusals, schemas, units, values_schema
 from tests.helm.difference import difference, faults
-from tests.helm.switches import ALL_OPTIONAL, DASHBOARD, OPTIONAL, SWITCHES
+from tests.helm.switches import ALL_OPTIONAL, DASHBOARD, OPTIONAL, SHOP, SWITCHES
 from tests.support.report import Report
 
 OBJECTS = pathlib.Path(__file__).with_name("objects.yaml")
@@ -58,6 +58,10 @@ def switches(folder: pathlib.Path) -> Iterator[Case]:
         (folder / ("%02d.yaml" % number)).write_text(manifests)
         yield switch.name, faults(switch.changes, difference({**plain, **{name: known[name] for name in switch.more}}, objects(manifests)))
     yield from test_pod(folder)
+    renamed = chart.objects(chart.render({"nameOverride": "jobs", "queue": {"networkPolicy": {"allowedFrom": [SHOP]}}}))
+    peers = renamed["RustQueue/rustqueue"]["spec"]["networkPolicy"]["allowedFrom"]
+    wanted = [SHOP, {"podSelector": renamed["Deployment/try-jobs-operator"]["spec"]["selector"]}]
+    yield "allowedFrom admits an operator with another name", None if peers == wanted else str(peers)
     long = chart.objects(chart.render(ALL_OPTIONAL, release=53 * "r"))
     yield "a release with the longest name", "; ".join(name for name in long if len(name.partition("/")[2]) > (63 if name.startswith(("Service/", "Job/")) else 253)) or None
 

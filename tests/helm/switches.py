@@ -10,6 +10,9 @@ OPERATOR = "try-rustqueue-operator"
 DEPLOYMENT = "Deployment/%s" % OPERATOR
 POD = DEPLOYMENT + ".spec.template.spec"
 CONTAINER = POD + ".containers[0]"
+OPERATOR_POLICY = "NetworkPolicy/%s" % OPERATOR
+OWN_PODS = {"podSelector": {"matchLabels": {"app.kubernetes.io/name": "rustqueue", "app.kubernetes.io/instance": "rustqueue"}}}
+SHOP = {"namespaceSelector": {"matchLabels": {"team": "shop"}}}
 SPEC = "RustQueue/rustqueue.spec"
 CONSOLE = tuple(kind + "/rustqueue-console" for kind in ("NetworkPolicy", "ServiceAccount", "Role", "RoleBinding", "Service", "Deployment"))
 CONSOLE_POD = CONSOLE[-1] + ".spec.template.spec"
@@ -191,8 +194,11 @@ SWITCHES = [
     queue("producers outside the cluster", {"proxyService": {"type": "LoadBalancer", "annotations": {"a": "b"}, "sourceRanges": ["203.0.113.0/24"]}},
           proxyService={"type": "LoadBalancer", "annotations": {"a": "b"}, "sourceRanges": ["203.0.113.0/24"]}),
     Switch("network policies", {"queue": {"networkPolicy": {"extraFrom": [PEER]}}},
-           {SPEC + ".networkPolicy": {"extraFrom": [PEER]}, CONSOLE[0] + ".spec.ingress[0].from": [{"namespaceSelector": {}}, PEER]}),
-    Switch("no network policies", {"queue": {"networkPolicy": {"enabled": False}}}, {SPEC + ".networkPolicy": {"enabled": False}, CONSOLE[0]: GONE}),
+           {SPEC + ".networkPolicy": {"extraFrom": [PEER]}, **{policy + ".spec.ingress[0].from": [{"namespaceSelector": {}}, PEER] for policy in (CONSOLE[0], OPERATOR_POLICY)}}),
+    Switch("allowed peers replace every Pod", {"queue": {"networkPolicy": {"allowedFrom": [SHOP], "extraFrom": [PEER]}}},
+           {SPEC + ".networkPolicy": {"allowedFrom": [SHOP], "extraFrom": [PEER]},
+            **{policy + ".spec.ingress[0].from": [OWN_PODS, SHOP, PEER] for policy in (CONSOLE[0], OPERATOR_POLICY)}}),
+    Switch("no network policies", {"queue": {"networkPolicy": {"enabled": False}}}, {SPEC + ".networkPolicy": {"enabled": False}, CONSOLE[0]: GONE, OPERATOR_POLICY: GONE}),
     Switch("the Console's peers replace all others", {"console": {"allowedFrom": [PEER, PEER, PEER]}}, {CONSOLE[0] + ".spec.ingress[0].from": [PEER, PEER, PEER]}),
     Switch("--reuse-values of a chart without these values", {"console": {"allowedFrom": None}, "queue": {"networkPolicy": None, "kodoCompatibility": None}}),
     queue("a selector for Kodo replaces the default one", {"kodoCompatibility": {"allowedPodSelector": {"app": "k"}, "allowedNamespaceSelector": {"team": "k"}}},

@@ -1,5 +1,5 @@
 """Workers that pull over HTTP, on the README's installation with small volumes."""
-import collections, contextlib, json, re
+import collections, contextlib, json, os, re
 from collections.abc import Iterator
 from typing import Any
 
@@ -10,6 +10,7 @@ from tests.k8s.pods import pod
 from tests.k8s.rows import row
 
 NODES, DISK_MEGABYTES = "worker-1 worker-2 worker-3", 1024
+LEFT_BYTES = 64 << 20  # below the reserve of such a volume
 PROXY = "http://rustqueue-proxy:4151"
 NAMES = "?topic=orders&channel=billing"
 
@@ -26,23 +27,37 @@ def receive_and_finish(test: Any) -> str:
     return said.split()[-1]
 
 
-def cancel_of_a_reminder(test: Any) -> str:
-    return f"/topic/cancel{NAMES}&id=" + str(post(test, "/pub?topic=orders&defer=600000&ids=true", "later")[1]["first_id"])
+def publish_reminder(test: Any) -> str:
+    """Returns its ID."""
+    # A cancel needs the Channel on the reminder's Broker, which may be new to the Topic.
+    test.queue.ctl("topic", "create", "orders")
+    test.queue.ctl("channel", "create", "orders", "billing")
+    status, answer = post(test, "/pub?topic=orders&defer=600000&ids=true", "later")
+    need(status == 200, str(answer))
+    return str(answer["first_id"])
+
+
+def cancel(test: Any, reminder: str) -> None:
+    status, answer = post(test, f"/topic/cancel{NAMES}&id={reminder}")
+    need(status == 200 and answer["results"][0]["result"] == "cancelled", f"{status} {answer}")
 
 
 @contextlib.contextmanager
-def full_disks(test: Any) -> Iterator[None]:
-    fillers = []
+def full_disks(test: Any) -> Iterator[dict[str, tuple[str, str]]]:
+    """Yields the Node and the path of the file that fills each Broker's volume."""
+    fillers = {}
     for broker in BROKERS:
         volume = test.kube.get("pv", at(test.kube.get("pvc", "data-" + broker), "spec", "volumeName"))
-        fillers.append((node_of(test, broker), volume["spec"]["local"]["path"] + "/filler"))
+        fillers[broker] = node_of(test, broker), volume["spec"]["local"]["path"] + "/filler"
     try:
-        for node, path in fillers:
-            test.machine.node("enter", node, "fallocate", "-l", "850M", path)
+        for node, path in fillers.values():
+            # The journal has taken its share already, so the size follows from what is free.
+            free = int(test.machine.node("enter", node, "df", "--output=avail", "-B1", os.path.dirname(path)).split()[-1])
+            test.machine.node("enter", node, "fallocate", "-l", free - LEFT_BYTES, path)
         until("no Broker takes publishes", lambda: test.queue.status()["readyBrokers"] == 0, 90, 1)
-        yield
+        yield fillers
     finally:
-        for node, path in fillers:
+        for node, path in fillers.values():
             test.machine.node("enter", node, "rm", "-f", path)
 
 
@@ -55,7 +70,7 @@ def install(test: Any) -> None:
 
 @row("W2", "a cancel needs no token there", machine=True)
 def open_cancel(test: Any) -> None:
-    need((answer := post(test, cancel_of_a_reminder(test)))[0] == 200, str(answer))
+    cancel(test, publish_reminder(test))
 
 
 @row("W3", "a rollout and a scale-down repeat no job of the example worker", machine=True)
@@ -80,14 +95,14 @@ def undisturbed(test: Any) -> None:
 
 @row("W4", "while every disk is full, the proxy's Service takes workers and cancels", machine=True)
 def full_cluster(test: Any) -> None:
-    cancel = cancel_of_a_reminder(test)
-    post(test, "/pub?topic=orders", "waiting")
+    reminder = publish_reminder(test)
+    need((answer := post(test, "/pub?topic=orders", "waiting"))[0] == 200, str(answer))
     with full_disks(test):
         proxies = test.kube.list("pods", "app.kubernetes.io/component=proxy")
         until("the proxies know", lambda: not any(test.kube.metric(f"pods/{each['metadata']['name']}:4151",
                                                                    "rustqueue_proxy_publish_backends") for each in proxies), 60, 1)
         test.clients.run("sleep", "10")  # Three probes have run by then.
         need(all(map(ready, test.kube.list("pods", "app.kubernetes.io/component=proxy"))), "a proxy is not ready")
-        need((answer := post(test, cancel))[0] == 200, str(answer))
+        cancel(test, reminder)
         need(receive_and_finish(test) == "waiting", "another message came")
     test.queue.settled(3)

@@ -11,6 +11,7 @@ levels upgrades the last release at level 1, and leaving has a scale-down that c
 users pastes the recipe of the security page. --without-users names the folder with the older Broker that it rolls back to.
 lost installs by the README on four Nodes, loses some, and pastes the recipes for a dead Node, security and cert-manager.
 pull installs by the README on small volumes, and runs HTTP workers through a rollout, a scale-down and full disks.
+degraded installs likewise on four Nodes that enforce NetworkPolicies, fills every disk, lets a rollout fail, and sets allowedFrom.
 IPV6=1 starts a cluster without IPv4, and HELM=helm4 uses Helm 4.
 The rows N1 to N8 of multi (incidents.py) can each run alone. `--part incidents` runs only those, and `--part main` only the others.
 One line a row; logs and objects of what failed are kept; a last line `N passed, N failed`.
@@ -18,7 +19,7 @@ One line a row; logs and objects of what failed are kept; a last line `N passed,
 import argparse, contextlib, os, pathlib, shutil, subprocess, sys, time
 
 from tests.compat import build
-from tests.k8s import base, declared, external, incidents, kodo, leaving, levels, lost, manual, multi, pull, secure, trial, upgrade, users  # noqa: F401  They hold the rows.
+from tests.k8s import base, declared, degraded, external, incidents, kodo, leaving, levels, lost, manual, multi, pull, secure, trial, upgrade, users  # noqa: F401  They hold the rows.
 from tests.k8s.cluster_under_test import Queue
 from tests.k8s.images import OLDER, OLDER_RELEASE, Images
 from tests.k8s.kube import Kube, until
@@ -28,8 +29,8 @@ from tests.k8s.rows import Runner
 from tests.support import ROOT
 from tests.support.report import Report
 
-WITH_POLICIES = ("kodo", "secure", "external")
-AS_PRINTED = ("lost", "pull", "secure", "upgrade", "levels")  # They paste blocks that name the manual's namespace.
+WITH_POLICIES = ("kodo", "secure", "external", "degraded")
+AS_PRINTED = ("degraded", "lost", "pull", "secure", "upgrade", "levels")  # They paste blocks that name the manual's namespace.
 
 
 class Test:
@@ -105,7 +106,7 @@ def check_context(kube, nodes):
 
 def main():
     parser = argparse.ArgumentParser(usage=__doc__)
-    parser.add_argument("which", choices=("base", "multi", "kodo", "secure", "declared", "upgrade", "levels", "leaving", "trial", "external", "users", "lost", "pull"))
+    parser.add_argument("which", choices=("base", "multi", "kodo", "secure", "declared", "upgrade", "levels", "leaving", "trial", "external", "users", "lost", "pull", "degraded"))
     parser.add_argument("--only", default="")
     parser.add_argument("--part", choices=("main", "incidents"))
     parser.add_argument("--context")
@@ -117,7 +118,7 @@ def main():
     line = parser.parse_args()
     if line.images:
         return write_images(line)
-    nodes = (line.nodes or {"base": "n1 n2", "trial": "n1", "users": "n1 n2", "lost": lost.NODES, "pull": pull.NODES, "kodo": "n1 n2 n3 n4 n5 n6"}.get(line.which, "n1 n2 n3")).split()
+    nodes = (line.nodes or {"base": "n1 n2", "trial": "n1", "users": "n1 n2", "lost": lost.NODES, "pull": pull.NODES, "degraded": lost.NODES, "kodo": "n1 n2 n3 n4 n5 n6"}.get(line.which, "n1 n2 n3")).split()
     folder = ROOT / "build" / "k8s" / ("incidents" if line.part == "incidents" else line.which)
     shutil.rmtree(folder, ignore_errors=True)
     folder.mkdir(parents=True)
@@ -136,7 +137,7 @@ def main():
             images, archives = make_images(line, IMAGES / "test")
             for node in nodes:
                 machine.load(node, *archives)
-            megabytes = {"multi": multi.DISK_MEGABYTES, "trial": trial.DISK_MEGABYTES, "pull": pull.DISK_MEGABYTES}.get(line.which)
+            megabytes = {"multi": multi.DISK_MEGABYTES, "trial": trial.DISK_MEGABYTES, "pull": pull.DISK_MEGABYTES, "degraded": degraded.DISK_MEGABYTES}.get(line.which)
             machine.disks(name, "8Gi" if line.which == "trial" else "1Gi", megabytes)
             if line.which == "multi" and len(nodes) < len(multi.BROKERS):
                 machine.network_disks(name, len(multi.BROKERS) - len(nodes))

@@ -141,7 +141,7 @@ def cured(page, heading):
 def findings_and_alerts():
     """A code is a string in snake case in the sources of the diagnosis. Only `paused` is a single word."""
     sources = "".join(text(name) for name in cpp("core") if name.startswith(("core/diagnosis/", "core/ctl/inspect/doctor")))
-    codes = set(re.findall(r'"(paused|[a-z]+(?:_[a-z]+)+)"', sources)) - NOT_FINDINGS | {"cluster_not_ready"}  # the Console's own
+    codes = set(re.findall(r'"(paused|[a-z]+(?:_[a-z]+)+)"', sources)) - NOT_FINDINGS
     alerts = re.findall(r"^- alert: (\w+)", text("helm/rustqueue/templates/_alerts.tpl"), re.M)
     return differences(RUNBOOK, cured(RUNBOOK, "Findings and alerts") + cured("docs/reference/kodo.md", "Alerts"), [*codes, *alerts])
 

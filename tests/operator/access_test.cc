@@ -129,6 +129,24 @@ TEST(Access, further_callers_are_admitted_everywhere) {
   }
 }
 
+TEST(Access, allowed_callers_replace_every_Pod_and_keep_the_installation) {
+  Scene scene;
+  scene.set("networkPolicy", parsed(R"({"allowedFrom":[{"podSelector":{"matchLabels":{"app":"shop"}}},
+                                                       {"ipBlock":{"cidr":"10.1.2.3/16"}}],
+                                        "extraFrom":[{"ipBlock":{"cidr":"192.0.2.0/24"}}]})"));
+  scene.settle();
+  const Json wanted = parsed(R"([
+      {"podSelector":{"matchLabels":{"app.kubernetes.io/name":"rustqueue","app.kubernetes.io/instance":"q"}}},
+      {"podSelector":{"matchLabels":{"app.kubernetes.io/name":"rustqueue","app.kubernetes.io/component":"operator"}}},
+      {"podSelector":{"matchLabels":{"app.kubernetes.io/name":"rustqueue-operator"}}},
+      {"podSelector":{"matchLabels":{"app":"shop"}}}, {"ipBlock":{"cidr":"10.1.0.0/16"}}, {"ipBlock":{"cidr":"192.0.2.0/24"}}])");
+  for (const char* policy : {"q-broker-ingress", "q-internal"}) {
+    const Array& rules = scene.object(kPolicies, policy).at("spec").at("ingress").as_array();
+    ASSERT_EQ(rules.size(), 1U) << policy;
+    EXPECT_EQ(rules[0].at("from"), wanted) << policy;
+  }
+}
+
 // ---- without rights in the whole cluster
 
 TEST(Access, without_Nodes_to_count_the_number_of_Brokers_is_given) {

@@ -127,6 +127,86 @@ TEST_F(Degradation, denied_credentials_are_no_harm) {
   EXPECT_EQ(k8s.program<broker::Broker>("q-0")->access_state().refused_in_a_row, 3u);
 }
 
+class FullCluster : public Degradation {
+ protected:
+  void fill(bool full) {
+    for (const char* claim : {"data-q-0", "data-q-1", "data-q-2"}) k8s.disk(claim)->claims_full = full;
+  }
+  void install_and_fill() {
+    install(R"(,"rollout":{"timeoutSeconds":120})");
+    before = operation();
+    fill(true);
+    world.run_for(30 * kSecond);
+  }
+  Json before;
+};
+
+TEST_F(FullCluster, is_Degraded_and_opens_no_rollout) {
+  install_and_fill();
+  world.run_for(300 * kSecond);
+  EXPECT_EQ(status("phase") + " " + condition("Degraded"), "Preflight DiskPressure");
+  for (const char* pod : {"q-0", "q-1", "q-2"}) EXPECT_NE(condition("Degraded", "message").find(pod), std::string::npos);
+  EXPECT_EQ(condition("Stalled"), "BrokerUnavailable");
+  EXPECT_FALSE(warnings("Preflight").empty());
+  fill(false);
+  // Degraded ends with the pressure, and the phase when the kubelets have noticed.
+  EXPECT_EQ(phases_until_ready(), (std::set<std::string>{"Preflight!", "Preflight", "Ready"}));
+  EXPECT_EQ(operation(), before);
+}
+
+TEST_F(FullCluster, opens_no_rollout_when_a_Broker_restarts) {
+  install_and_fill();
+  remove("Pod", "q-1");
+  world.run_for(300 * kSecond);
+  EXPECT_EQ(status("phase") + " " + condition("Degraded"), "Preflight DiskPressure");
+  EXPECT_EQ(operation(), before);
+}
+
+TEST_F(FullCluster, grows_its_volumes_and_adds_a_Broker) {
+  install_and_fill();
+  add_labelled_node("n4");
+  ASSERT_TRUE(world.run_until([&] { return k8s.ready("q-3"); }, 120 * kSecond)) << story();
+  publish("q-3", "orders");
+  change(R"({"storageSize":"200Gi"})");
+  ASSERT_TRUE(reaches("StorageResizing", 30)) << story();
+  ASSERT_TRUE(reaches("Preflight", 120)) << story();
+  EXPECT_EQ(condition("StorageReady", "status"), "True");
+  EXPECT_EQ(k8s.disk("data-q-0")->capacity, 200ULL << 30);
+}
+
+TEST_F(FullCluster, still_rolls_out_and_fails_in_its_time) {
+  install_and_fill();
+  change(R"({"image":"rq:2"})");
+  ASSERT_TRUE(reaches("RolloutFailed", 300)) << story();
+  EXPECT_EQ(image("q-2") + " " + image("q-1"), "rq:2 rq:1");
+}
+
+TEST_F(Degradation, a_full_Broker_counts_only_outside_its_maintenance) {
+  install();
+  change(R"({"maintenance":{"broker":"q-1"}})");
+  ASSERT_TRUE(reaches("Maintenance", 30)) << story();
+  k8s.disk("data-q-1")->claims_full = true;
+  EXPECT_FALSE(degrades("DiskPressure", 60));
+  change(R"({"maintenance":null})");
+  ASSERT_TRUE(degrades("DiskPressure", 30)) << story();
+  world.run_for(900 * kSecond);
+  EXPECT_EQ(status("phase"), "Preflight");
+}
+
+TEST_F(Degradation, a_hung_disk_opens_no_rollout) {
+  install();
+  const Json before = operation();
+  k8s.disk("data-q-0")->faults = {.stall = 1024, .stall_ns_max = 900 * kSecond};
+  const auto producer = connect("q-0");
+  producer->pub("t", "m");
+  ASSERT_TRUE(degrades("StorageStalled", 15)) << story();
+  world.run_for(800 * kSecond);
+  EXPECT_EQ(status("phase") + " " + condition("Degraded"), "Preflight StorageStalled");
+  k8s.disk("data-q-0")->faults.stall = 0;
+  ASSERT_TRUE(settles()) << story();
+  EXPECT_EQ(operation(), before);
+}
+
 TEST(DegradedScene, a_Broker_that_rejects_the_token_is_not_down) {
   Scene scene;
   scene.settle();

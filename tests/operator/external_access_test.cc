@@ -154,6 +154,16 @@ TEST_F(Outside, ranges_are_written_without_host_bits) {
   EXPECT_TRUE(shows("NetworkPolicy", "q-internal", R"("cidr":"10.0.0.0/8","except":["10.9.0.0/16"])"));
 }
 
+TEST_F(Outside, allowedFrom_holds_in_its_policies_beside_the_ranges) {
+  install(R"(,"followOwners":true,"maxBrokers":1,"networkPolicy":{"allowedFrom":[{"podSelector":{"matchLabels":{"app":"shop"}}}]},
+             "externalAccess":{"enabled":true,"type":"NodePort","sourceRanges":["203.0.113.0/24"]})");
+  for (const char* policy : {"q-ext-brokers", "q-ext-lookup"}) {
+    EXPECT_TRUE(shows("NetworkPolicy", policy, R"({"app":"shop"})") && shows("NetworkPolicy", policy, "203.0.113.0/24"))
+        << policy;
+    EXPECT_EQ(text("NetworkPolicy", policy).find(R"("namespaceSelector":{})"), std::string::npos) << policy;
+  }
+}
+
 TEST_F(Outside, the_node_port_of_the_lookup_can_be_pinned) {
   install(R"(,"followOwners":true,"maxBrokers":1,"externalAccess":{"type":"NodePort","lookupNodePort":30162})");
   change(kRanges);

@@ -51,6 +51,21 @@ TEST(KodoCutover, K_32_completes_with_a_Broker_that_stays_down_while_work_on_Bro
   EXPECT_EQ(scene.disruptions() + scene.logged("apply configmaps"), 0);
 }
 
+TEST(KodoCutover, completes_beside_a_full_disk) {
+  KodoScene scene;
+  scene.install();
+  scene.make_unready(1, "it is not ready");
+  scene.answers.at("q-1").disk_pressure = true;
+  scene.turn();
+  EXPECT_EQ(scene.phase() + " " + scene.condition("Degraded"), "Preflight True DiskPressure");
+  scene.advertise();
+  EXPECT_EQ(scene.condition("Degraded"), "True DiskPressure");
+  scene.open_gates();
+  scene.run_for(20);
+  EXPECT_EQ(scene.condition("KodoCutoverReady"), "True DiscoveryGraceElapsed");
+  EXPECT_EQ(scene.condition("KodoProducerRestartConfirmed"), "True NonceChangedAfterAdvertisement");
+}
+
 TEST(KodoCutover, K_33_OP_83_the_Gateways_wait_for_two_Ready_Brokers) {
   KodoScene scene;
   scene.nodes = 1;

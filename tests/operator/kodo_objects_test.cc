@@ -118,6 +118,20 @@ TEST(KodoProfile, only_RustQueue_and_Kodo_are_admitted_to_an_NSQ_port) {
   EXPECT_EQ(json_at(scene.object(kPolicies, "q-internal"), "/spec/podSelector/matchExpressions/0/values"), R"(["discovery"])");
 }
 
+TEST(KodoProfile, allowedFrom_keeps_Kodo_and_leaves_no_rule_for_every_Pod) {
+  KodoScene scene;
+  scene.install();
+  scene.set("networkPolicy", boost::json::parse(R"({"allowedFrom":[{"podSelector":{"matchLabels":{"app":"shop"}}}]})"));
+  scene.advertise();
+  for (const std::string name : {"q-broker-ingress", "q-proxy-ingress", "q-kodo-gateway-ingress", "q-internal"}) {
+    const Json& policy = scene.object(kPolicies, name);
+    const std::string peers = json_at(policy, name == "q-internal" ? "/spec/ingress/0/from" : "/spec/ingress/1/from");
+    EXPECT_NE(peers.find(R"({"app":"shop"})"), std::string::npos) << name;
+    EXPECT_NE(peers.find(R"({"app.kubernetes.io/name":"kodo"})"), std::string::npos) << name;
+    EXPECT_EQ(json_at(policy, "/spec").find(R"("namespaceSelector":{})"), std::string::npos) << name;
+  }
+}
+
 TEST(KodoProfile, warns_once_that_no_policy_protects_it) {
   KodoScene scene;
   scene.install();

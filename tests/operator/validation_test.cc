@@ -49,6 +49,7 @@ TEST(Validation, names_the_field_its_value_and_what_is_allowed) {
       {R"("brokerResources":{"memoryLimit":"2Gb"})", "spec.brokerResources.memoryLimit", "2Gb", "2Gi"},
       {R"("proxyService":{"sourceRanges":["10.0.0.0/8","10.0.0.1"]})", "spec.proxyService.sourceRanges", "\"10.0.0.1\"",
        "203.0.113.0/24"},
+      {R"("networkPolicy":{"allowedFrom":[{}]})", "spec.networkPolicy.allowedFrom[0]", "empty", "ipBlock"},
       {R"("networkPolicy":{"extraFrom":[{"podSelector":{}},{}]})", "spec.networkPolicy.extraFrom[1]", "empty", "ipBlock"},
       {R"("networkPolicy":{"extraFrom":[{"podSelector":{},"ipBlock":{"cidr":"::/0"}}]})", "spec.networkPolicy.extraFrom[0]",
        "ipBlock and a selector", "separate entry"},

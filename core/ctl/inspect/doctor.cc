@@ -9,6 +9,7 @@
 #include "core/base/utc.h"
 #include "core/ctl/common/json_text.h"
 #include "core/ctl/common/table.h"
+#include "core/ctl/inspect/doctor_conditions.h"
 
 namespace rq::ctl {
 namespace {
@@ -82,6 +83,7 @@ void Doctor::read_proxies(Now now) {
   for (const Broker& proxy : proxies)
     session_.calls.ask(proxy.name, {.target = std::string(wire::kProxyStatusPath), .limit_ns = kProxyNs, .of_proxy = true}, now);
   unanswered_ = proxies.size();
+  asked_a_proxy_ = !proxies.empty();
   if (unanswered_ == 0) finish();
 }
 
@@ -137,11 +139,13 @@ void Doctor::finish() {
                              .kubernetes = on_kubernetes(command_),
                              .flags = command_.cluster_flags,
                              .leaving = std::string(api::leaving_broker_of(session_.queue))});
-  for (const kube::Json& condition : kube::list_at(session_.queue, {"status", "conditions"}))
-    if (kube::text_at(condition, {"reason"}) == api::kMayHoldMessages)
-      findings.push_back({"warning", "volume_not_read", std::string(kube::name_of(session_.queue)),
-                          std::string(kube::text_at(condition, {"message"}))});
+  std::vector<std::string> brokers;
+  for (const Broker& broker : session_.brokers) brokers.push_back(broker.name);
+  add_operator_findings(session_.queue, brokers, command_.cluster_flags, findings);
   session_.terminal.print(text(findings));
+  if (!asked_a_proxy_)
+    session_.terminal.complain(on_kubernetes(command_) ? "No proxy was checked, because none has a running Pod."
+                                                       : "No proxy was checked. If you run any, name them with --proxies.");
   if (unread_proxies_ > 0) session_.terminal.complain(fmt::format("The state of {} of the proxies is unknown.", unread_proxies_));
   for (const std::string& warning : exposure_.warnings(session_.queue)) session_.terminal.complain("warning: " + warning);
   session_.end(findings.empty() ? 0 : 1, findings.empty() ? "" : "found " + count_of(findings.size(), "problem"));

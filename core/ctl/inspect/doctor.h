@@ -35,7 +35,7 @@ class Doctor final : public Task {
   diagnosis::Examination examination_;
   Exposure exposure_;
   std::size_t unanswered_ = 0, readings_ = 0, unread_proxies_ = 0;
-  bool reading_proxies_ = false;
+  bool reading_proxies_ = false, asked_a_proxy_ = false;
   Instant second_reading_at_ = Instant::never();
 };
 

@@ -62,11 +62,13 @@ std::string prefix_of(const kube::Json& range) {
 void clear_host_bits(Spec& spec) {
   for (boost::json::array* ranges : {&spec.proxy_service.ranges, &spec.external.ranges})
     for (kube::Json& range : *ranges) clear_host_bits(range);
-  for (kube::Json& peer : spec.more_peers) {
-    if (kube::find(peer, {"ipBlock", "cidr"}) == nullptr) continue;
-    clear_host_bits(peer.at("ipBlock").at("cidr"));
-    if (kube::list_at(peer, {"ipBlock", "except"}).empty()) continue;
-    for (kube::Json& range : peer.at("ipBlock").at("except").as_array()) clear_host_bits(range);
+  for (boost::json::array* peers : {&spec.only_peers, &spec.more_peers}) {
+    for (kube::Json& peer : *peers) {
+      if (kube::find(peer, {"ipBlock", "cidr"}) == nullptr) continue;
+      clear_host_bits(peer.at("ipBlock").at("cidr"));
+      if (kube::list_at(peer, {"ipBlock", "except"}).empty()) continue;
+      for (kube::Json& range : peer.at("ipBlock").at("except").as_array()) clear_host_bits(range);
+    }
   }
 }
 

@@ -79,6 +79,8 @@ struct Answer {
   std::string certificate_lacks{};
   std::optional<wire::Registry> registry{};  // only for a hand-over
   std::optional<wire::Readiness> health{};   // asked only while its Pod is not ready
+  bool was_ready = false;                    // Its Pod was, so `health` was not asked.
+  bool disk_pressure = false;                // That is the reason in its health response.
   // These two come from earlier passes (broker_history.h).
   std::int64_t draining_ns = 0;  // It has been in its present drain for at least this long.
   bool ailing = false;           // It runs, but is unready for a lasting cause other than a drain.

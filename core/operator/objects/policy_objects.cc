@@ -1,5 +1,5 @@
 // The NetworkPolicies: who may connect to which port. Each selects Pods by all of the operator's labels, so that none applies to
-// another application that has the same instance name. The Console's policy belongs to the chart, as the Console does.
+// another application that has the same instance name. The policies of the Console and the operator belong to the chart.
 #include <initializer_list>
 #include <utility>
 
@@ -26,11 +26,11 @@ Array network_peers(const Array& ranges) {
 
 Object matching(Object labels) { return {{"matchLabels", std::move(labels)}}; }
 
-// Every Pod of the cluster, and the peers that the user adds.
-Array cluster_peers(const Spec& spec) {
-  Array out{Object{{"namespaceSelector", Object()}}};
-  out.insert(out.end(), spec.more_peers.begin(), spec.more_peers.end());
-  return out;
+Object pods_labelled(Object labels) { return {{"podSelector", matching(std::move(labels))}}; }
+
+// The chart gives these labels to the Console and to the Pod of `helm test` too.
+Object own_peer(const Blueprint& from) {
+  return pods_labelled({{to_json(kNameLabel), "rustqueue"}, {to_json(kInstanceLabel), to_json(from.queue)}});
 }
 
 // Both selectors are in one peer, so a Pod must match both. An empty Pod selector would admit every Pod, so the default applies.
@@ -40,10 +40,29 @@ Object kodo_peer(const Spec::Kodo& kodo) {
   return out;
 }
 
+// Every Pod of the cluster, or else the installation's own and those that the user allows. Then the peers that the user adds.
+//
+// The operator is named by the labels that every release of the chart and of k8s/operator.yaml has. After a rollback, the older
+// one must still reach the Brokers, or it would never rewrite their policy.
+Array cluster_peers(const Blueprint& from) {
+  const Spec& spec = from.spec;
+  Array out;
+  if (spec.only_peers.empty()) {
+    out.push_back(Object{{"namespaceSelector", Object()}});
+  } else {
+    out.push_back(own_peer(from));
+    out.push_back(pods_labelled({{to_json(kNameLabel), "rustqueue"}, {to_json(kComponentLabel), "operator"}}));
+    out.push_back(pods_labelled({{to_json(kNameLabel), "rustqueue-operator"}}));
+    if (spec.kodo.enabled || from.topology.profile) out.push_back(kodo_peer(spec.kodo));
+    out.insert(out.end(), spec.only_peers.begin(), spec.only_peers.end());
+  }
+  out.insert(out.end(), spec.more_peers.begin(), spec.more_peers.end());
+  return out;
+}
+
 // Under the Kodo profile only RustQueue and Kodo speak NSQ. HTTP stays open, since publishing there needs the admin token.
 Array kodo_rules(const Blueprint& from) {
-  Object own{{"podSelector", matching({{to_json(kNameLabel), "rustqueue"}, {to_json(kInstanceLabel), to_json(from.queue)}})}};
-  return {ingress_rule({std::move(own), kodo_peer(from.spec.kodo)}, {4150}), ingress_rule(cluster_peers(from.spec), {4151})};
+  return {ingress_rule({own_peer(from), kodo_peer(from.spec.kodo)}, {4150}), ingress_rule(cluster_peers(from), {4151})};
 }
 
 Object policy_of(const Blueprint& from, std::string_view name, std::string_view component, Object pods, Array rules) {
@@ -55,14 +74,14 @@ Object policy_of(const Blueprint& from, std::string_view name, std::string_view 
 }  // namespace
 
 Object broker_policy(const Blueprint& from) {
-  Array rules = from.spec.kodo.enabled ? kodo_rules(from) : Array{ingress_rule(cluster_peers(from.spec), {4150, 4151})};
+  Array rules = from.spec.kodo.enabled ? kodo_rules(from) : Array{ingress_rule(cluster_peers(from), {4150, 4151})};
   return policy_of(from, broker_policy_name(from.queue), kBroker, matching(labels_of(from.queue, kBroker)), std::move(rules));
 }
 
 // For discovery, and for the proxy unless the Kodo profile gives it a policy of its own.
 Object internal_policy(const Blueprint& from) {
   Array components{to_json(kDiscovery)};
-  Array rules{Object{{"from", cluster_peers(from.spec)}}};
+  Array rules{Object{{"from", cluster_peers(from)}}};
   if (!from.topology.profile) {
     components.emplace_back(to_json(kProxy));
     // Only proxies listen on this port. Without networks it is open to everybody, as the Service is.
@@ -83,13 +102,12 @@ Object external_broker_policy(const Blueprint& from, Array pod_names) {
   Object pods = matching(labels_of(from.queue, kBroker));
   pods["matchExpressions"].emplace_array().push_back(
       Object{{"key", to_json(kPodOfSetLabel)}, {"operator", "In"}, {"values", std::move(pod_names)}});
-  Array rules{ingress_rule(cluster_peers(from.spec), {4150, 4151}),
-              ingress_rule(network_peers(from.spec.external.ranges), {4150})};
+  Array rules{ingress_rule(cluster_peers(from), {4150, 4151}), ingress_rule(network_peers(from.spec.external.ranges), {4150})};
   return policy_of(from, external_brokers_name(from.queue), kExternal, std::move(pods), std::move(rules));
 }
 
 Object external_lookup_policy(const Blueprint& from) {
-  Array rules{ingress_rule(cluster_peers(from.spec), {4161}),
+  Array rules{ingress_rule(cluster_peers(from), {4161}),
               ingress_rule(network_peers(from.spec.external.ranges), {kExternalLookupPort})};
   return policy_of(from, external_lookup_name(from.queue), kExternal, matching(labels_of(from.queue, kDiscovery)),
                    std::move(rules));
@@ -102,8 +120,7 @@ Object proxy_policy(const Blueprint& from) {
 Object gateway_policy(const Blueprint& from) {
   Array kodo;
   kodo.push_back(kodo_peer(from.spec.kodo));
-  Array rules{ingress_rule(std::move(kodo), {4150, 4152, 4153, 4151, 4154, 4155}),
-              ingress_rule(cluster_peers(from.spec), {4160})};
+  Array rules{ingress_rule(std::move(kodo), {4150, 4152, 4153, 4151, 4154, 4155}), ingress_rule(cluster_peers(from), {4160})};
   return policy_of(from, gateway_policy_name(from.queue), kGateway, matching(labels_of(from.queue, kGateway)), std::move(rules));
 }
 

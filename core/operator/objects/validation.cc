@@ -163,8 +163,8 @@ bool is_network(std::string_view text) {
   return parts == 4 && size && *size <= 32;
 }
 
-std::string defect_of_peer(const kube::Json& peer, std::size_t number) {
-  const std::string field = fmt::format("spec.networkPolicy.extraFrom[{}]", number);
+std::string defect_of_peer(const kube::Json& peer, std::string_view list, std::size_t number) {
+  const std::string field = fmt::format("spec.networkPolicy.{}[{}]", list, number);
   const kube::Json* block = kube::find(peer, {"ipBlock"});
   const bool selects = kube::find(peer, {"podSelector"}) != nullptr || kube::find(peer, {"namespaceSelector"}) != nullptr;
   if (block == nullptr && !selects) return field + " is empty: it must have ipBlock, podSelector or namespaceSelector";
@@ -179,8 +179,9 @@ std::string defect_of_network(const Spec& spec) {
     if (!is_network(kube::text_at(range, {})))
       return fmt::format("spec.proxyService.sourceRanges has \"{}\": each must be a CIDR, such as 203.0.113.0/24",
                          kube::text_at(range, {}));
-  for (std::size_t i = 0; i < spec.more_peers.size(); ++i)
-    if (std::string defect = defect_of_peer(spec.more_peers[i], i); !defect.empty()) return defect;
+  for (const auto& [list, peers] : {std::pair("allowedFrom", &spec.only_peers), std::pair("extraFrom", &spec.more_peers)})
+    for (std::size_t i = 0; i < peers->size(); ++i)
+      if (std::string defect = defect_of_peer((*peers)[i], list, i); !defect.empty()) return defect;
   return {};
 }
 

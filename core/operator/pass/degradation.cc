@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <iterator>
+#include <utility>
 #include <vector>
 
 #include "core/api/conditions.h"
@@ -45,6 +47,25 @@ bool is_silent(const Observation& seen, const Pod* pod) {
   return answer == nullptr ? !pod->ready : !answer->trouble.empty() && !answer->rejects_token;
 }
 
+std::optional<Stall> trouble_with_disk(const Observation& seen, const Pod& pod) {
+  const Answer* answer = seen.answer(pod);
+  if (answer == nullptr || !answer->drain || answer->drain->draining || pod.terminating) return std::nullopt;
+  if (answer->drain->stalled_seconds)
+    return Stall{"StorageStalled",
+                 fmt::format("the disk of {} does not answer: check its volume and Node {}", pod.name, pod.node)};
+  if (!answer->disk_pressure) return std::nullopt;
+  return Stall{"DiskPressure", pod.name + " refuses publishes because of disk pressure"};
+}
+
+std::vector<Stall> troubled_disks(const Observation& seen, const Placement& placement, std::int64_t brokers) {
+  std::vector<Stall> out;
+  for (const Pod& pod : seen.brokers) {
+    if (!pod.ordinal || *pod.ordinal >= brokers || starts_as_planned(seen, placement, *pod.ordinal)) continue;
+    if (auto trouble = trouble_with_disk(seen, pod)) out.push_back(std::move(*trouble));
+  }
+  return out;
+}
+
 // The reason is that of the first cause.
 Stall summary_of(const std::vector<Stall>& causes) {
   Stall out = causes.front();
@@ -85,6 +106,13 @@ std::map<std::string, bool> down_brokers(const Observation& seen, const Placemen
   return out;
 }
 
+std::optional<Stall> disk_trouble(const Observation& seen, const Placement& placement, std::int64_t brokers) {
+  const std::vector<Stall> causes = troubled_disks(seen, placement, brokers);
+  return causes.empty() ? std::nullopt : std::optional(summary_of(causes));
+}
+
+bool is_up_but_for_its_disk(const Observation& seen, const Pod& pod) { return pod.ready || trouble_with_disk(seen, pod); }
+
 std::optional<Stall> degradation_of(const Observation& seen, const Placement& placement, std::int64_t brokers,
                                     std::string_view maintained) {
   const bool proxy_ends_tls = !kube::text_at(seen.queue, {"spec", "proxyTlsSecretName"}).empty();
@@ -105,6 +133,7 @@ std::optional<Stall> degradation_of(const Observation& seen, const Placement& pl
     if (name == maintained || starts_as_planned(seen, placement, ordinal)) continue;
     causes.push_back({"BrokerUnavailable", pod == nullptr ? name + " has no Pod" : silence_of(seen, *pod)});
   }
+  std::ranges::move(troubled_disks(seen, placement, brokers), std::back_inserter(causes));
   for (const auto& [name, answer] : seen.answers)
     if (answer.admits_nobody)
       causes.push_back({"AdmitsNobody", name + " turns every new client away: rustqueuectl doctor gives the cause"});

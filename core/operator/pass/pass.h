@@ -46,6 +46,7 @@ class Pass {
   void want_nodes();
   RolloutRules rollout_rules() const;
   void roll_out();
+  bool wait_for_disks();  // false: the rollout has the say
   void take(Choice choice);
   void replace(const Pod& pod);
 
@@ -110,6 +111,7 @@ class Pass {
   Operation rollout_operation() const;
   Operation preflight_operation() const;
   bool is_outdated() const;  // some Broker is
+  bool is_revision_outstanding() const;
   bool is_rollout_due() const;
   bool is_about_to_complete() const;
   bool has_timed_out(const std::string& operation) const;
@@ -137,6 +139,7 @@ class Pass {
   std::optional<CutoverWait> cutover_;  // set when this pass has advanced the Kodo cutover
   bool held_ = false;                   // the cutover lets no Broker be disrupted
   bool waits_for_front_ = false;        // The Brokers are ready, but discovery or the proxy is stuck.
+  bool waits_for_disks_ = false;        // A full or stalled disk is why the phase is Preflight.
   bool awaits_replacement_ = false;     // The only Broker that does not answer is the one that the rollout has replaced.
   Leaver leaver_;
   Choice choice_;

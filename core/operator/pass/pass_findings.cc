@@ -84,12 +84,16 @@ bool Pass::is_outdated() const {
   return std::ranges::any_of(seen_.brokers, [&](const Pod& pod) { return rules.is_outdated(pod); });
 }
 
+bool Pass::is_revision_outstanding() const {
+  return is_outdated() ||
+         kube::text_at(*set_, {"spec", "template", "metadata", "annotations", kRevisionAnnotation}) != blueprint_.revision;
+}
+
 // A revision is outstanding, or the rollout of one has not ended well.
 bool Pass::is_rollout_due() const {
   const bool is_open = kube::text_at(seen_.queue, {"status", "currentOperation", "kind"}).starts_with("Roll") &&
                        api::operation_phase_of(seen_.queue) != OperationPhase::completed;
-  return is_open || is_outdated() || has_failed(rollout_operation().id) ||
-         kube::text_at(*set_, {"spec", "template", "metadata", "annotations", kRevisionAnnotation}) != blueprint_.revision;
+  return is_open || has_failed(rollout_operation().id) || is_revision_outstanding();
 }
 
 // Every Broker is on the revision and says that it is ready. Only a kubelet has yet to notice.
@@ -153,7 +157,7 @@ void Pass::tell_phase(const Json& was) {
     message += fmt::format(
         ". Only a Secret has changed. If that is a renewed certificate in {}, the Broker reloads it without a restart",
         blueprint_.spec.tls_secret);
-  plan_.events.push_back({phase, std::move(message), degraded});
+  plan_.events.push_back({phase, std::move(message), degraded || waits_for_disks_});
 }
 
 // Once for a generation. Who has a limit below what a Broker may use finds it killed under load.

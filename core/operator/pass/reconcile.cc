@@ -352,7 +352,32 @@ RolloutRules Pass::rollout_rules() const {
   return rules;
 }
 
+// A full or stalled disk is no rollout: no timeout, retry or rollback would end it. The phase is that of a silent Broker.
+bool Pass::wait_for_disks() {
+  if (set_ == nullptr || current_ > desired_ || is_revision_outstanding()) return false;
+  Operation operation = rollout_operation();
+  if (has_failed(operation.id) || !replaced_broker(seen_).empty()) return false;
+  const std::optional<Stall> trouble = disk_trouble(seen_, *placement_, current_);
+  // A Broker that has recovered says so before its kubelet does.
+  const bool recovers = api::phase_of(seen_.queue) == Phase::preflight &&
+                        api::operation_phase_of(seen_.queue) == OperationPhase::completed && is_about_to_complete() &&
+                        !std::ranges::all_of(seen_.brokers, &Pod::ready);
+  if (!trouble && !recovers) return false;
+  waits_for_disks_ = trouble.has_value();
+  report_.phase = Phase::preflight;
+  report_.message = trouble ? trouble->message : availability().message;
+  // The record of a scale-up excuses the start of its Brokers, so it stays until they are up.
+  const auto is_up = [this](const Pod& pod) { return is_up_but_for_its_disk(seen_, pod); };
+  const bool all_up = is_exact_set(seen_.brokers, current_) && std::ranges::all_of(seen_.brokers, is_up);
+  if (!all_up && kube::text_at(seen_.queue, {"status", "currentOperation", "kind"}) == "ScaleUp") return true;
+  operation.phase = OperationPhase::completed;
+  operation.message = "all Brokers are on the desired revision";
+  report_.operation = std::move(operation);
+  return true;
+}
+
 void Pass::roll_out() {
+  if (wait_for_disks()) return;
   Operation operation = rollout_operation();
   Choice choice = choose_replacement(seen_, *placement_, rollout_rules());
   // A failure stops further disruptions. Once every Broker is ready on the revision, there is nothing left to stop or to retry.
@@ -376,6 +401,8 @@ void Pass::roll_out() {
   operation.broker = choice_.target != nullptr ? choice_.target->name : done ? std::string() : replaced_broker(seen_);
   // A Broker that is only on its way out or back reopens no rollout, or the silence in between would count as a part of it.
   const bool ails = std::ranges::any_of(seen_.brokers, [&](const Pod& pod) {
+    const Answer* answer = seen_.answer(pod);
+    if (answer != nullptr && answer->was_ready) return false;  // The next pass asks it for its reason.
     return !pod.ready && !pod.terminating && pod.name != leaver_.name && !says_it_is_ready(seen_, pod);
   });
   // Neither does a new Broker whose Pod has yet to appear.

@@ -107,6 +107,7 @@ void read_network(Spec& out, const Members& from) {
                   .balancer_class = external["loadBalancerClass"].text(),
                   .lookup_node_port = external["lookupNodePort"].number()};
   out.has_policies = policy["enabled"].flag();
+  out.only_peers = policy["allowedFrom"].list();
   out.more_peers = policy["extraFrom"].list();
   out.family_policy = from["ipFamilyPolicy"].text();
   out.families = from["ipFamilies"].list();

@@ -71,7 +71,8 @@ struct Spec {
   } external;
 
   bool has_policies = true;
-  boost::json::array more_peers;  // of these policies
+  boost::json::array only_peers;  // of these policies, instead of every Pod; empty: every Pod
+  boost::json::array more_peers;  // beside either
 
   struct Websocket {
     bool enabled = false;

@@ -325,10 +325,10 @@
 - alert: RustQueueProxyDown
   expr: up{{ $proxy }} == 0
   for: 2m
-  labels: {severity: critical}
+  labels: {severity: warning}
   annotations:
     summary: "{{ $pod }} is down"
-    description: Producers on its Node may fail. Check its Pod, its Node and its log.
+    description: Producers use the other proxies, and RustQueueProxyHasNoPublishBackend fires if none is left. Check its Pod, its Node and its log.
 - alert: RustQueueProxyHasNoPublishBackend
   expr: (min(rustqueue_proxy_publish_backends{{ $proxy }}) or vector(0)) < 1
   for: 1m

@@ -41,6 +41,17 @@ app.kubernetes.io/instance: {{ .Values.queue.name }}
 app.kubernetes.io/component: console
 {{- end -}}
 
+{{- /* Whom the chart's NetworkPolicies admit, as the operator's do: every Pod or the allowed ones, and the extra peers. */ -}}
+{{- define "rustqueue.peers" -}}
+{{- $policies := default dict .Values.queue.networkPolicy -}}
+{{- $peers := list (dict "namespaceSelector" dict) -}}
+{{- with $policies.allowedFrom -}}
+  {{- $own := dict "app.kubernetes.io/name" "rustqueue" "app.kubernetes.io/instance" $.Values.queue.name -}}
+  {{- $peers = prepend . (dict "podSelector" (dict "matchLabels" $own)) -}}
+{{- end -}}
+{{- concat $peers (default list $policies.extraFrom) | toYaml -}}
+{{- end -}}
+
 {{- /* "true" when people may change Topics and Channels through the Console. */ -}}
 {{- define "rustqueue.managed" -}}
 {{- if and .Values.queue.create .Values.console.enabled (default dict .Values.console.management).enabled -}}true{{- end -}}

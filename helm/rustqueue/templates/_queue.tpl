@@ -138,6 +138,11 @@ which is not what the definition does without that field. */ -}}
   {{- end -}}
   {{- $_ := set $all "podTemplate" $pods -}}
 {{- end -}}
+{{- /* The operator admits its own Pods by their usual name, so a renamed one has to be listed. */ -}}
+{{- if and ($queue.networkPolicy).allowedFrom (ne (include "rustqueue.name" .) "rustqueue") -}}
+  {{- $operator := dict "podSelector" (dict "matchLabels" (include "rustqueue.operatorSelector" . | fromYaml)) -}}
+  {{- $_ := set $all.networkPolicy "allowedFrom" (append $queue.networkPolicy.allowedFrom $operator) -}}
+{{- end -}}
 {{- $_ := set $all "topics" (include "rustqueue.entries" $queue.topics | fromJsonArray) -}}
 {{- $_ := set $all "brokerConfig" dict -}}
 {{- include "rustqueue.dotted" (dict "from" $queue.brokerConfig "prefix" "" "into" $all.brokerConfig "seen" dict) -}}

@@ -12,7 +12,7 @@ spec:
   policyTypes: [Ingress]
   {{- if or .Values.console.allowedFrom (not (and .Values.queue.requireCredentials (include "rustqueue.managed" .))) }}
   ingress:
-    - from: {{- default (prepend (default list $policies.extraFrom) (dict "namespaceSelector" dict)) .Values.console.allowedFrom | toYaml | nindent 8 }}
+    - from: {{- default (include "rustqueue.peers" . | fromYamlArray) .Values.console.allowedFrom | toYaml | nindent 8 }}
       ports: [{protocol: TCP, port: 4180}]
   {{- end }}
 {{- end }}

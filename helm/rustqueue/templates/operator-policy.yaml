@@ -1,0 +1,17 @@
+{{- if ne (toString (.Values.queue.networkPolicy).enabled) "false" }}
+# In a namespace that denies by default, Prometheus could otherwise not read the operator's metrics.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: {{ include "rustqueue.operator" . }}
+  labels:
+    {{- include "rustqueue.labels" . | nindent 4 }}
+    app.kubernetes.io/component: operator
+spec:
+  podSelector:
+    matchLabels: {{- include "rustqueue.operatorSelector" . | nindent 6 }}
+  policyTypes: [Ingress]
+  ingress:
+    - from: {{- include "rustqueue.peers" . | nindent 8 }}
+      ports: [{protocol: TCP, port: 8080}]
+{{- end }}
