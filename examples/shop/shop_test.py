@@ -1,0 +1,131 @@
+"""Tests the shop against a throwaway Broker. Run `python3 shop_test.py` with rustqueued and rustqueuectl on the PATH."""
+import json
+import os
+import subprocess
+import tempfile
+import time
+import unittest
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any
+
+import shop
+
+TOPICS = Path(__file__).resolve().with_name("topics.toml")
+DAY = 86400
+
+
+def start_broker() -> tuple[subprocess.Popen[bytes], str]:
+    settings = {"RUSTQUEUE_TCP_ADDRESS": "127.0.0.1:0", "RUSTQUEUE_HTTP_ADDRESS": "127.0.0.1:0",
+                "RUSTQUEUE_TOPICS_FILE": str(TOPICS), "RUSTQUEUE_LOG_FORMAT": "json", "RUST_LOG": "info"}
+    broker = subprocess.Popen(["rustqueued", "--dev"], env=os.environ | settings, stdout=subprocess.PIPE)
+    for line in broker.stdout or ():
+        fields = json.loads(line)["fields"]
+        if fields["message"] == "serving":
+            return broker, "127.0.0.1:" + fields["http"]
+    raise RuntimeError(f"rustqueued exited with status {broker.wait()}")
+
+
+class ShopTest(unittest.TestCase):
+    def setUp(self) -> None:
+        folder = tempfile.TemporaryDirectory()
+        self.addCleanup(folder.cleanup)
+        self.addCleanup(os.chdir, os.getcwd())
+        os.chdir(folder.name)
+        os.mkdir("sent")
+        self.db = shop.connect()
+        self.addCleanup(self.db.close)
+        self.start_queue()
+
+    def start_queue(self) -> None:
+        self.broker, self.address = start_broker()
+        self.addCleanup(self.broker.communicate)
+        self.addCleanup(self.broker.terminate)
+        shop.QUEUE_URL = "http://" + self.address
+
+    def ctl(self, *words: str) -> Any:
+        return json.loads(subprocess.check_output(["rustqueuectl", "--brokers", self.address, "-o", "json", *words]))
+
+    def unfinished(self) -> list[str]:
+        return [json.loads(job["body"])["key"] for job in self.ctl("peek", "emails", "sender")["messages"]]
+
+    def dead_letters(self) -> Any:
+        return self.ctl("dead-letters", "list", "emails", "sender")["messages"]
+
+    def work_until(self, condition: Callable[[], Any]) -> None:
+        deadline = time.monotonic() + 60
+        while not condition():
+            self.assertLess(time.monotonic(), deadline)
+            shop.work(self.db)
+
+    def order(self, email: str = "ada@example.com", remind_in: float = 3 * DAY) -> int:
+        order = shop.place_order(self.db, email, remind_in)
+        shop.publish_outbox(self.db)
+        return order
+
+    def test_an_unpaid_order_gets_a_reminder(self) -> None:
+        self.order(remind_in=0.5)
+        self.work_until(lambda: not self.unfinished())
+        self.assertCountEqual(os.listdir("sent"), ["confirmation-1", "reminder-1"])
+
+    def test_paying_cancels_the_reminder(self) -> None:
+        order = self.order()
+        self.work_until(lambda: self.unfinished() == ["reminder-1"])
+        shop.pay(self.db, order)
+        shop.cancel_reminders(self.db)
+        self.assertEqual(self.unfinished(), [])
+        self.assertEqual(os.listdir("sent"), ["confirmation-1"])
+
+    def test_duplicates_send_no_extra_email(self) -> None:
+        order = self.order(remind_in=0)
+        with self.db:  # This is what a crash between the publish and the UPDATE leaves behind.
+            self.db.execute("UPDATE outbox SET message_id = NULL")
+        shop.publish_outbox(self.db)
+        shop.pay(self.db, order)
+        shop.cancel_reminders(self.db)
+        self.assertCountEqual(self.unfinished(), ["confirmation-1", "confirmation-1", "reminder-1"])
+        self.work_until(lambda: not self.unfinished())
+        self.assertEqual(os.listdir("sent"), ["confirmation-1"])
+
+    def test_the_outbox_keeps_jobs_while_the_queue_is_down(self) -> None:
+        self.broker.terminate()
+        self.broker.wait()
+        with self.assertRaises(OSError):
+            self.order()
+        self.start_queue()
+        shop.publish_outbox(self.db)
+        self.assertCountEqual(self.unfinished(), ["confirmation-1", "reminder-1"])
+
+    def test_a_failing_job_is_retried_and_then_redriven(self) -> None:
+        os.rmdir("sent")
+        self.order()
+        self.work_until(self.dead_letters)
+        [dead] = self.dead_letters()
+        self.assertEqual((dead["cause"], dead["deliveries"]), ("attempts", 3))
+        self.assertIn("FileNotFoundError", dead["error"])
+        os.mkdir("sent")
+        self.ctl("dead-letters", "redrive", "emails", "sender", "--yes")
+        self.work_until(lambda: os.listdir("sent") == ["confirmation-1"])
+        self.assertEqual(self.dead_letters(), [])
+
+    def test_the_original_id_still_cancels_a_redriven_reminder(self) -> None:
+        os.rmdir("sent")
+        order = self.order(remind_in=0)
+        self.work_until(lambda: len(self.dead_letters()) == 2)
+        self.ctl("dead-letters", "redrive", "emails", "sender", "--yes")
+        shop.pay(self.db, order)
+        shop.cancel_reminders(self.db)
+        self.assertEqual(self.unfinished(), ["confirmation-1"])
+
+    def test_a_bad_address_is_rejected_and_its_dead_letter_survives_a_cancellation(self) -> None:
+        order = self.order("nobody", remind_in=0)
+        self.work_until(lambda: len(self.dead_letters()) == 2)
+        self.assertEqual({(dead["deliveries"], dead["error"]) for dead in self.dead_letters()}, {(1, "invalid address: nobody")})
+        shop.pay(self.db, order)
+        with self.assertLogs(level="WARNING") as log:
+            shop.cancel_reminders(self.db)
+        self.assertIn("reminder-1 may still be among the dead letters", log.output[0])
+
+
+if __name__ == "__main__":
+    unittest.main()
