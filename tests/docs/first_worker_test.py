@@ -1,4 +1,4 @@
-"""Runs the worker that docs/applications.md prints, and the example of a worker's test.
+"""Runs the worker that docs/guides/nsq-clients.md prints, and the example of a worker's test.
 
 Both need pynsq, which cannot be installed from the network namespace of the other tests of the manual.
 """
@@ -11,7 +11,7 @@ from tests.support.waiting import until
 
 
 def test_it_finishes_a_good_message_and_requeues_a_bad_one(workspace, broker):
-    [source] = re.findall(r"(?ms)^```python\n(.*?)^```$", (ROOT / "docs/applications.md").read_text())
+    [source] = re.findall(r"(?ms)^```python\n(.*?)^```$", (ROOT / "docs/guides/nsq-clients.md").read_text())
     broker.publish("orders", ["no JSON", '{"order": 7}'])
     argv = [*build.MEMORY_LIMIT, *build.python_client(), workspace.file("worker.py", source), broker.address]
     with Program(workspace.folder, "worker", argv, env={"no_proxy": "*"}) as worker:

@@ -48,7 +48,7 @@ def function(tree):
     def listens():
         with contextlib.suppress(OSError):
             return exchange("127.0.0.1:8080", "POST", "/", b"{}")[0] == 422
-    (tree / "function.py").write_text(sandbox.listing("docs/workers.md", "python", "Handler"))
+    (tree / "function.py").write_text(sandbox.listing("docs/guides/consume.md", "python", "Handler"))
     with sandbox.terminal(sys.executable + " function.py", tree, "", INTERRUPTED):
         until("the function listens", listens)
         yield
@@ -57,7 +57,7 @@ def function(tree):
 def test_each_kind_of_worker_finishes_a_job(tree):
     (tree / "bill.sh").write_text("#!/bin/sh\ncat\n")
     (tree / "bill.sh").chmod(0o755)
-    command, post = sandbox.block("docs/workers.md", "--timeout 5m").splitlines()
+    command, post = sandbox.block("docs/guides/consume.md", "--timeout 5m").splitlines()
     with function(tree):
         for worker, status in ((command, INTERRUPTED), (post, INTERRUPTED), (sandbox.block("docs/reference/worker.md", "nsq_to_http"), 0)):
             publish("orders", INVOICE)
@@ -68,14 +68,14 @@ def test_each_kind_of_worker_finishes_a_job(tree):
 def test_the_function_stores_rejects_and_fails(tree):
     rejected, too_large_to_store = ["no JSON", '{"order": 1e999, "cents": 1}'], '{"order": 1e30, "cents": 1}'
     publish("invoices", INVOICE, INVOICE, *rejected, too_large_to_store)
-    with function(tree), sandbox.terminal(sandbox.block("docs/workers.md", "--reject 422"), tree, 'HTTP 500 "OverflowError', INTERRUPTED):
+    with function(tree), sandbox.terminal(sandbox.block("docs/guides/consume.md", "--reject 422"), tree, 'HTTP 500 "OverflowError', INTERRUPTED):
         until("only the failed one is left", lambda: depth("invoices") == 1)
     letters = json.loads(sandbox.paste("rustqueuectl dead-letters list invoices billing -o json", tree, **BROKER))["messages"]
     assert sorted(each["body"] for each in letters) == rejected and all("not an invoice" in each["error"] for each in letters)
 
 
 def test_a_job_is_inspected_redriven_and_rewound(tree):
-    sandbox.screen(sandbox.block("docs/applications.md", "/pub"), tree)
+    publish("orders", '{"order": 7}')
     assert '{"order": 7}' in sandbox.screen(sandbox.block("docs/operations/runbook.md", "peek orders"), tree, **BROKER)
     sandbox.paste("! rustqueuectl consume orders billing --count 1 --reject 1 -- false", tree, **BROKER)
     until("it is a dead letter", lambda: depth() == 0)

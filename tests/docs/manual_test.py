@@ -50,13 +50,15 @@ def has_documented_metric_types(port):
 
 def test_quick_start(tree):
     with sandbox.terminal(sandbox.block("README.md", "scripts/run"), tree, READY["scripts/run"]):
-        assert sandbox.screen(sandbox.block("README.md", "--count 1  "), tree) == "OK\nhello\n"
+        assert sandbox.screen(sandbox.block("README.md", "/v1/finish"), tree) == "OK\nhello\nOK\n"
         has_development_disk_limits(4151)
 
 
 def test_cluster_of_the_readme(tree):
     with sandbox.terminal(sandbox.block("README.md", "scripts/cluster"), tree, READY["scripts/cluster"]):
-        assert sandbox.screen(sandbox.block("README.md", "--lookup"), tree) == "OK\nhello\n"
+        assert sandbox.screen(sandbox.block("README.md", "/v1/finish"), tree) == "OK\nhello\nOK\n"
+        sandbox.paste("curl -d hello 'http://127.0.0.1:4151/pub?topic=nsq'", tree)
+        assert sandbox.paste("examples/consume.py nsq readers --count 1 --lookup 127.0.0.1:4161", tree) == "hello\n"
         has_development_disk_limits(4261)
         for port in (4151, 4161, 4180):
             has_documented_metric_types(port)

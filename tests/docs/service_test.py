@@ -71,5 +71,5 @@ def test_mutual_tls(tree):
     discovery = "rustqueue-discovery --brokers 127.0.0.1:4151 --registry-token-file /etc/rustqueue/registry.token"
     with sandbox.terminal(f"rustqueued --config {CONFIG}", tree, "serving"), sandbox.terminal(discovery, tree, " ready"):
         sandbox.paste(ctl + "pub orders hello", tree)
-        with sandbox.terminal(sandbox.block("docs/workers.md", "--tls-ca"), tree, "billed hello", -signal.SIGINT):
+        with sandbox.terminal(sandbox.block("docs/guides/consume.md", "--tls-ca"), tree, "billed hello", -signal.SIGINT):
             assert "security" not in sandbox.paste(ctl + "doctor --interval 1s 2>&1", tree)

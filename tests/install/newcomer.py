@@ -79,7 +79,7 @@ def quick_start(system, args):
         printed = Terminal(system, advice + use).finish()
     finally:
         first.finish(typed=b"\x03")
-    need(printed.split() == ["OK", "hello"], printed)
+    need(printed.split() == ["OK", "hello", "OK"], printed)
     need(args.system == "conda" or first.passwords, "sudo never asked for the password")
     return "%d s" % (time.monotonic() - began)
 

@@ -29,7 +29,7 @@ NOT_PASTED = {
         "README.md": ["scripts/test"], "docs/install.md": ["scripts/build"], "docs/from-nsqd.md": ["skopeo"],
         "docs/operations/trial.md": ["k8s/images/build"]},
     "It adds packages or a user to the machine.": {"docs/install.md": ["libisal2"], "docs/operations/broker.md": ["useradd"]},
-    "It needs Docker.": {"docs/testing.md": ["docker run"], "docs/operations/external-consumers.md": ["consume.py"]},
+    "It needs Docker.": {"docs/guides/testing.md": ["docker run"], "docs/operations/external-consumers.md": ["consume.py"]},
     "Its first two lines need cert-manager. tests/k8s/lost.py pastes the others.": {SECURITY: ["cert-manager.yaml"]},
     "It needs a cluster without the chart.": {"docs/reference/kubernetes.md": ["k8s/operator.yaml"]},
     "It needs a cluster in a certain state, with the reader's Nodes, volumes, networks or images.": {

@@ -99,9 +99,9 @@ def stale_figures():
 report, files = Report(), tracked()
 report.check("every link leads to a file and a heading", broken_links(files))
 pages = [n for n in files if n.startswith("docs/") and n.endswith(".md") and "/releases/" not in n]
-for index, inside in (("README.md", False), ("CONTRIBUTING.md", True)):
-    listed = {path for _, path, _ in links(index)}
-    report.check("%s links to each of its pages" % index, (n for n in pages if n.startswith(CONTRIBUTORS) == inside and n not in listed))
+for indexes, inside in ((("README.md", "docs/README.md"), False), (("CONTRIBUTING.md",), True)):
+    listed = {path for index in indexes for _, path, _ in links(index)}
+    report.check("%s links to each of its pages" % " or ".join(indexes), (n for n in pages if n.startswith(CONTRIBUTORS) == inside and n not in listed))
 report.check("the README's figures are those of docs/performance.md", stale_figures())
 events = logged()
 report.check("log events are found", [] if len(events) > 20 else ["only %d" % len(events)])
