@@ -27,7 +27,7 @@ std::optional<Verdict> judge_access(const wire::AccessState& access, std::uint64
                    access.refusal};
   if (access.partly_refused == 0) return std::nullopt;
   return Verdict{kWarning, "clients_refused",
-                 say("it has turned away {} attempts to connect in a row, which may be the fault of those clients",
+                 say("it has refused {} consecutive connection attempts, which may be the fault of those clients",
                      "它连续拒绝了 {} 次连接尝试，问题可能出在这些客户端", access.partly_refused),
                  access.refusal};
 }

@@ -30,7 +30,7 @@ std::optional<Finding> Diagnoser::judge_outage() const {
   }
   if (refusing.empty()) return std::nullopt;
   const Text state = silent.empty() ? say("no Broker accepts publishes: they are refused by {}", "{} 拒绝发布", listed(refusing))
-                                    : say("publishes are refused by {}, and there is no answer from {}",
+                                    : say("publishes are refused by {}, and there is no response from {}",
                                           "{} 拒绝发布，{} 没有应答", listed(refusing), listed(silent));
   const Text remark = options_.kubernetes && brokers_.size() == 1
                           ? say("; with one Broker, every rollout causes this until the Broker is back",
@@ -51,7 +51,7 @@ std::optional<Finding> Diagnoser::judge_discovery() const {
   }
   if (cut_off.empty()) return std::nullopt;
   return about({.name = "cluster"}, all ? kCritical : kWarning, "discovery_unreachable",
-               say("discovery does not answer or poll {}; if it is down, start it, because new consumers and new proxies find no "
+               say("discovery does not respond to or poll {}; if it is down, start it, because new consumers and proxies find no "
                    "Broker; otherwise see `broker_poll_failed` in its log, and `owners_unknown` in a Broker's",
                    "发现服务没有应答或轮询 {}；如果它已停止，请启动它，因为新的消费者和新的代理找不到 Broker；"
                    "否则请查看其日志中的 `broker_poll_failed` 和 Broker 日志中的 `owners_unknown`",
@@ -62,7 +62,8 @@ std::optional<Finding> Diagnoser::judge_discovery() const {
 std::optional<Finding> Diagnoser::judge_broker(const BrokerReport& broker) const {
   const std::string show_pods = options_.kubernetes ? "brokers" : "";
   if (broker.health == nullptr) {
-    const Text place = broker.node.empty() ? Text{} : say("it does not answer on Node {}", "它在节点 {} 上没有应答", broker.node);
+    const Text place =
+        broker.node.empty() ? Text{} : say("it is not responding on Node {}", "它在节点 {} 上没有应答", broker.node);
     return about(broker, kCritical, "broker_unreachable", quoting(place, broker.error), show_pods);
   }
   const wire::Health& health = *broker.health;
@@ -104,7 +105,7 @@ std::optional<Finding> Diagnoser::judge_fences(const BrokerReport& broker) const
 std::optional<Finding> Diagnoser::judge_extension(const BrokerReport& broker) const {
   if (broker.health == nullptr || !broker.health->bootstrap_extension_ended) return std::nullopt;
   return about(broker, kWarning, "bootstrap_extension_ended",
-               say("it has had no complete answer from discovery for too long, so a Channel that exists only on other Brokers "
+               say("it has had no complete response from discovery for too long, so a Channel that exists only on other Brokers "
                    "may miss messages",
                    "它长时间未得到发现服务的完整应答，只存在于其他 Broker 上的 Channel 可能会漏收消息"),
                options_.kubernetes ? "brokers" : "");

@@ -30,12 +30,12 @@ Text cure_of_limit(const wire::MergedTopic& topic, std::string_view letter_suffi
   const wire::TopicCounts& share = *share_on(topic, topic.fullest);
   const wire::ChannelCounts* last = share.furthest_behind();
   if (last == nullptr && share.unrouted() > 0 && topic.name.ends_with(letter_suffix))
-    return say("redrive its letters", "请用 `dead-letters redrive` 送回其中的死信");
+    return say("redrive its dead letters", "请用 `dead-letters redrive` 送回其中的死信");
   if (last == nullptr)
     return share.unrouted() > 0 ? say("give it a Channel", "请为它创建 Channel")
                                 : say("keep its consumers running", "请保持消费者运行");
   if (!last->dead_letters_refused.empty())
-    return say("its Channel {} holds dead letters that cannot be stored in {}; cure that and let the Channel catch up",
+    return say("its Channel {} holds dead letters that cannot be stored in {}; fix that and let the Channel catch up",
                "其 Channel {} 中有无法存入 {} 的死信；请解决该问题并让该 Channel 赶上进度", last->name,
                nsq::dead_letter_target(topic.name, last->name, letter_suffix));
   if (!figures.counts_from_position || last->ack_gap <= last->depth)
@@ -106,7 +106,7 @@ void Diagnoser::judge_history(const Topic& topic) {
   }
   if (!short_owners.empty())
     report("history_released", topic.name, {}, topic.stored,
-           say("a lack of disk space on {} has deleted its history up to {}, so no rewind reaches those messages; enlarge the "
+           say("a lack of disk space on {} has deleted its finished messages up to {}, so no rewind reaches them; enlarge the "
                "volume, or shorten keep_finished_seconds",
                "{} 因磁盘空间不足删除了其截至 {} 的历史，回溯无法再取得这些消息；请扩大存储卷，或缩短 keep_finished_seconds",
                listed(short_owners), rfc3339_seconds(static_cast<std::int64_t>(released_ms / 1'000))),
@@ -115,7 +115,7 @@ void Diagnoser::judge_history(const Topic& topic) {
   for (const wire::TopicCounts* share : topic.shares) at_ms = std::min(at_ms, share->history_shortens_at_ms.value_or(at_ms));
   if (at_ms == UINT64_MAX) return;
   report("history_shortened", topic.name, {}, topic.stored,
-         say("the topics file has shortened its history, which takes effect at {}; if that is a mistake, restore "
+         say("the topics file has shortened its replay window, which takes effect at {}; if that is a mistake, restore "
              "keep_finished_seconds before then",
              "Topic 配置文件缩短了其历史，将于 {} 生效；如属误改，请在此之前恢复 keep_finished_seconds",
              rfc3339_seconds(static_cast<std::int64_t>(at_ms / 1'000))),

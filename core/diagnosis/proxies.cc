@@ -29,7 +29,7 @@ void Diagnoser::judge_proxies(std::span<const ProxyReport> proxies, std::vector<
   const bool another_answers = silent.size() < proxies.size();
   if (!silent.empty())
     tell(another_answers ? kWarning : kCritical, "proxy_unreachable",
-         quoting(say("there is no answer from {}", "{} 没有应答", listed(silent)), failure));
+         quoting(say("there is no response from {}", "{} 没有应答", listed(silent)), failure));
   if (!without_broker.empty() && !judge_outage())
     tell(kCritical, "proxy_without_broker",
          say("publishes through {} fail, because no Broker that accepts them is known or reachable there",
@@ -60,7 +60,7 @@ void Diagnoser::judge_avoided(std::span<const ProxyReport> proxies, std::vector<
   }
   for (const auto& [key, names] : avoiders) {
     const std::string_view reason = key.second;
-    const Text why = reason == "slow" ? say("it answers much more slowly than the others", "它的应答比其他 Broker 慢得多")
+    const Text why = reason == "slow" ? say("it responds much more slowly than the others", "它的应答比其他 Broker 慢得多")
                      : reason == "timed_out"   ? say("it has left a publish unanswered", "它有发布没有应答")
                      : reason == "unreachable" ? say("it cannot be reached from there", "从那里连接不到它")
                                                : say("it is {}", "其状态为 {}", reason);

@@ -9,14 +9,14 @@ namespace {
 
 Text cure_of_refusal(std::string_view cause) {
   if (cause == wire::kRefusedAsFull)
-    return say("that Topic is full, so redrive or purge its letters, or raise its max_backlog_bytes",
+    return say("that Topic is full, so redrive or purge its dead letters, or raise its max_backlog_bytes",
                "该 Topic 已满，请送回或清除其中的死信，或提高其 max_backlog_bytes");
   if (cause == wire::kRefusedAtTopicLimit)
     return say("raise queue.max_topics, or delete Topics", "请提高 queue.max_topics，或删除一些 Topic");
   if (cause == "storage")
     return say(
-        "the volume has no room for more letters, so fix the consumer and run `dead-letters redrive`, which needs no space for "
-        "these",
+        "the volume has no room for more dead letters, so fix the consumer and run `dead-letters redrive`, which needs no space "
+        "for these",
         "存储卷已容不下更多死信，请修复消费者后执行 `dead-letters redrive`，送回这些消息不占空间");
   return say("dead_letter_refused in the Broker's log names the cause", "原因见 Broker 日志中的 dead_letter_refused");
 }

@@ -10,7 +10,7 @@ std::optional<Finding> Diagnoser::judge_stall(const BrokerReport& broker) const 
   if (broker.health == nullptr || !broker.health->vitals.stalled_seconds) return std::nullopt;
   const std::uint64_t seconds = broker.health->vitals.disk_wait_seconds;
   const Text state = seconds == 0 ? say("its disk hung a moment ago", "其磁盘刚才没有响应")
-                                  : say("its disk has not answered for {}, so its producers and consumers wait",
+                                  : say("its disk has not responded for {}, so its producers and consumers wait",
                                         "其磁盘已有 {}没有响应，它的生产者和消费者都在等待", period(seconds));
   return about(broker, kCritical, "storage_stalled",
                say("{}; check its volume and the kernel log, because a restart does not help",

@@ -18,8 +18,7 @@ std::variant<ConsoleLine, int> parse_console_line(int argc, char** argv) {
   add("--name", "RUSTQUEUE_NAME", line.name, "Name of the RustQueue object", "NAME");
   add("--namespace", "POD_NAMESPACE", line.name_space,
       "Namespace of the RustQueue object (default: that of the Pod or the kubeconfig context)", "NAME");
-  add("--pod-name", "POD_NAME", line.pod, "Name of the own Pod; with it, management waits until no other Console Pod runs",
-      "NAME");
+  add("--pod-name", "POD_NAME", line.pod, "Name of this Pod; with it, management waits until no other Console Pod runs", "NAME");
   add("--kubeconfig", "", line.kubeconfig,
       "Kubeconfig file (default: KUBECONFIG, then ~/.kube/config, then the Pod's service account)", "PATH");
   add("--context", "", line.context, "Kubeconfig context (default: the current context)", "NAME");

@@ -57,7 +57,7 @@ class QueueUsage {
   void add_find() {
     CLI::App* find = on_topic(&app_, "find", Action::find, "Show what each Channel has done with a message",
                               "find orders --id 0001000000000038 --body\nfind orders --contains order-1234 --since 2h");
-    CLI::Option* id = value(find, "--id", command_.id, "Id of the message, or of its dead letter", "ID");
+    CLI::Option* id = value(find, "--id", command_.id, "ID of the message, or of its dead letter", "ID");
     value(find, "--contains", command_.contains, "Read the stored messages and dead letters, and look for this text", "TEXT")
         ->excludes(id);
     value(find, "--since", words_.since, "Read only those since then (default: oldest)", "2h|TIME|oldest")->excludes(id);
@@ -67,10 +67,10 @@ class QueueUsage {
   }
 
   void add_cancel() {
-    CLI::App* cancel = on_topic(&app_, "cancel", Action::cancel, "Finish messages by their ids, so that they are not delivered",
+    CLI::App* cancel = on_topic(&app_, "cancel", Action::cancel, "Cancel messages by ID, so that they are not delivered",
                                 "cancel reminders --id 0001000000000038\ncancel reminders mail --id - < ids.txt");
     value(cancel, "CHANNEL", command_.channel, "Name of the Channel (default: all)", "");
-    add_ids(cancel, "Id of a message, as pub -o json or peek shows it")->required();
+    add_ids(cancel, "ID of a message, as pub -o json or peek shows it")->required();
     add_wait(cancel);
   }
 
@@ -87,20 +87,19 @@ class QueueUsage {
         ->type_name("");
     value(consume, "--post", words_.post, "Post each body to this URL instead; a complete 2xx response finishes the message",
           "URL");
-    consume->add_option("--reject", words_.reject, "HTTP or exit statuses that make a dead letter at once, such as 400,422")
+    consume->add_option("--reject", words_.reject, "HTTP or exit statuses that dead-letter a message, such as 400,422")
         ->type_name("LIST")
         ->allow_extra_args(false);
     value(consume, "--content-type", words_.content_type, "Content-Type for --post (default: application/octet-stream)", "TYPE");
-    value(consume, "--header-file", words_.files.headers, "File with further headers for --post, as lines \"Name: value\"",
-          "PATH");
+    value(consume, "--header-file", words_.files.headers, "File with extra headers for --post, as lines \"Name: value\"", "PATH");
     value(consume, "--post-ca", words_.post_ca, "CA that signs the certificate of an https:// URL (default: the system's)",
           "PATH");
-    value(consume, "--hold", words_.hold, "Try a refused message for so long; with 0, a refusal counts like a 500 (default: 5m)",
+    value(consume, "--hold", words_.hold, "How long to retry during an outage; 0 treats a refusal as a 500 (default: 5m)",
           "TIME");
     value(consume, "--timeout", words_.timeout, "End a command or request after this time (default: none, or 1m with --post)",
           "TIME");
-    value(consume, "--parallel", words_.parallel, "Handle so many messages at once (default: 1)", "N");
-    value(consume, "--rate", words_.rate, "Start at most so many runs, such as 10/s or 500/m, retries included", "RATE");
+    value(consume, "--parallel", words_.parallel, "Maximum number of concurrent jobs (default: 1)", "N");
+    value(consume, "--rate", words_.rate, "Maximum rate of jobs, including retries, such as 10/s or 500/m", "RATE");
     value(consume, "-c,--count", words_.limit, "Exit after this many messages, with 1 if one has failed", "N");
     value(consume, "--backoff", words_.backoff, "Delay after a first failure, which doubles up to 10m (default: 1s)", "TIME");
     value(consume, "--log-format", words_.log_format, "Log on standard error as text or json; RUST_LOG sets the level", "FORMAT");
@@ -133,7 +132,7 @@ class QueueUsage {
           "Start with the stored messages since then, as for rewind --to", kWhen);
     value(with_channel(change(channel, "rewind", Action::rewind, "Deliver the stored messages since a time to this Channel again",
                               "channel rewind orders billing --to 2h\nchannel rewind orders billing --to 2026-03-01T14:30:00Z")),
-          "--to", words_.since, "So long ago, or a date and time, which is local unless it has a zone", kWhen)
+          "--to", words_.since, "How long ago, or a date and time, which is local unless it has a zone", kWhen)
         ->required();
     add("pause", Action::pause, "Stop delivery on a Channel; it keeps collecting messages");
     add("unpause", Action::unpause, "Resume delivery on a Channel");
@@ -151,23 +150,23 @@ class QueueUsage {
                        "dead-letters list orders billing\ndead-letters list orders billing --all -o json > letters.json");
     add_filter(list);
     CLI::App* redrive = with_channel(
-        change(letters, "redrive", Action::letters_redrive, "Move the present dead letters back, to this Channel only",
+        change(letters, "redrive", Action::letters_redrive, "Move the current dead letters back, to this Channel only",
                "dead-letters redrive orders billing\ndead-letters redrive orders billing --id 0001000000000038"));
     CLI::App* purge =
-        with_channel(change(letters, "purge", Action::letters_purge, "Discard the present dead letters",
+        with_channel(change(letters, "purge", Action::letters_purge, "Discard the current dead letters",
                             "dead-letters purge orders billing\ndead-letters purge orders billing --id - --yes < ids.txt"));
     add_listing(list);
     add_up_to(redrive);
     add_ids(redrive, "Redrive only the dead letters with this ID or original ID")->excludes("--up-to");
-    value(redrive, "--limit", words_.limit, "Redrive at most this many letters", "N")->excludes("--id");
+    value(redrive, "--limit", words_.limit, "Redrive at most this many dead letters", "N")->excludes("--id");
     add_up_to(purge);
     add_ids(purge, "Discard only the dead letters with this ID or original ID")->excludes("--up-to");
-    purge->add_flag("--with-refused", command_.with_refused, "Also discard the messages that could not be stored as letters");
+    purge->add_flag("--with-refused", command_.with_refused, "Also discard the messages that could not be dead-lettered");
     for (CLI::App* each : {list, redrive, purge})
-      value(each, "--via", command_.via, "Channel of the dead-letter Topic that holds the letters, if it has Channels", "NAME");
+      value(each, "--via", command_.via, "Channel to read the dead letters from, if their Topic has Channels", "NAME");
     CLI::App* move = with_channel(change(letters, "move", Action::letters_move, "Move one unfinished message to the dead letters",
                                          "dead-letters move orders billing 0001000000000038"));
-    value(move, "ID,--id", command_.id, "Id of the message, as peek shows it", "")->required();
+    value(move, "ID,--id", command_.id, "ID of the message, as peek shows it", "")->required();
   }
 
   void add_drain() {
@@ -178,7 +177,7 @@ class QueueUsage {
     value(drain, "enable|disable", words_.switched, "enable makes it refuse publishes, disable returns it to service", "")
         ->required()
         ->check(CLI::IsMember({"enable", "disable"}, CLI::ignore_case));
-    drain->add_flag("-y,--yes", command_.yes, "Do not ask before a history is given up");
+    drain->add_flag("-y,--yes", command_.yes, "Do not ask before a replay window is deleted");
     drain->add_flag("--freeze", command_.freeze, "Also stop new deliveries, as for a backup");
   }
 
@@ -238,11 +237,10 @@ class QueueUsage {
           "TAILS");
   }
   void add_raw(CLI::App* to) {
-    to->add_flag("--raw", command_.raw,
-                 "Print only the bodies, each with a line end; a terminal gets control characters escaped");
+    to->add_flag("--raw", command_.raw, "Print only the bodies, each with a newline; a terminal gets control characters escaped");
   }
   void add_listing(CLI::App* to) {
-    value(to, "--id", command_.id, "Show only the message with this id", "ID");
+    value(to, "--id", command_.id, "Show only the message with this ID", "ID");
     CLI::Option* limit = value(to, "--limit", words_.limit, "Show at most this many messages (default: 20)", "N");
     to->add_flag("--all", words_.all, "Show all messages")->excludes(limit);
     value(to, "--body-bytes", words_.body_bytes,

@@ -73,7 +73,7 @@ void add_users(UsageBuilder& usage, CLI::App& app, NewCredentials& asked) {
   usage.add_examples(user,
                      "new-user billing --publish 'invoices,logs.*' --subscribe orders/billing >> users.toml\nnew-user alice "
                      "--admin >> users.toml");
-  CLI::App* secret = app.add_subcommand("new-secret", "Write a further secret or token for a rotation, and print its hash");
+  CLI::App* secret = app.add_subcommand("new-secret", "Write a new secret or token for a rotation, and print its hash");
   secret->add_option("FILE", asked.secret_file, "File to create")->type_name("")->required()->check(not_blank());
   usage.add_examples(secret, "new-secret billing-2.secret");
 }
@@ -206,7 +206,7 @@ void describe_usage(CLI::App& app, CtlWords& words) {
       ->type_name("")
       ->required()
       ->check(CLI::IsMember({"enable", "disable"}, CLI::ignore_case));
-  maintenance->add_flag("-y,--yes", words.command.yes, "Do not ask before a history is given up");
+  maintenance->add_flag("-y,--yes", words.command.yes, "Do not ask before a replay window is deleted");
   usage.add_wait(maintenance);
   add_rollout(usage, app, words);
   CLI::App* storage = usage.command(&app, "storage", Action::storage, "Expand each Broker's volume", "storage 500Gi --wait");

@@ -28,7 +28,7 @@ CommandLine parse_command_line(int argc, char** argv) {
                  "Import the data directory PATH of a stopped nsqd into the empty storage.data_path and exit")
       ->type_name("PATH");
   app.add_flag("--dev", line.dev,
-               "Run a throwaway Broker for tests, on loopback and in a temporary directory; its messages end with it")
+               "Run a throwaway Broker for tests, on loopback and in a temporary directory; its data is deleted on exit")
       ->excludes("--import-nsqd", "--verify", "--salvage");
   line.exit_status = parse(app, argc, argv);
   return line;

@@ -364,7 +364,7 @@ TEST(Diagnosis, ADiscoveryThatAnswersNoBrokerIsAnOutage) {
 
 TEST(SilentBroker, ItsFindingNamesItsNode) {
   const diagnosis::BrokerReport report{.name = "q-1", .error = "timed out", .node = "worker-2"};
-  EXPECT_EQ(diagnosis::diagnose({&report, 1}, {}, {}).at(0).detail, "it does not answer on Node worker-2: timed out");
+  EXPECT_EQ(diagnosis::diagnose({&report, 1}, {}, {}).at(0).detail, "it is not responding on Node worker-2: timed out");
 }
 
 TEST(Diagnosis, NoCauseOfABrokerHidesAnother) {

@@ -234,7 +234,7 @@ TEST_F(Declared, DoctorLeadsOutOfATopicThatAFullDeadLetterTopicHasFilled) {
 
   std::string findings = run("doctor").out;
   for (const char* part : {"dead_letters_refused\to/c\t", "in o.c.DLQ on rustqueue-0,", "raise its max_backlog_bytes",
-                           "topic_full\to\t", "its Channel c holds dead letters", "redrive its letters"})
+                           "topic_full\to\t", "its Channel c holds dead letters", "redrive its dead letters"})
     EXPECT_TRUE(has(findings, part)) << part << findings;
   EXPECT_FALSE(has(findings, "dead-letters move") || has(findings, "give it a Channel")) << findings;
   EXPECT_TRUE(has(must("peek o c"), poison));

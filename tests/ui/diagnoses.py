@@ -6,7 +6,7 @@ from tests.ui.world import PAGE
 
 TITLES = {"consumers_hung": "Consumers hang", "dead_letters": "Dead letters", "channel_blocked": "The Channel is blocked", "no_channel": "The Topic has no Channel",
           "owners_differ": "Owners differ", "backlog_growing": "The backlog is growing", "no_consumer": "The Channel has no consumer",
-          "broker_frozen": "A Broker is frozen", "broker_unreachable": "A Broker does not answer", "broker_fences_stale": "A Broker waits for the Console",
+          "broker_frozen": "A Broker is frozen", "broker_unreachable": "A Broker is not responding", "broker_fences_stale": "A Broker waits for the Console",
           "consumers_requeue": "Consumers requeue every message", "paused": "Messages wait in a paused Topic or Channel", "disk_filling": "A disk is nearly full",
           "disk_pressure": "A full disk stops publishes", "topic_full": "The Topic is full", "owner_unread": "A Broker has no consumer",
           "owner_unready": "Consumers read only some Brokers at a time", "consumer_via_proxy": "A consumer came through the proxy",

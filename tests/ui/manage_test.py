@@ -186,7 +186,7 @@ def test_the_time_runs_out(browser, w):
         page.route("**/api/v1/management", lambda route: patched_status(route, soon))
         page.reload()
         page.wait_for_function("() => document.getElementById('announcements').textContent.startsWith('Changes lock in')")
-        page.get_by_role("button", name="Unlock anew").wait_for()
+        page.get_by_role("button", name="Unlock again").wait_for()
         page.get_by_text("Changes are locked.").wait_for()
         assert page.get_by_role("button", name="Create Topic").is_disabled()
 

@@ -178,9 +178,9 @@ def test_keyboard_alone(browser, world):
         page.wait_for_function("() => location.hash === '#topics?sort=waiting'")
         page.keyboard.press("Tab")
         page.keyboard.press("Enter")
-        page.get_by_text("Ready to be delivered").wait_for()
+        page.get_by_text("Ready for delivery").wait_for()
         page.keyboard.press("Escape")
-        page.get_by_text("Ready to be delivered").wait_for(state="hidden")
+        page.get_by_text("Ready for delivery").wait_for(state="hidden")
 
 
 def test_a_file(browser, world):
@@ -200,12 +200,12 @@ def test_a_lost_broker(browser, world):
         silent = world.brokers[1].process
         silent.send_signal(signal.SIGSTOP)
         try:
-            page.wait_for_function("() => document.getElementById('announcements').textContent.includes('does not answer any more')")
+            page.wait_for_function("() => document.getElementById('announcements').textContent.includes('has stopped responding')")
             row = page.locator("tbody tr", has=page.get_by_role("link", name="reports", exact=True))
             row.get_by_text("at least 2,500").first.wait_for()
         finally:
             silent.send_signal(signal.SIGCONT)
-        page.wait_for_function("() => document.getElementById('announcements').textContent.includes('answers again')")
+        page.wait_for_function("() => document.getElementById('announcements').textContent.includes('is responding again')")
         page.route("**/api/**", lambda route: route.fulfill(status=502, body="<html>Bad gateway"))
         page.get_by_text("HTTP 502").wait_for()
         assert page.locator("tbody tr").count() == 6

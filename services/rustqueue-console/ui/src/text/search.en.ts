@@ -6,7 +6,7 @@ export const search = {
   searchPublished: "Published at",
   searchUnrouted: "No Channel yet",
   searchDeliveries: "{count} {count?delivery|deliveries}",
-  searchLetter: "letter {id}",
+  searchLetter: "dead letter {id}",
   searchRedriven: "now message {id}",
   search_asking: "Asking the Brokers…",
   search_failed: "The search has failed.",
