@@ -465,6 +465,99 @@ spec:
                       type: boolean
                       description: "Lets Pods of the cluster connect, and nobody else. false removes these policies."
                       default: true
+                    allowedFrom:
+                      type: array
+                      description: "Who may connect instead of every Pod of the cluster. The queue's own Pods and the operator always may."
+                      default: []
+                      items:
+                        type: object
+                        properties:
+                          ipBlock:
+                            type: object
+                            description: "Addresses, in or outside the cluster. Stands alone."
+                            properties:
+                              cidr:
+                                type: string
+                                description: "The network, such as 203.0.113.0/24."
+                                pattern: "^[0-9A-Fa-f.:]+/[0-9]{1,3}$"
+                              except:
+                                type: array
+                                description: Networks in it that are left out.
+                                items:
+                                  type: string
+                                  pattern: "^[0-9A-Fa-f.:]+/[0-9]{1,3}$"
+                            required:
+                              - cidr
+                          podSelector:
+                            type: object
+                            description: "Pods of this namespace, or of those that namespaceSelector names."
+                            properties:
+                              matchLabels:
+                                type: object
+                                description: Labels with their values.
+                                additionalProperties:
+                                  type: string
+                              matchExpressions:
+                                type: array
+                                description: Further conditions on labels.
+                                items:
+                                  type: object
+                                  properties:
+                                    key:
+                                      type: string
+                                      description: The label.
+                                      minLength: 1
+                                    operator:
+                                      type: string
+                                      description: "In and NotIn compare its value with values; Exists and DoesNotExist take none."
+                                      enum:
+                                        - In
+                                        - NotIn
+                                        - Exists
+                                        - DoesNotExist
+                                    values:
+                                      type: array
+                                      description: Values of the label.
+                                      items:
+                                        type: string
+                                  required:
+                                    - key
+                                    - operator
+                          namespaceSelector:
+                            type: object
+                            description: "Namespaces; alone it means all their Pods."
+                            properties:
+                              matchLabels:
+                                type: object
+                                description: Labels with their values.
+                                additionalProperties:
+                                  type: string
+                              matchExpressions:
+                                type: array
+                                description: Further conditions on labels.
+                                items:
+                                  type: object
+                                  properties:
+                                    key:
+                                      type: string
+                                      description: The label.
+                                      minLength: 1
+                                    operator:
+                                      type: string
+                                      description: "In and NotIn compare its value with values; Exists and DoesNotExist take none."
+                                      enum:
+                                        - In
+                                        - NotIn
+                                        - Exists
+                                        - DoesNotExist
+                                    values:
+                                      type: array
+                                      description: Values of the label.
+                                      items:
+                                        type: string
+                                  required:
+                                    - key
+                                    - operator
                     extraFrom:
                       type: array
                       description: "Who else may connect, to Brokers, discovery and proxy."

@@ -187,8 +187,8 @@ class TrueStatus final : public Part {
   }
 
   // Null: it does not run, or its Node is lost.
-  const broker::Broker* running(const std::string& pod) {
-    const broker::Broker* broker = site_.broker(pod);
+  broker::Broker* running(const std::string& pod) {
+    broker::Broker* broker = site_.broker(pod);
     return broker != nullptr && site_.k8s().lost(node_of(*site_.k8s().find("Pod", pod))) ? nullptr : broker;
   }
 
@@ -200,7 +200,7 @@ class TrueStatus final : public Part {
   }
 
   // A hang shows only once it holds a write, and the kubelet's probe tells that it does.
-  std::string harm_by_disk(const std::string& pod, const broker::Broker& broker) {
+  std::string harm_by_disk(const std::string& pod, broker::Broker& broker) {
     const std::int64_t start_ns = kStartNs + site_.plan().skew_s * kSecond;
     if (broker.draining() || site_.world().now() - created_[pod] < start_ns) return {};
     if (site_.was_troubled(troubled::space(pod), 0) && broker.disk_pressure()) return "is full";
@@ -210,7 +210,7 @@ class TrueStatus final : public Part {
 
   // Why the queue is certainly degraded by this Broker; empty: it need not be.
   std::string harm_by(const std::string& pod, const kube::Json& queue) {
-    const broker::Broker* broker = running(pod);
+    broker::Broker* broker = running(pod);
     if (broker == nullptr) return may_be_away(pod, queue) ? "" : "is down";
     if (!broker->serving() || site_.was_troubled(troubled::kTokens, 0)) return {};
     if (std::string harm = harm_by_disk(pod, *broker); !harm.empty() && !may_be_away(pod, queue)) return harm;

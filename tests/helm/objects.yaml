@@ -407,6 +407,32 @@ spec:
     - protocol: TCP
       port: 4180
 ---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: try-rustqueue-operator
+  labels:
+    app.kubernetes.io/name: rustqueue
+    app.kubernetes.io/instance: try
+    app.kubernetes.io/version: 0.15.0
+    app.kubernetes.io/managed-by: Helm
+    helm.sh/chart: rustqueue-0.15.0
+    app.kubernetes.io/component: operator
+spec:
+  podSelector:
+    matchLabels:
+      app.kubernetes.io/name: rustqueue
+      app.kubernetes.io/instance: try
+      app.kubernetes.io/component: operator
+  policyTypes:
+  - Ingress
+  ingress:
+  - from:
+    - namespaceSelector: {}
+    ports:
+    - protocol: TCP
+      port: 8080
+---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -808,18 +834,18 @@ spec:
       expr: up{namespace="prod",service="rustqueue-proxy"} == 0
       for: 2m
       labels:
-        severity: critical
+        severity: warning
       annotations:
         summary: '{{ $labels.pod }} is down'
-        description: Producers on its Node may fail. Check its Pod, its Node and its log.
+        description: Producers use the other proxies, and RustQueueProxyHasNoPublishBackend fires if none is left. Check its Pod, its Node and its log.
     - alert: RustQueueProxyHasNoPublishBackend
       expr: (min(rustqueue_proxy_publish_backends{namespace="prod",service="rustqueue-proxy"}) or vector(0)) < 1
       for: 1m
       labels:
         severity: critical
       annotations:
-        summary: A proxy of rustqueue has no Broker to publish to
-        description: Producers on that Node fail. See whether Brokers are ready and have disk space.
+        summary: A proxy of rustqueue has no Broker to publish to, or no proxy is up
+        description: Publishes fail. Check that the proxies run, and that Brokers are ready and have disk space.
     - alert: RustQueueProxyAvoidsBroker
       expr: max by (broker) (rustqueue_proxy_broker_avoided{namespace="prod",service="rustqueue-proxy",reason!~"refused|stalled"}) == 1
       for: 5m

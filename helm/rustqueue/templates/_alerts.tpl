@@ -334,8 +334,8 @@
   for: 1m
   labels: {severity: critical}
   annotations:
-    summary: A proxy of {{ $queue }} has no Broker to publish to
-    description: Producers on that Node fail. See whether Brokers are ready and have disk space.
+    summary: A proxy of {{ $queue }} has no Broker to publish to, or no proxy is up
+    description: Publishes fail. Check that the proxies run, and that Brokers are ready and have disk space.
 - alert: RustQueueProxyAvoidsBroker
   expr: max by (broker) (rustqueue_proxy_broker_avoided{ {{- $in }}="{{ $queue }}-proxy",reason!~"refused|stalled"}) == 1
   for: 5m

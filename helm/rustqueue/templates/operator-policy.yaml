@@ -9,7 +9,10 @@ metadata:
     app.kubernetes.io/component: operator
 spec:
   podSelector:
-    matchLabels: {{- include "rustqueue.operatorSelector" . | nindent 6 }}
+    matchLabels:
+      {{- /* Without the name, the policy would also isolate another chart's operator in the same release. */}}
+      app.kubernetes.io/name: {{ include "rustqueue.name" . }}
+      {{- include "rustqueue.operatorSelector" . | nindent 6 }}
   policyTypes: [Ingress]
   ingress:
     - from: {{- include "rustqueue.peers" . | nindent 8 }}
