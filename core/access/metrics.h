@@ -15,8 +15,8 @@ struct MetricNames {
 // Those of the certificate are left out without one, because a 0 would have expired long ago.
 inline void put_metrics(MetricsText& out, const MetricNames& names, const wire::AccessState& state) {
   out.gauge(names.admits_nobody, "1 while every new NSQ client is turned away.", state.refused_in_a_row > 0 ? 1 : 0);
-  out.gauge(names.refuses_some, "1 while new NSQ clients are turned away, and the fault may be their own.",
-            state.partly_refused > 0 ? 1 : 0);
+  out.gauge(names.refuses_some, "1 while some clients keep being refused, and the fault may be their own.",
+            state.partly_refused > 0 || !state.failing_requests.empty() ? 1 : 0);
   out.counter(names.refusals, "Attempts of NSQ clients to connect that were turned away.", state.refusals_total);
   if (!state.certificate_expires_at) return;
   out.gauge(names.expiry, "When the TLS certificate, or the first of its chain, expires.",

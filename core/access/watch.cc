@@ -18,6 +18,7 @@ void Watch::Series::add(const Refusal& refusal, Instant now) {
   latest = now;
   blame = refusal.blame;
   cause = refusal.cause;
+  auth_server_failed = refusal.auth_server_failed;
   if (blame == Blame::server) return;
   const std::string_view host = host_of(refusal.peer);
   if (hosts.size() < kHostsMin) hosts.emplace(host);
@@ -35,6 +36,11 @@ void Watch::refused(const Refusal& refusal, Instant now) {
   if (refusal.blame == Blame::client) return denials_.add(refusal, now);
   failures_.add(refusal, now);
   if (refusal.tls) with_tls_.add(refusal, now);
+}
+
+void Watch::grant_renewed() {
+  for (Series* series : {&failures_, &with_tls_})
+    if (series->auth_server_failed) *series = {};
 }
 
 void Watch::checked_http_publish(std::string_view peer, bool has_valid_token, Instant now) {
@@ -68,6 +74,7 @@ void Watch::tick(const io::Listener& listener, std::uint64_t open, Now now) {
   if (listener.cannot_accept()) refused({.peer = {}, .cause = "accept fails, usually because `ulimit -n` is too low"}, now.mono);
   for (Series* series : {&failures_, &denials_, &with_tls_, &over_http_})
     if (now.mono - series->latest >= kMemoryNs) *series = {};
+  requests_.expire(now.mono);
   remind_of_certificate(now);
 }
 
@@ -76,6 +83,7 @@ bool Watch::refusing() const { return failures_.counts() || denials_.counts(); }
 wire::AccessState Watch::state(bool has_clients) const {
   wire::AccessState out = certificate_state();
   out.refusals_total = refusals_total_;
+  out.failing_requests = requests_.report(ticked_at_);
   // The first series that is an outage is reported, or else the first that counts.
   const auto report = [&](const Series& series, bool outage, std::string_view remark = {}) {
     if (!series.counts() || out.refused_in_a_row > 0 || (out.partly_refused > 0 && !outage)) return;

@@ -2,7 +2,8 @@
 // program passes its health checks while no new client can use it, so `doctor` and the alerts judge this record instead.
 //
 //  I1 One admitted client ends a series of refusals, and so do kMemoryNs without a refusal. A cure that the program can see
-//     ends it too: a tenth of its connections has become free, or its expired certificate is renewed.
+//     ends it too: a tenth of its connections has become free, its expired certificate is renewed, or the auth server that failed
+//     renews a grant.
 //  I2 A misconfigured client that keeps trying is no outage while others are connected. Then a series is an outage only if its
 //     cause is on the server's side, or if handshakes fail for kHostsMin hosts.
 //  I3 Refusals that are the client's own fault have a series of their own, so they neither hide an outage nor add to one.
@@ -18,6 +19,7 @@
 #include <string_view>
 #include <utility>
 
+#include "core/access/request_failures.h"
 #include "core/io/listener.h"
 #include "core/io/ports.h"
 #include "core/wire/access_state.h"
@@ -31,6 +33,7 @@ struct Refusal {
   std::string_view cause;  // for people; it never repeats what the client has sent
   Blame blame = Blame::server;
   bool tls = false;  // The client has asked for TLS.
+  bool auth_server_failed = false;
 };
 
 class Watch {
@@ -53,8 +56,11 @@ class Watch {
 
   void admitted(bool tls);  // once for each connection
   void refused(const Refusal& refusal, Instant now);
+  void grant_renewed();
   void checked_http_publish(std::string_view peer, bool has_valid_token, Instant now);
   void tick(const io::Listener& listener, std::uint64_t open, Now now);  // in every turn; it works once a second
+
+  RequestFailures& requests() { return requests_; }  // of the clients that were admitted
 
   bool refusing() const;  // Otherwise state() does not need `has_clients`.
   wire::AccessState state(bool has_clients) const;
@@ -65,8 +71,9 @@ class Watch {
   struct Series {
     std::uint64_t refusals = 0;
     std::set<std::string> hosts;  // at most kHostsMin
-    std::string cause;            // of the latest, like `blame`
+    std::string cause;            // of the latest, like the next two
     Blame blame = Blame::client;
+    bool auth_server_failed = false;
     Instant began{}, latest{};
 
     void add(const Refusal& refusal, Instant now);
@@ -81,6 +88,7 @@ class Watch {
   io::Host& host_;
   const Settings settings_;
   Series failures_, denials_, with_tls_, over_http_;
+  RequestFailures requests_;
   std::uint64_t refusals_total_ = 0;
   std::string holder_;  // of the most connections, at the latest count
   std::uint64_t held_ = 0;

@@ -69,6 +69,7 @@ void add_members(JsonObject& object, Holding& out) {
   object.add("unready_seconds", out.counts.unready_seconds, kOptional);
   object.add("http_clients", out.counts.http_clients, kOptional);
   object.add("last_receive_seconds", out.counts.last_receive_seconds, kOptional);
+  object.add("rate_per_hour", out.counts.rate_per_hour, kOptional);
   object.add("ready_seconds", out.counts.ready_seconds, kOptional);
   object.add("last_finish_seconds", out.counts.last_finish_seconds, kOptional);
   object.add("lost_consumers", out.counts.lost_consumers, kOptional);
@@ -131,6 +132,7 @@ std::string_view reason_of(const Owner& owner, const diagnosis::Flow& flow) {
   if (owner.waiting == 0) return owner.in_flight > 0 || flow.flows() ? "flowing" : "only_deferred";
   if (owner.paused) return owner.topic_paused ? "topic_paused" : "channel_paused";
   if (flow.is_left_out(owner.share())) return "no_clients";
+  if (flow.rate_limited() && !owner.counts.blocked_by_ack_window) return "rate_limited";
   if (flow.lacks_rdy(owner.share()) || (owner.counts.unready_seconds && owner.in_flight == 0 && !flow.works()))
     return "ready_zero";
   if (owner.counts.blocked_by_ack_window) return "ack_window";

@@ -9,6 +9,7 @@ namespace rq::diagnosis {
 namespace {
 
 constexpr std::uint64_t kFinishesPerTimeoutMin = 10;
+constexpr std::uint64_t kGracesWithoutConsumer = 2;  // A deployment may leave a Channel alone for longer than one.
 
 // The Channel's state over the owners on which it is not paused.
 struct Symptoms {
@@ -36,6 +37,12 @@ Symptoms symptoms_of(std::span<const Share> shares) {
 }
 
 Text waiting_text(const wire::MergedChannel& channel) { return counted(channel.waiting, "waiting message", "条等待的消息"); }
+
+// As --rate takes it, in the shortest unit that gives a whole number.
+std::string rate_text(std::uint64_t per_hour) {
+  if (per_hour % 3'600 == 0) return fmt::format("{}/s", per_hour / 3'600);
+  return per_hour % 60 == 0 ? fmt::format("{}/m", per_hour / 60) : fmt::format("{}/h", per_hour);
+}
 
 }  // namespace
 
@@ -167,13 +174,27 @@ void Diagnoser::judge_backlog(const Topic& topic, const Channel& channel, std::s
   // Delays that come due faster than they are finished are a growing backlog too, although the depth falls.
   const bool grows = channel.rates && channel.rates->depth > std::min<std::int64_t>(0, channel.rates->deferred);
   if (channel.clients == std::uint64_t{0}) {
-    if (!grows && seconds / kLongGraces < options_.grace_seconds) return;
-    return tell("no_consumer", say("no consumer; start one", "但没有消费者"), "peek " + names,
-                (channel.declared ? "channel empty " : "channel delete ") + names);
+    if (seconds / kGracesWithoutConsumer < options_.grace_seconds) return;
+    if (refuses_subscription(topic.name, channel.name))
+      return tell("no_consumer",
+                  say("no consumer, because its subscriptions are refused; see clients_refused",
+                      "但没有消费者，因为其订阅被拒绝；请查看 clients_refused"),
+                  "peek " + names);
+    return tell("no_consumer",
+                say("no consumer; start one, or read the log of the one that is running",
+                    "但没有消费者；请启动一个，若已在运行，请查看其日志"),
+                "peek " + names, (channel.declared ? "channel empty " : "channel delete ") + names);
   }
-  if (!judge_pace(topic, channel, shares, flow) && grows && flow.works())
+  if (judge_pace(topic, channel, shares, flow) || !grows) return;
+  if (flow.rate_limited()) {
+    tell("backlog_growing",
+         say("its workers are rate limited to {} in all, which is slower than its producers; raise their --rate",
+             "消费者被限速为总共 {}，比生产者慢；请提高其 --rate", rate_text(flow.rate_per_hour())),
+         fmt::format("topics {}", topic.name));
+  } else if (flow.works()) {
     tell("backlog_growing", say("its consumers are slower than its producers; add consumers", "消费者比生产者慢"),
          fmt::format("topics {}", topic.name));
+  }
 }
 
 }  // namespace rq::diagnosis

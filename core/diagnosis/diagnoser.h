@@ -2,7 +2,7 @@
 // readers.cc each owner of a Channel, refused_letters.cc its dead letters, and declarations.cc the topics file.
 // holds.cc judges what a few unfinished messages, or a Channel that does not exist, hold up.
 // vitals.cc judges the faults that make no call fail, and proxies.cc what the proxies report.
-// access.cc judges what keeps clients out.
+// access.cc judges what keeps clients out, and requests.cc the publishes and subscriptions that keep failing.
 #pragma once
 
 #include <map>
@@ -53,6 +53,8 @@ class Diagnoser {
   std::optional<Finding> judge_users_file(const BrokerReport& broker) const;
   std::optional<Finding> judge_admission(const BrokerReport& broker) const;
   void judge_proxy_admission(std::span<const ProxyReport> proxies, std::vector<Finding>& out) const;
+  void judge_requests(std::vector<Finding>& out) const;
+  bool refuses_subscription(std::string_view topic, std::string_view channel) const;
   void judge_names(std::span<const ProxyReport> proxies, std::vector<Finding>& out) const;
   std::optional<Finding> judge_declared(const BrokerReport& broker) const;
   std::optional<Finding> judge_evictions(const BrokerReport& broker) const;

@@ -92,6 +92,7 @@ std::vector<Finding> Diagnoser::run(std::span<const ProxyReport> proxies) {
           judge_declared(broker), judge_level(broker), judge_topics_file(broker), judge_admission(broker),
           judge_users_file(broker)})
       if (finding) out.push_back(std::move(*finding));
+  judge_requests(out);
   judge_names(proxies, out);
   judge_proxies(proxies, out);
   judge_proxy_admission(proxies, out);

@@ -12,6 +12,9 @@ constexpr std::uint64_t kLostConsumersMin = 3;
 // A client with too little RDY moves it on about every ten seconds, so few of its messages wait for a whole grace period.
 constexpr std::uint64_t kUnreadyPerGrace = 12;
 
+constexpr std::uint64_t kHourSeconds = 3'600;
+constexpr std::uint64_t kMeasurablePerSecond = 4;  // Two readings a few seconds apart cannot confirm a lower rate.
+
 // A proxy asks every Broker again within this time of a receive: its watch may be open, and then the Broker may rest.
 constexpr std::uint64_t kAskedSecondsMax = 45;
 
@@ -33,6 +36,7 @@ Flow::Flow(std::span<const Share> shares, std::uint64_t grace_seconds) : grace_(
     lost_consumer_ = lost_consumer_ || (counts.lost_consumers > 0 && counts.last_lost_seconds < grace_);
   }
   pulled_ = http_clients > 0 && http_clients == clients;
+  rate_per_hour_ = limiting_rate(shares);
   verdict_ = judge(shares);
   RQ_CHECK(!flows_ || verdict_.fault != Fault::requeuing);
 }
@@ -48,6 +52,25 @@ bool Flow::keeps_losing(const wire::ChannelCounts& counts) const {
   const std::uint64_t lasted = counts.first_lost_seconds - std::min(counts.first_lost_seconds, counts.last_lost_seconds);
   return counts.lost_consumers >= kLostConsumersMin && lasted >= grace_ &&
          counts.last_lost_seconds < std::max(grace_, lasted / (counts.lost_consumers - 1) * 2);
+}
+
+// Every worker connects to every owner, so the owners' sums are not added up.
+std::uint64_t Flow::limiting_rate(std::span<const Share> shares) const {
+  std::uint64_t per_hour = 0, workers = 0, idle_seconds = UINT64_MAX, runs_per_second = 0;
+  bool measured = true;
+  for (const Share& share : shares) {
+    const wire::ChannelCounts& counts = *share.counts;
+    if (counts.client_count == 0u) continue;
+    if (counts.rate_per_hour == 0) return 0;
+    per_hour = std::max(per_hour, counts.rate_per_hour);
+    workers = std::max(workers, counts.client_count.value_or(1));
+    idle_seconds = std::min(idle_seconds, counts.last_finish_seconds.value_or(UINT64_MAX));
+    measured = measured && counts.rates;
+    if (counts.rates) runs_per_second += counts.rates->finished + counts.rates->requeued;
+  }
+  if (per_hour == 0 || idle_seconds > std::max(grace_, 2 * kHourSeconds * workers / per_hour)) return 0;
+  const std::uint64_t per_second = per_hour / kHourSeconds;
+  return measured && per_second >= kMeasurablePerSecond && runs_per_second < per_second / 2 ? 0 : per_hour;
 }
 
 Flow::Verdict Flow::judge(std::span<const Share> shares) const {
@@ -93,8 +116,8 @@ bool Flow::stands_still(const Share& share) const {
   const wire::ChannelCounts& counts = *share.counts;
   if (!counts.rates || finishes(counts)) return false;
   if (counts.requeuing_seconds >= grace_ && (!works() || counts.requeues_since_finish >= kRequeuesMin)) return true;
-  // Workers with fewer places than owners serve them in turn.
-  if (pulled_) return false;
+  // Workers with fewer places or starts than owners serve them in turn.
+  if (pulled_ || rate_limited()) return false;
   if (counts.unready_seconds) return *counts.unready_seconds / (works() ? kLongGraces : 1) >= grace_;
   return counts.timeouts_since_finish > 0 ||
          (counts.in_flight_count == 0 && counts.rates->requeued == 0 && !has_passing_rdy(counts));

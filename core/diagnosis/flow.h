@@ -7,6 +7,8 @@
 //  I3 Only a lease that runs out is a sign of a hung consumer. A disconnect is a sign of a dying one.
 //  I4 A worker that pulls is no client of a Broker while it works on another one's message. But each of its receives makes the
 //     proxy ask every Broker, so an owner is left out only if it was not asked when the others were.
+//  I5 Workers with a --rate are rate limited, and not stalled, while their last finish is at most two of its intervals or one
+//     grace period old. A rate that they are measured to stay far below limits nothing.
 #pragma once
 
 #include <cstdint>
@@ -45,6 +47,8 @@ class Flow {
   bool lost_consumer() const { return lost_consumer_; }  // within the grace period, which explains some timeouts
 
   bool pulled() const { return pulled_; }  // It has consumers, and all of them pull over HTTP.
+  bool rate_limited() const { return rate_per_hour_ > 0; }
+  std::uint64_t rate_per_hour() const { return rate_per_hour_; }  // of all its workers together
 
   // These judge an owner on which messages wait.
   bool is_left_out(const Share& share) const;  // No consumer reads it.
@@ -56,11 +60,13 @@ class Flow {
  private:
   bool finishes(const wire::ChannelCounts& counts) const;
   bool keeps_losing(const wire::ChannelCounts& counts) const;
+  std::uint64_t limiting_rate(std::span<const Share> shares) const;
   Verdict judge(std::span<const Share> shares) const;
 
   const std::uint64_t grace_;
   bool flows_ = false, busy_ = false, keeps_rdy_ = false, lost_consumer_ = false, pulled_ = false;
   std::uint64_t asked_seconds_ = UINT32_MAX;  // since the latest receive on any owner
+  std::uint64_t rate_per_hour_ = 0;
   Verdict verdict_;
 };
 

@@ -21,6 +21,7 @@ struct Identify {
   std::int64_t deflate_level = 0;  // <= 0: 6
   bool asks_start_id = false;      // The reply shall name this run of the Broker, as its HTTP port does.
   bool reject = false;             // The client wants to use REJ.
+  std::int64_t rate_per_hour = 0;  // The consumer starts at most so many jobs. It only informs `doctor`; 0 = no limit.
   bool via_proxy = false;          // the peer is a proxy or Gateway, and understands the frames of core/nsq/rejections.h
   bool frames_batches = false;     // that proxy finds the end of an MPUB by its count and sizes
   bool follows_auth = false;       // That proxy would go on reading the responses after AUTH.
@@ -30,6 +31,7 @@ struct Identify {
   bool fails_all_on_error = false;
 };
 inline constexpr std::size_t kIdentifyTextBytesMax = 1'024;
+inline constexpr std::int64_t kRatePerHourMax = 3'600'000'000;
 inline constexpr std::uint32_t kJsonDepthMax = 32;
 
 // False when the body does not decode: E_BAD_BODY IDENTIFY failed to decode JSON body.

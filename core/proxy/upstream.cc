@@ -133,7 +133,7 @@ void Upstream::end(std::string cause, Instant now, End how) {
 }
 
 std::string Upstream::refusal() const {
-  return fmt::format("no Broker takes the proxy's connections; at {}: {}", context_.balancer.name_of(broker_),
+  return fmt::format("no Broker takes the proxy's connections; at {}: {}", join_host_port(broker_.address, broker_.tcp_port),
                      cause_.empty() ? "it sent an unexpected frame" : cause_);
 }
 

@@ -5,8 +5,22 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 namespace rq::wire {
+
+// Publishes or subscriptions for one name that a Broker keeps refusing. Its texts are short and have no control characters.
+struct FailingRequests {
+  static constexpr const char *kPublish = "publish", *kSubscribe = "subscribe";
+
+  std::string operation{}, topic{}, channel{};  // An invalid name is in quotes.
+  std::string user{};                           // only if that user lacks the grant
+  std::string error{};                          // of the latest, as the client got it
+  std::uint64_t failures = 0;
+  std::uint64_t seconds = 0, idle_seconds = 0;  // from the first failure to the latest, and since the latest
+
+  bool operator==(const FailingRequests&) const = default;
+};
 
 struct AccessState {
   static constexpr std::int64_t kExpiresSoonSeconds = 14 * 86'400;
@@ -22,6 +36,7 @@ struct AccessState {
   std::string refusal{};               // the cause of the latest of those
   std::uint64_t refusals_total = 0;    // since the start
   bool clients_at_fault = false;       // Those refusals are for what the clients have sent, such as their credentials.
+  std::vector<FailingRequests> failing_requests{};  // of clients that were admitted; only a Broker has them
 
   bool certificate_expired(std::int64_t now_seconds) const {
     return certificate_expires_at && *certificate_expires_at <= now_seconds;

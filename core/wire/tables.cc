@@ -23,6 +23,7 @@ constexpr Field<ChannelCounts> kChannelCountsFields[] = {
     field<&ChannelCounts::proxied_clients>("proxied_clients", kIfSet),
     field<&ChannelCounts::http_clients>("http_clients", kIfSet),
     field<&ChannelCounts::last_receive_seconds>("last_receive_seconds", kIfSet),
+    field<&ChannelCounts::rate_per_hour>("rate_per_hour", kIfSet),
     field<&ChannelCounts::unready_seconds>("unready_seconds", kIfSet),
     field<&ChannelCounts::ready_seconds>("ready_seconds", kIfSet),
     field<&ChannelCounts::last_finish_seconds>("last_finish_seconds", kIfSet),
@@ -215,6 +216,18 @@ constexpr Field<BrokerCapabilities> kBrokerCapabilitiesFields[] = {
 };
 Fields<BrokerCapabilities> fields_of(const BrokerCapabilities&) { return kBrokerCapabilitiesFields; }
 
+constexpr Field<FailingRequests> kFailingRequestsFields[] = {
+    field<&FailingRequests::operation>("operation"),
+    field<&FailingRequests::topic>("topic"),
+    field<&FailingRequests::channel>("channel", kIfSet),
+    field<&FailingRequests::user>("user", kIfSet),
+    field<&FailingRequests::error>("error"),
+    field<&FailingRequests::failures>("failures"),
+    field<&FailingRequests::seconds>("seconds"),
+    field<&FailingRequests::idle_seconds>("idle_seconds"),
+};
+Fields<FailingRequests> fields_of(const FailingRequests&) { return kFailingRequestsFields; }
+
 constexpr Field<AccessState> kAccessStateFields[] = {
     field<&AccessState::users_crc32c>("users_crc32c", kIfSet),
     field<&AccessState::users_error>("users_error", kIfSet),
@@ -226,6 +239,7 @@ constexpr Field<AccessState> kAccessStateFields[] = {
     field<&AccessState::refusal>("refusal", kIfSet),
     field<&AccessState::refusals_total>("refusals_total", kIfSet),
     field<&AccessState::clients_at_fault>("clients_at_fault", kIfSet),
+    field<&AccessState::failing_requests>("failing_requests", kIfSet),
 };
 Fields<AccessState> fields_of(const AccessState&) { return kAccessStateFields; }
 

@@ -26,6 +26,7 @@ Fields<StoredLevels> fields_of(const StoredLevels&);
 Fields<ProcessState> fields_of(const ProcessState&);
 Fields<BrokerCapabilities> fields_of(const BrokerCapabilities&);
 
+Fields<FailingRequests> fields_of(const FailingRequests&);
 Fields<AccessState> fields_of(const AccessState&);
 Fields<Holding> fields_of(const Holding&);
 Fields<DrainState> fields_of(const DrainState&);

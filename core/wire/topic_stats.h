@@ -52,6 +52,7 @@ struct ChannelCounts {
   std::uint64_t http_clients = 0;     // The part of `client_count` that stands for workers which pull over HTTP.
   // If the Broker admits such workers: the time since one last asked for a message, or else since the Channel was loaded.
   std::optional<std::uint64_t> last_receive_seconds{};
+  std::uint64_t rate_per_hour = 0;                     // If every consumer has announced a rate limit: their sum.
   std::optional<std::uint64_t> unready_seconds{};      // It has consumers, and all of them have had RDY 0 for so long.
   std::optional<std::uint64_t> ready_seconds{};        // The longest time for which a consumer has kept the same RDY above 0.
   std::optional<std::uint64_t> last_finish_seconds{};  // It has consumers, and its last FIN was so long ago.

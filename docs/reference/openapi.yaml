@@ -1197,6 +1197,7 @@ components:
         proxied_clients: {type: integer, format: int64}
         http_clients: {type: integer, format: int64}
         last_receive_seconds: {type: integer, format: int64}
+        rate_per_hour: {type: integer, format: int64}
         unready_seconds: {type: integer, format: int64}
         fsync_wait_ms: {type: integer, format: int64}
         waiting_seconds:
@@ -1270,6 +1271,7 @@ components:
         requeuing_seconds: {type: integer, format: int64}
         http_clients: {type: integer, format: int64}
         last_receive_seconds: {type: integer, format: int64}
+        rate_per_hour: {type: integer, format: int64}
         unready_seconds: {type: integer, format: int64}
         ready_seconds: {type: integer, format: int64}
         last_finish_seconds: {type: integer, format: int64}

@@ -65,6 +65,27 @@ void DiagnosisTrial::watch_new_topic(const Server& broker, const Credentials& cr
     watch(broker.name, false, {.kind = kind, .address = address, .credentials = &credentials, .topic = "canary-new"});
 }
 
+void DiagnosisTrial::abandon_side_topic(const Server& broker, const Credentials& credentials, std::int64_t pause_ns,
+                                        std::string advice) {
+  Canary::Role role{.address = [host = broker.host] { return host() + ":4150"; },
+                    .credentials = &credentials,
+                    .pause_ns = pause_ns,
+                    .topic = kSideTopic};
+  watch(broker.name, false, role);
+  role.kind = Canary::Kind::consumer;
+  const Watcher consumer{&start(role), role.kind, broker.name};
+  wait([&, began = world_.now()] { return consumer.served_at() > began; }, kReadyNs);
+  consumer.process->kill();
+  pass(world_.now() + pause_ns);  // until a message waits
+  side_advice_ = std::move(advice);
+}
+
+void DiagnosisTrial::consume_side_topic(const Server& broker, const Credentials& credentials) {
+  const auto address = [host = broker.host] { return host() + ":4150"; };
+  watch(broker.name, false,
+        {.kind = Canary::Kind::consumer, .address = address, .credentials = &credentials, .topic = kSideTopic});
+}
+
 void DiagnosisTrial::leak(const Server& server, const Credentials& credentials) {
   Process& process = start({Canary::Kind::leaker, [host = server.host] { return host() + ":4150"; }, &credentials, {}, kSecond});
   culprits_.push_back(&process);
@@ -100,6 +121,7 @@ std::string DiagnosisTrial::run() {
   const Instant out_since = world_.now() + -kOutageNs;
   const kube::Json during = doctor();
   if (std::string broken = judge_outage(during, out_since); !broken.empty()) return broken;
+  if (std::string broken = judge_side_topic(during); !broken.empty()) return broken;
   if (const std::string alarm = is_clients_own(fault_) ? judge_calm(during, true) : ""; !alarm.empty())
     return "D3: only a client is at fault, but " + alarm;
   pass(began + kHeldNs);
@@ -152,6 +174,16 @@ std::string DiagnosisTrial::judge_outage(const kube::Json& diagnosis, Instant si
                          name_of(watcher.kind), watcher.server, boost::json::serialize(diagnosis));
   }
   return {};
+}
+
+std::string DiagnosisTrial::judge_side_topic(const kube::Json& diagnosis) const {
+  const auto fits = [&](const kube::Json& finding) {
+    return kube::text_at(finding, {"topic"}) == kSideTopic &&
+           kube::text_at(finding, {"detail"}).find(side_advice_) != std::string_view::npos;
+  };
+  if (side_advice_.empty() || std::ranges::any_of(kube::list_at(diagnosis, {"findings"}), fits)) return {};
+  return fmt::format("D4: messages of {} have waited for two minutes, and doctor does not say '{}': {}", kSideTopic, side_advice_,
+                     boost::json::serialize(diagnosis));
 }
 
 std::string DiagnosisTrial::judge_calm(const kube::Json& diagnosis, bool only_critical) {

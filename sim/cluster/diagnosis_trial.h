@@ -6,6 +6,8 @@
 //  D2 Six minutes after the fault has ended, every client is served, and only findings about losses, dead letters and retained
 //     volumes remain.
 //  D3 A fault that is a client's own causes no critical finding.
+//  D4 If a Channel's messages have waited for two minutes because of its consumer, however few they are, `doctor` names the
+//     Channel, and its advice fits the cause.
 #pragma once
 
 #include <functional>
@@ -43,6 +45,11 @@ class DiagnosisTrial {
 
   void watch_new_topic(const Server& broker, const Credentials& credentials);  // during the fault; it needs new files
 
+  // A side Topic on one Broker, whose Channel has lost its consumer. `doctor` has to name it, with `advice`.
+  void abandon_side_topic(const Server& broker, const Credentials& credentials, std::int64_t pause_ns, std::string advice);
+  void consume_side_topic(const Server& broker, const Credentials& credentials);
+  static constexpr const char* kSideTopic = "canary-side";
+
   // The clients' own faults, which end with the fault that is held.
   void leak(const Server& server, const Credentials& credentials);  // It returns once a connection has been refused.
   void try_in_vain(const Server& server, const Credentials& credentials);
@@ -72,6 +79,7 @@ class DiagnosisTrial {
   std::string unserved_since(Instant since) const;
   bool is_named(const Watcher& watcher, const kube::Json& diagnosis, Instant since) const;
   std::string judge_outage(const kube::Json& diagnosis, Instant since) const;
+  std::string judge_side_topic(const kube::Json& diagnosis) const;
   static std::string judge_calm(const kube::Json& diagnosis, bool only_critical);
 
   SimDisk& disk_;
@@ -79,6 +87,7 @@ class DiagnosisTrial {
   std::vector<Process*> culprits_;
   Excuses excuses_{world_.recorder(), "cut off"};
   std::uint64_t processes_ = 0;
+  std::string side_advice_;
 };
 
 }  // namespace rq::sim::cluster

@@ -35,15 +35,23 @@ enum class Held : std::uint8_t {
   proxy_certificate_loses_name = 23,
   proxy_changes_ca = 24,
   proxy_trusts_another_ca = 25,
+  grant_misspelt = 26,
+  size_limit_too_low = 27,
+  quiet_topic_loses_consumer = 28,
+  worker_rate_too_low = 29,
 };
 
 inline constexpr std::int64_t kLeakConnectionsMax = 80;  // the limit of the programs that a leak is to fill
 
-constexpr bool concerns_certificates(Held fault) { return fault >= Held::broker_certificate_expires; }
+constexpr bool concerns_certificates(Held fault) {
+  return fault >= Held::broker_certificate_expires && fault <= Held::proxy_trusts_another_ca;
+}
 constexpr bool is_leak(Held fault) { return fault >= Held::leak_at_broker && fault <= Held::leak_through_proxy; }
 constexpr bool leaks_into_brokers(Held fault) { return is_leak(fault) && fault != Held::leak_at_proxy; }
 // The cluster itself is well meanwhile.
-constexpr bool is_clients_own(Held fault) { return fault == Held::client_cut_off || fault == Held::service_revoked; }
+constexpr bool is_clients_own(Held fault) {
+  return fault == Held::client_cut_off || fault == Held::service_revoked || fault >= Held::quiet_topic_loses_consumer;
+}
 
 // A certificate that is valid for a year from the start of the world.
 inline Certificate good_certificate() {

@@ -1,10 +1,12 @@
 #include "sim/cluster/held_trial.h"
 
 #include <memory>
+#include <optional>
 #include <utility>
 
 #include "io/sim/machine_disk.h"
 #include "sim/cluster/diagnosis_trial.h"
+#include "sim/cluster/paced_worker.h"
 #include "sim/cluster/shell.h"
 
 namespace rq::sim::cluster {
@@ -76,6 +78,17 @@ class HeldTrial final : public DiagnosisTrial {
         return leak(server_of(proxy_), stage_.credentials);
       case Held::auth_server_fails:
         return security_.fail_auth_server(kHeldNs, draws_);
+      case Held::grant_misspelt:
+        security_.misspell_grant(true);
+        return world_.run_for(2 * Security::kReloadNs);
+      case Held::size_limit_too_low:
+        return restart_with_size_limit(1);
+      case Held::quiet_topic_loses_consumer:
+        return abandon_side_topic(server_of(broker_), stage_.credentials, 20 * kSecond, "no consumer");
+      case Held::worker_rate_too_low:
+        abandon_side_topic(server_of(broker_), stage_.credentials, kSecond / 2, "--rate");
+        worker_.emplace(stage_, members_, kSideTopic, Canary::kChannel, draws_);
+        return;
       default:
         try_in_vain(server_of(broker_), revoked_);
         return try_in_vain(server_of(proxy_), revoked_);
@@ -88,6 +101,16 @@ class HeldTrial final : public DiagnosisTrial {
     if (broker_.disk.claims_full) return;
     static_cast<MachineDisk&>(broker_.disk).lacks_inodes = true;
     watch_new_topic(server_of(broker_), stage_.credentials);
+  }
+
+  void restart_with_size_limit(std::uint64_t bytes) {
+    for (Members::Broker& broker : members_.brokers()) {
+      members_.keep_down(broker);
+      broker.process->config.queue.max_message_bytes = bytes;
+    }
+    members_.heal();
+    wait([this] { return members_.all_serve(); }, kHeldNs);
+    world_.run_for(Members::kSettleNs);
   }
 
   // The Brokers often share one certificate.
@@ -107,6 +130,10 @@ class HeldTrial final : public DiagnosisTrial {
     for (const auto& [process, files] : spoiled_) process->tls = files;
     broker_.disk.claims_full = static_cast<MachineDisk&>(broker_.disk).lacks_inodes = false;
     if (fault_ == Held::channel_paused) shell_.run(ctl::Action::unpause, Canary::kTopic, Canary::kChannel);
+    if (fault_ == Held::grant_misspelt) security_.misspell_grant(false);
+    if (fault_ == Held::size_limit_too_low) restart_with_size_limit(size_limit_);
+    worker_.reset();
+    if (fault_ >= Held::quiet_topic_loses_consumer) consume_side_topic(server_of(broker_), stage_.credentials);
     members_.heal();
   }
 
@@ -131,6 +158,8 @@ class HeldTrial final : public DiagnosisTrial {
   Members::Program& proxy_;
   const Credentials revoked_{stage_.credentials.tls, std::make_shared<const std::string>("s3cret-revoked.")};
   std::vector<std::pair<Process*, TlsFiles>> spoiled_;  // with what they had before
+  const std::uint64_t size_limit_ = broker_.process->config.queue.max_message_bytes;
+  std::optional<PacedWorker> worker_;
   Shell shell_;
 };
 
@@ -139,6 +168,8 @@ class HeldTrial final : public DiagnosisTrial {
 bool can_hold(const Plan& plan, Held fault) {
   if (plan.kodo > 0) return false;  // `doctor` does not read Gateways.
   if (concerns_certificates(fault)) return plan.tls > 0;
+  if (fault == Held::grant_misspelt) return plan.auth == 2;
+  if (fault == Held::worker_rate_too_low) return plan.auth == 0 && plan.tls == 0;
   if (fault == Held::auth_server_fails) return plan.auth == 1;
   if (fault == Held::channel_paused) return plan.auth != 2;  // No user is an administrator.
   return fault != Held::service_revoked || plan.auth > 0;

@@ -130,6 +130,8 @@ Plan Plan::draw(const Random& random) {
   if (plan.auth > 0)
     held("held auth", 1, plan.auth == 1 ? Held::auth_server_fails : Held::service_revoked, Held::service_revoked);
   held("held", 1, Held::broker_dead, Held::leak_through_proxy);
+  held("held setting", 1, plan.auth == 2 ? Held::grant_misspelt : Held::size_limit_too_low,
+       plan.auth > 0 ? Held::size_limit_too_low : Held::worker_rate_too_low);
   return plan;
 }
 

@@ -21,14 +21,15 @@ std::shared_ptr<const std::string> secret_of(std::string_view owner) {
 
 std::string token_beside(const std::string& secret) { return secret + "token"; }
 
-std::string user_entry(std::string_view name, const std::vector<std::string>& secrets, std::string_view topics) {
+std::string user_entry(std::string_view name, const std::vector<std::string>& secrets, std::string_view publish,
+                       std::string_view subscribe) {
   std::string hashes, tokens;
   for (const std::string& secret : secrets) {
     hashes += fmt::format(R"("{}",)", users::hash_text(users::digest_of(secret)));
     tokens += fmt::format(R"("{}",)", users::hash_text(users::digest_of(token_beside(secret))));
   }
-  return fmt::format("[[users]]\nname = '{0}'\nsecrets = [{1}]\ntokens = [{2}]\npublish = ['{3}']\nsubscribe = ['{3}/*']\n", name,
-                     hashes, tokens, topics);
+  return fmt::format("[[users]]\nname = '{0}'\nsecrets = [{1}]\ntokens = [{2}]\npublish = ['{3}']\nsubscribe = ['{4}/*']\n", name,
+                     hashes, tokens, publish, subscribe);
 }
 
 }  // namespace
@@ -81,9 +82,15 @@ std::string Security::answer(const std::string& request) const {
 }
 
 void Security::write_users() {
-  std::string text = user_entry("application", secrets_, "*") + user_entry("stranger", {*secret_of("stranger")}, "elsewhere");
-  if (has_leaver_) text += user_entry("leaver", {*stage_.leaver.secret}, "topic*");
+  std::string text = user_entry("application", secrets_, misspelt_ ? "topic*" : "*", "*");
+  text += user_entry("stranger", {*secret_of("stranger")}, "elsewhere", "elsewhere");
+  if (has_leaver_) text += user_entry("leaver", {*stage_.leaver.secret}, "topic*", "topic*");
   for (Members::Broker& broker : members_.brokers()) broker.disk.put(kUsersFile, text);
+}
+
+void Security::misspell_grant(bool misspelt) {
+  misspelt_ = misspelt;
+  write_users();
 }
 
 // A Broker that stands still, or whose disk hangs, cannot read the file.

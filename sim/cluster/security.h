@@ -24,6 +24,7 @@ class Security {
 
   void fail_auth_server(Random& draws);  // It dies, hangs or answers with errors for a while.
   void fail_auth_server(std::int64_t outage_ns, Random& draws);
+  void misspell_grant(bool misspelt);  // The application may then publish only to the Topics of the seed's load.
   void read_statuses();
 
  private:
@@ -39,7 +40,7 @@ class Security {
   std::unique_ptr<WebServer> server_;
   std::vector<std::string> secrets_;  // of the application
   std::uint64_t generation_ = 0;
-  bool has_leaver_ = true, server_hangs_ = false;
+  bool has_leaver_ = true, server_hangs_ = false, misspelt_ = false;
   Instant server_fails_until_;
 };
 

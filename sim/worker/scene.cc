@@ -269,7 +269,8 @@ void Scene::diagnose() {
   if (std::ranges::none_of(record.jobs, [&](const Job& job) { return std::ranges::any_of(job.runs, is_recent); })) return;
   if (!record.stops.empty() && record.stops.back().to + 2 * kSecond > asked) return;  // It has reached its --count.
   const std::string_view why = kube::text_at(page, {"why"});
-  if (why != "flowing" && why != "clients_busy" && why != "empty" && why != "only_deferred")
+  if (why != "flowing" && why != "clients_busy" && why != "empty" && why != "only_deferred" &&
+      (why != "rate_limited" || plan_.pace == 0))
     record.object(fmt::format("K6: the Console says {} of a worker that makes progress", why));
   for (const kube::Json& finding : kube::list_at(report, {"findings"})) {
     const std::string_view code = kube::text_at(finding, {"code"});

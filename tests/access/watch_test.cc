@@ -31,6 +31,15 @@ class Refusals : public testing::Test {
   Instant now;
 };
 
+TEST_F(Refusals, ARenewedGrantEndsOnlyASeriesThatTheAuthServerCaused) {
+  refuse(Blame::server, {"", "", ""});
+  watch->grant_renewed();
+  EXPECT_EQ(verdict(true), "outage");
+  watch->refused({.peer = "", .cause = "cause", .auth_server_failed = true}, now);
+  watch->grant_renewed();
+  EXPECT_EQ(verdict(true), "");
+}
+
 TEST_F(Refusals, TwoAreNoSeries) {
   refuse(Blame::server, {"", ""});
   EXPECT_EQ(verdict(false), "");

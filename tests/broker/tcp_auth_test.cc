@@ -62,6 +62,23 @@ TEST_F(TcpAuth, C_78_WithoutAuthEveryCommandThatNeedsItIsRefused) {
   EXPECT_TRUE(first.heads.empty());
 }
 
+TEST_F(TcpAuth, ABrokerThatRenewsAGrantNoLongerSaysThatItAdmitsNobody) {
+  const auto admits_nobody = [&] {
+    return h.http("GET", "/metrics").body.find("\nrustqueue_admits_nobody 1") != std::string::npos;
+  };
+  const std::string granted = reply = AuthServer::grant(kBoth, ".*", R"([".*"])", 5);
+  start();
+  Client& producer = authed();
+  reply = "HTTP/1.1 503 Unavailable\r\nContent-Length: 0\r\n\r\n";
+  h.run_for(6'000);
+  for (int i = 0; i < 3; ++i) refused("E_AUTH_FAILED AUTH failed");
+  EXPECT_TRUE(admits_nobody());
+  reply = granted;
+  producer.pub("t", "m");
+  EXPECT_RESPONSE(producer, "OK");
+  EXPECT_FALSE(admits_nobody());
+}
+
 TEST_F(TcpAuth, RoutesWithoutATokenShowNoSecretOfAUrl) {
   h.config().security.auth_http_addresses = {fmt::format("http://me:s3cret@{}/auth?key=s3cret", kFirst)};
   reply.replace(reply.find("http://who"), 10, "w?k=s3cret");

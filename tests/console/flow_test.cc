@@ -51,6 +51,30 @@ TEST_F(Flowing, LongJobsAreNoFaultAndAGrowingBacklogAsksForMoreWorkers) {
   for (int i = 0; i < 3; ++i) EXPECT_EQ(findings(), "backlog_growing orders/billing: rustqueuectl topics orders\n");
 }
 
+TEST_F(Flowing, AWorkerIsRateLimitedWhileItKeepsItsRateAndStalledOnceItDoesNot) {
+  publish(0, "orders", 50);
+  sim::Client worker(*world, *disk, "limited");
+  ASSERT_TRUE(worker.connect("b1:4150"));
+  worker.identify(R"({"rate_per_hour":20})");
+  worker.send("SUB orders billing\nRDY 1\n");
+  const std::string id = worker.message().value().id;
+  worker.rdy(0);
+  worker.fin(id);
+  bool grows = false;
+  each_second = [&] {
+    worker.send("NOP\n");
+    if (grows) publish(0, "orders", 1);
+  };
+  pass(150);
+  EXPECT_EQ(findings(), "");
+  EXPECT_EQ(why(), "rate_limited");
+  grows = true;
+  ASSERT_EQ(findings(), "backlog_growing orders/billing: rustqueuectl topics orders\n");
+  EXPECT_TRUE(found[0].detail.ends_with("limited to 20/h in all, which is slower than its producers; raise their --rate"));
+  pass(220);
+  EXPECT_EQ(findings(), "backlog_stalled orders/billing: rustqueuectl clients orders billing\n");
+}
+
 TEST_F(Flowing, AMessageMayBeHeldForMinutesWhileOthersAreFinished) {
   publish(1, "orders", 1);
   const auto holder = join(2);

@@ -214,12 +214,12 @@ TEST_F(Snapshots, AChannelSaysHowFastItShrinksAndWhenItIsEmpty) {
   EXPECT_TRUE(kube::find(kube::list_at(topic(), {"channels"})[0], {"finished_per_second"})->is_null());
 }
 
-TEST_F(Snapshots, AChannelThatNobodyConsumesIsToldAfterTenMinutes) {
+TEST_F(Snapshots, AChannelThatNobodyConsumesIsReportedAfterTwoMinutes) {
   Told told;
   told.topics = {{.stored = 5, .channels = {{.depth = 5, .more = R"(,"client_count":0,"oldest_unfinished_at_ms":1000000)"}}}};
   take({&told});
-  told.at_ms += 599'000;
-  take({&told}, 599'000);
+  told.at_ms += 119'000;
+  take({&told}, 119'000);
   EXPECT_TRUE(kube::list_at(seen(), {"anomalies"}).empty());
   told.at_ms += 1'000;
   take({&told}, 1'000);

@@ -674,7 +674,7 @@ spec:
         severity: warning
       annotations:
         summary: '{{ $labels.pod }} keeps turning some clients away'
-        description: A service may have a revoked secret or trust another CA. rustqueuectl doctor names the cause and the host.
+        description: A service may have a revoked secret, lack a grant or hit a limit. rustqueuectl doctor names the cause.
     - alert: RustQueueCertificateExpiresSoon
       expr: (rustqueue_tls_certificate_expiry_timestamp_seconds{namespace="prod",service="rustqueue-brokers"} or rustqueue_proxy_tls_certificate_expiry_timestamp_seconds{namespace="prod",service="rustqueue-proxy"})
         - time() > 0 < 14 * 86400 unless (rustqueue_tls_certificate_expiry_timestamp_seconds{namespace="prod",service="rustqueue-brokers"} or rustqueue_proxy_tls_certificate_expiry_timestamp_seconds{namespace="prod",service="rustqueue-proxy"})

@@ -164,10 +164,17 @@ class Session {
   bool authorized(AuthGrants::Permission permission, std::string_view topic, std::string_view channel, Now now);
   std::string auth_reply() const;
   std::string auth_refusal() const;
-  void note_verdict(AuthVerdict verdict);
-  void note_admission();
-  void note_refusal(access::Blame blame, std::string_view cause);
   void leave_auth();
+
+  // session_admission.cc
+  void note_verdict(AuthVerdict verdict, AuthWait wait);
+  void note_admission();
+  void note_refusal(access::Blame blame, std::string_view cause, bool auth_server_failed = false);
+  access::Request publish_to(std::string_view topic) const;
+  access::Request subscription_to(std::string_view topic, std::string_view channel) const;
+  void note_failure(const access::Request& request, std::string_view error, queue::Code code = queue::Code::ok);
+  void fail_request(const access::Request& request, std::string text, Now now);
+  bool awaits_publish_body() const { return kind_ == Kind::pub || kind_ == Kind::mpub || kind_ == Kind::dpub; }
 
   // session_publish.cc
   static std::string_view name_of(Kind kind);
@@ -245,6 +252,7 @@ class Session {
 
   nsq::Negotiated settings_;
   std::string client_id_, hostname_, user_agent_;
+  std::uint64_t rate_per_hour_ = 0;
 
   AuthLease auth_;
   std::string secret_;

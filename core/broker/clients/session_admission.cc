@@ -1,8 +1,11 @@
-// What a session tells the Broker's record of admitted and refused clients (core/access/watch.h).
+// What a session tells the Broker's record of admitted and refused clients and requests (core/access/watch.h).
 #include <fmt/format.h>
+
+#include <utility>
 
 #include "core/base/host_port.h"
 #include "core/broker/clients/session.h"
+#include "core/broker/node/refusals.h"
 
 namespace rq::broker {
 
@@ -19,21 +22,42 @@ void Session::note_admission() {
   env_.access.admitted(peer_.tls);
 }
 
-void Session::note_refusal(access::Blame blame, std::string_view cause) {
-  env_.access.refused({remote_, cause, blame, settings_.tls || peer_.tls}, env_.turn.now().mono);
+void Session::note_refusal(access::Blame blame, std::string_view cause, bool auth_server_failed) {
+  env_.access.refused({remote_, cause, blame, settings_.tls || peer_.tls, auth_server_failed}, env_.turn.now().mono);
 }
 
-void Session::note_verdict(AuthVerdict verdict) {
+void Session::note_verdict(AuthVerdict verdict, AuthWait wait) {
   switch (verdict) {
     case AuthVerdict::granted:
+      if (wait == AuthWait::renewal) env_.access.grant_renewed();
       return;
     case AuthVerdict::denied:
       return note_refusal(access::Blame::client, "the client's secret was denied");
     case AuthVerdict::failed:
-      return note_refusal(access::Blame::server, "no auth server gave a valid answer");
+      return note_refusal(access::Blame::server, "no auth server gave a valid answer", true);
     case AuthVerdict::overloaded:
       return note_refusal(access::Blame::server, "limits.auth_memory_bytes is used up");
   }
+}
+
+access::Request Session::publish_to(std::string_view topic) const {
+  return {access::Request::Operation::publish, topic, {}, auth_ ? std::string_view(auth_->identity()) : ""};
+}
+
+access::Request Session::subscription_to(std::string_view topic, std::string_view channel) const {
+  return {access::Request::Operation::subscribe, topic, channel, auth_ ? std::string_view(auth_->identity()) : ""};
+}
+
+// `code` is the engine's, if that has refused the request. These codes have findings of their own.
+void Session::note_failure(const access::Request& request, std::string_view error, queue::Code code) {
+  using queue::Code;
+  if (code == Code::exiting || code == Code::topic_full || code == Code::storage || code == Code::management_unavailable) return;
+  record_failure(env_.access, request, error, env_.gates, env_.turn.now().mono);
+}
+
+void Session::fail_request(const access::Request& request, std::string text, Now now) {
+  note_failure(request, text);
+  fail(std::move(text), now);
 }
 
 // A proxy passes on the name that its client gives.

@@ -32,6 +32,7 @@ void Session::answer_ready(std::string error, bool fatal, Now now) {
 
 void Session::fail(std::string text, Now now) {
   if (!taking_) return;
+  if (awaits_publish_body()) note_failure(publish_to(topic_of_publish()), text);
   ++env_.counters.protocol_errors;
   taking_ = false;
   mark_dirty();

@@ -43,7 +43,7 @@ void Session::on_auth(AuthAnswer answer, Now now) {
   const AuthWait wait = std::exchange(auth_wait_, AuthWait::none);
   if (wait == AuthWait::none || phase_ != Phase::commands) return;
   last_done_ = now.mono;
-  note_verdict(answer.verdict);
+  note_verdict(answer.verdict, wait);
   if (answer.verdict == AuthVerdict::granted) {
     auth_ = std::move(answer.lease);
     if (wait == AuthWait::command) {
@@ -71,8 +71,7 @@ void Session::on_users_changed(Now now) {
     cut_ = true;
     return fail(unauthorized_text("SUB", topic_, channel_), now);
   }
-  const bool awaits_body = taking_ && (kind_ == Kind::pub || kind_ == Kind::mpub || kind_ == Kind::dpub);
-  if (awaits_body && !env_.auth.permits(auth_, Permission::publish, topic_of_publish(), "", remote_))
+  if (taking_ && awaits_publish_body() && !env_.auth.permits(auth_, Permission::publish, topic_of_publish(), "", remote_))
     fail(unauthorized_text(name_of(kind_), topic_of_publish(), ""), now);
 }
 
@@ -107,7 +106,8 @@ bool Session::authorized(AuthGrants::Permission permission, std::string_view top
     return false;
   }
   if (env_.auth.permits(auth_, permission, topic, channel, remote_)) return true;
-  fail(auth_refusal(), now);
+  const bool publishes = permission == AuthGrants::Permission::publish;
+  fail_request(publishes ? publish_to(topic) : subscription_to(topic, channel), auth_refusal(), now);
   return false;
 }
 

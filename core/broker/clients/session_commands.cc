@@ -104,10 +104,12 @@ void Session::run_subscribe(Now now) {
   const std::string_view topic = command.params[0];
   const std::string_view channel = command.params[1];
   if (!nsq::valid_name(topic)) {
-    return fail(fmt::format("E_BAD_TOPIC SUB topic name {} is not valid", nsq::quote(topic)), now);
+    return fail_request(subscription_to(topic, channel),
+                        fmt::format("E_BAD_TOPIC SUB topic name {} is not valid", nsq::quote(topic)), now);
   }
   if (!nsq::valid_name(channel)) {
-    return fail(fmt::format("E_BAD_CHANNEL SUB channel name {} is not valid", nsq::quote(channel)), now);
+    return fail_request(subscription_to(topic, channel),
+                        fmt::format("E_BAD_CHANNEL SUB channel name {} is not valid", nsq::quote(channel)), now);
   }
   if (!authorized(AuthGrants::Permission::subscribe, topic, channel, now)) return;
   if (env_.gates.stopping || env_.gates.handed_over) return fail("E_SUB_FAILED SUB failed exiting", now);
@@ -118,6 +120,7 @@ void Session::run_subscribe(Now now) {
   options.message_timeout_ms = settings_.msg_timeout_ms;
   options.sample_rate = static_cast<std::uint32_t>(settings_.sample_rate);
   options.via_proxy = via_proxy_;
+  options.rate_per_hour = rate_per_hour_;
   const queue::WaiterId waiter = next_waiter();
   add_answer(Kind::none, now);
   subscribing_ = true;
@@ -136,6 +139,7 @@ void Session::on_subscribed(const queue::SubscribeDone& done, Now now) {
     consumer_ = done.consumer;
     state_ = State::subscribed;
     answer.ok = true;
+    env_.access.requests().succeeded(subscription_to(topic_, channel_));
     update_writable();
     if (!writable_) env_.engine.set_writable(consumer_, false);
   } else {
@@ -153,6 +157,7 @@ void Session::on_subscribed(const queue::SubscribeDone& done, Now now) {
         answer.error = fmt::format("E_SUB_FAILED SUB failed {}", reason_text(done.outcome));
         break;
     }
+    note_failure(subscription_to(topic_, channel_), answer.error, done.outcome.code);
     ++env_.counters.protocol_errors;
   }
   if (phase_ == Phase::commands) complete(now);
@@ -283,6 +288,7 @@ void Session::finish_identify(Slice body, Now now) {
   client_id_ = std::move(wish.client_id);
   hostname_ = std::move(wish.hostname);
   user_agent_ = std::move(wish.user_agent);
+  rate_per_hour_ = static_cast<std::uint64_t>(std::clamp<std::int64_t>(wish.rate_per_hour, 0, nsq::kRatePerHourMax));
   next_tick_ = heartbeats_on() ? now.mono + settings_.heartbeat_ms * kMillisecond : Instant::never();
   const std::string start_id = wish.asks_start_id ? hex16(env_.engine.start_id()) : "";
   respond(nsq::FrameType::response,

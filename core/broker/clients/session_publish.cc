@@ -88,14 +88,17 @@ void Session::run_publish_line(Kind kind, Now now) {
   const std::string_view topic = command.params[0];
   if (!nsq::valid_name(topic)) {
     const std::string_view prefix = kind == Kind::mpub ? "E_BAD_TOPIC " : "";
-    return fail(fmt::format("{}E_BAD_TOPIC {} topic name {} is not valid", prefix, name, nsq::quote(topic)), now);
+    return fail_request(publish_to(topic),
+                        fmt::format("{}E_BAD_TOPIC {} topic name {} is not valid", prefix, name, nsq::quote(topic)), now);
   }
   std::int64_t defer_ms = 0;
   if (kind == Kind::dpub) {
     const auto defer = nsq::parse_number(command.params[1]);
-    if (!defer) return fail(fmt::format("E_INVALID DPUB could not parse timeout {}", command.params[1]), now);
+    if (!defer)
+      return fail_request(publish_to(topic), fmt::format("E_INVALID DPUB could not parse timeout {}", command.params[1]), now);
     const auto most = static_cast<std::uint64_t>(env_.engine.defer_ms_max(topic));
-    if (*defer > most) return fail(fmt::format("E_INVALID DPUB timeout {} out of range 0-{}", *defer, most), now);
+    if (*defer > most)
+      return fail_request(publish_to(topic), fmt::format("E_INVALID DPUB timeout {} out of range 0-{}", *defer, most), now);
     defer_ms = static_cast<std::int64_t>(*defer);
   }
   if (!authorized(AuthGrants::Permission::publish, topic, "", now)) return;
@@ -253,8 +256,10 @@ void Session::publish(Slice body, Now now) {
   answer.topic = publish_topic_;
   const queue::Outcome outcome = env_.engine.publish(topic_of_publish(), std::move(bodies), defer_ms_, waiter, now);
   complete(now);
-  if (outcome.ok()) return;
+  if (outcome.ok()) return env_.access.requests().succeeded(publish_to(topic_of_publish()));
   settle_publish(answer, outcome, true);
+  // With limits.disconnect_on_retriable_publish_error, the client gets no frame.
+  note_failure(publish_to(topic_of_publish()), answer.error.empty() ? reason_text(outcome) : answer.error, outcome.code);
   if (ends_at_publish_error()) stop_taking();
   pop_answers(now);
 }
@@ -324,6 +329,7 @@ void Session::count_refusal(std::string_view text, std::uint64_t charge) {
 }
 
 void Session::refuse(std::string text, Now now) {
+  note_failure(publish_to(topic_of_publish()), text);
   complete(now);
   Answer answer;
   reject(answer, std::move(text));

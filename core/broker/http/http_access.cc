@@ -99,6 +99,7 @@ std::optional<http::Response> HttpApi::check_credential(Exchange& exchange) {
 
 std::optional<http::Response> HttpApi::check_user(Exchange& exchange, const AuthGrants& grants) {
   exchange.users_generation = env_.auth.users().generation();
+  exchange.user = grants.identity();
   if (exchange.audit) exchange.audit->caller = "user=" + grants.identity();
   const std::string missing = missing_grant(grants, *exchange.routed);
   if (missing.empty()) return std::nullopt;
@@ -111,6 +112,23 @@ void HttpApi::check_user_again(Exchange& exchange) {
   if (!exchange.routed || exchange.users_generation == 0 || exchange.users_generation == env_.auth.users().generation()) return;
   exchange.refusal = check_credential(exchange);
   if (exchange.refusal) exchange.routed.reset();
+}
+
+// A 5xx has a finding of its own, and so has a publish without a valid token.
+void HttpApi::note_response(const Exchange& exchange, const http::Response& response) {
+  if (!exchange.operation_kind || response.status >= 500) return;
+  const bool publishes = exchange.operation_kind == access::Request::Operation::publish, failed = response.status >= 400;
+  if (failed ? publishes && response.status == 401 : env_.access.requests().idle()) return;
+  const std::string_view target = server_.request(exchange.id).target;
+  const std::size_t mark = target.find('?');
+  const auto query = http::Query::parse(mark == std::string_view::npos ? "" : target.substr(mark + 1));
+  const auto name = [&](std::string_view key) {
+    const std::string* value = query ? query->find(key) : nullptr;
+    return value != nullptr ? std::string_view(*value) : std::string_view();
+  };
+  const access::Request request{*exchange.operation_kind, name("topic"), publishes ? "" : name("channel"), exchange.user};
+  if (!failed) return env_.access.requests().succeeded(request);
+  record_failure(env_.access, request, response.body, env_.gates, now_.mono);
 }
 
 void HttpApi::act_users(Exchange& exchange) {

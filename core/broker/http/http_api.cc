@@ -167,10 +167,13 @@ void HttpApi::on_head(http::ExchangeId id) {
 // A request that is refused, or whose route wants no body, is answered once the server has dropped what comes of one.
 void HttpApi::begin(Exchange& exchange) {
   if (AuditLog::covers(exchange.routed->route)) exchange.audit = AuditLog::entry_of(*exchange.routed, server_.peer(exchange.id));
+  const Route route = exchange.routed->route;
+  if (is_publish(route)) exchange.operation_kind = access::Request::Operation::publish;
+  if (route == Route::receive || route == Route::watch) exchange.operation_kind = access::Request::Operation::subscribe;
   exchange.refusal = refusal(exchange);
   if (exchange.refusal) {
     exchange.routed.reset();
-  } else if (takes_body(exchange.routed->route)) {
+  } else if (takes_body(route)) {
     begin_body(exchange);
   }
 }
@@ -281,6 +284,7 @@ void HttpApi::allow_origin(const Exchange& exchange, http::Response& response) c
 void HttpApi::respond(Exchange& exchange, http::Response response) {
   if (exchange.audit) env_.audit.record(*exchange.audit, response.status, now_.mono);
   if (response.status >= 400) log_refusal(env_.host, key_behind(response.body, env_.gates));
+  note_response(exchange, response);
   allow_origin(exchange, response);
   server_.answer(exchange.id, std::move(response));
   end(exchange);

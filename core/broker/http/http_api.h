@@ -113,6 +113,8 @@ class HttpApi {
     std::uint64_t users_generation = 0;            // of the users that admitted it; 0 if it is not a user's
     std::unique_ptr<AuditLog::Entry> audit;
     std::unique_ptr<Sending> sending;
+    std::optional<access::Request::Operation> operation_kind;  // if its failures are recorded
+    std::string user;
     bool held_again = false;
   };
   // What a request deletes; without a Channel it is the Topic.
@@ -148,10 +150,11 @@ class HttpApi {
   void end(Exchange& exchange);
   std::optional<http::Response> refusal(Exchange& exchange);
 
-  // http_access.cc: tokens and users
+  // http_access.cc: tokens, users, and the record of refusals
   std::optional<http::Response> check_credential(Exchange& exchange);
   std::optional<http::Response> check_user(Exchange& exchange, const AuthGrants& grants);
   void check_user_again(Exchange& exchange);
+  void note_response(const Exchange& exchange, const http::Response& response);
   void act_users(Exchange& exchange);
 
   // http_actions.cc: what each route does

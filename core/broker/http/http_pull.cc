@@ -112,6 +112,7 @@ void HttpApi::send_message(Exchange* exchange, Pulls::Reply reply) {
     return respond(*exchange, std::move(head));
   }
   RQ_SOMETIMES(true, "pull: a message is sent in parts");
+  note_response(*exchange, head);
   server_.begin_answer(exchange->id, head, reply.delivery.body.size());
   exchange->sending = std::make_unique<Sending>(Sending{std::move(reply.delivery)});
   send_part(*exchange);

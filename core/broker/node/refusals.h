@@ -3,6 +3,7 @@
 
 #include <string_view>
 
+#include "core/access/watch.h"
 #include "core/broker/node/admission.h"
 #include "core/http/response.h"
 #include "core/io/ports.h"
@@ -14,6 +15,11 @@ std::string_view key_behind(std::string_view error, const Gates& gates);
 
 // Logs `refused_by_setting` unless `key` is empty. The log throttles it, like every warning.
 void log_refusal(io::Host& host, std::string_view key);
+
+// Adds a refused publish or subscription to the record that `doctor` reads, unless a drain, a stop or a full disk or Topic is the
+// cause. Those have findings of their own. `error` is a frame or the body of an HTTP error.
+void record_failure(access::Watch& watch, const access::Request& request, std::string_view error, const Gates& gates,
+                    Instant now);
 
 http::Response disk_pressure_response(const Gates& gates);
 

@@ -72,6 +72,7 @@ class StatsJson final : public StatsWalk {
     if (channel.requeuing_seconds > 0) json_.key("requeuing_seconds").value(channel.requeuing_seconds);
     if (channel.http_clients > 0) json_.key("http_clients").value(channel.http_clients);
     if (channel.last_receive_seconds) json_.key("last_receive_seconds").value(*channel.last_receive_seconds);
+    if (channel.rate_per_hour > 0) json_.key("rate_per_hour").value(channel.rate_per_hour);
     if (channel.unready_seconds) json_.key("unready_seconds").value(*channel.unready_seconds);
     if (channel.ready_seconds) json_.key("ready_seconds").value(*channel.ready_seconds);
     if (channel.last_finish_seconds) json_.key("last_finish_seconds").value(*channel.last_finish_seconds);

@@ -24,13 +24,15 @@ Subscription::Subscription(io::Host& host, const Command& command, const NsqPort
       secret_(command.credentials.secret_file),
       output_(nsq::kMagic),
       silent_at_(now.mono + 2 * kConnectNs) {
-  const boost::json::object wish{{"feature_negotiation", true},
-                                 {"asks_start_id", true},
-                                 {"tls_v1", port_.tls.has_value()},
-                                 {"reject", role == Role::worker},
-                                 {"client_id", command.host_name.empty() ? "rustqueuectl" : command.host_name},
-                                 {"hostname", command.host_name},
-                                 {"user_agent", role == Role::worker ? "rustqueuectl consume" : "rustqueuectl tail"}};
+  boost::json::object wish{{"feature_negotiation", true},
+                           {"asks_start_id", true},
+                           {"tls_v1", port_.tls.has_value()},
+                           {"reject", role == Role::worker},
+                           {"client_id", command.host_name.empty() ? "rustqueuectl" : command.host_name},
+                           {"hostname", command.host_name},
+                           {"user_agent", role == Role::worker ? "rustqueuectl consume" : "rustqueuectl tail"}};
+  if (const Rate& rate = command.rate; rate.runs > 0)
+    wish["rate_per_hour"] = std::max<std::uint64_t>(1, rate.runs * 3'600 / static_cast<std::uint64_t>(rate.per_ns / kSecond));
   send_with_body("IDENTIFY", boost::json::serialize(wish));
   io::bind<&Subscription::on_write>(write_, this);
   io::bind<&Subscription::on_read>(read_, this);

@@ -10,8 +10,11 @@ std::uint64_t seconds_between(Instant from, Instant to) { return microseconds_be
 void measure_consumers(const Shared& shared, const ChannelLane& lane, ChannelStats& row, Instant now) {
   if (lane.consumers.empty()) return;
   Instant changed_at{};
+  bool all_limited = true;
   for (const ConsumerId id : lane.consumers) {
     const Consumer& consumer = *shared.consumers.find(id);
+    row.rate_per_hour += consumer.options.rate_per_hour;
+    all_limited = all_limited && consumer.options.rate_per_hour > 0;
     // Workers that pull have no standing RDY, and one that hangs shows when its lease runs out.
     if (consumer.options.role != Role::connection) {
       ++row.http_clients;
@@ -24,6 +27,7 @@ void measure_consumers(const Shared& shared, const ChannelLane& lane, ChannelSta
     if (consumer.rdy > 0) row.ready_seconds = std::max(row.ready_seconds.value_or(0), seconds_between(consumer.rdy_since, now));
     changed_at = std::max(changed_at, consumer.rdy_since);
   }
+  if (!all_limited) row.rate_per_hour = 0;
   if (!row.ready_seconds) row.unready_seconds = seconds_between(changed_at, now);
   if (lane.finished_at) row.last_finish_seconds = seconds_between(*lane.finished_at, now);
   if (lane.fsync_wait_ns > 0) row.fsync_wait_ms = lane.fsync_wait_ns / kMillisecond;

@@ -191,7 +191,7 @@
   labels: {severity: warning}
   annotations:
     summary: "{{ $pod }} keeps turning some clients away"
-    description: A service may have a revoked secret or trust another CA. rustqueuectl doctor names the cause and the host.
+    description: A service may have a revoked secret, lack a grant or hit a limit. rustqueuectl doctor names the cause.
 {{- $expiry := printf "(rustqueue_tls_certificate_expiry_timestamp_seconds%s or rustqueue_proxy_tls_certificate_expiry_timestamp_seconds%s)" $brokers $proxy }}
 {{- $lifetime := printf "(rustqueue_tls_certificate_lifetime_seconds%s or rustqueue_proxy_tls_certificate_lifetime_seconds%s)" $brokers $proxy }}
 - alert: RustQueueCertificateExpiresSoon

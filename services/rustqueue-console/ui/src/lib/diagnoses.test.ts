@@ -20,6 +20,7 @@ test("an owner that is left out is named once, and stays beside another reason",
 
 test("advice that the live reason or the detail has given is left out", () => {
   expect([undefined, "flowing", "clients_busy"].map((why) => adviceOf({ ...growing, detail: "" }, why))).toEqual(["next_backlog_growing", "next_backlog_growing", "showsWaiting"]);
+  expect([undefined, "rate_limited"].map((why) => adviceOf({ ...growing, detail: "raise their --rate" }, why))).toEqual(["raiseRate", "showsWaiting"]);
   const details = ["it refuses publishes", "FINs and REQs wait until you free 2 MiB or enlarge the volume"];
   expect(details.map((detail) => adviceOf({ code: "disk_pressure", detail }))).toEqual(["next_disk_pressure", "showsSpace"]);
   expect(adviceOf({ code: "broker_fences_stale", detail: "" })).toBeNull();

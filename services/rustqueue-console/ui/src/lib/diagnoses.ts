@@ -21,7 +21,8 @@ export function beside<A extends Pick<Anomaly, "code">>(why: string | null, anom
 
 /** The text above an anomaly's command. It only says what the command shows if the detail or the live reason has given the advice. */
 export function adviceOf({ code, detail }: Pick<Anomaly, "code" | "detail">, why?: string): Key | null {
-  if (code === "backlog_growing" && why === "clients_busy") return "showsWaiting";
+  if (code === "backlog_growing" && (why === "clients_busy" || why === "rate_limited")) return "showsWaiting";
+  if (code === "backlog_growing" && detail.includes("--rate")) return "raiseRate";
   if (code.startsWith("disk_") && detail.includes("enlarge the volume")) return "showsSpace";
   const next = `next_${code}`;
   return known(next) ? next : null;

@@ -16,8 +16,8 @@ const OF_CLUSTER = ["cluster_not_ready", "publishes_refused", "discovery_unreach
 export function Anomalies({ of, brief = false, why }: { of: readonly Anomaly[]; brief?: boolean; why?: string | undefined }) {
   return (
     <ul className="anomalies">
-      {of.map((anomaly) => (
-        <Found key={`${anomaly.code} ${anomaly.subject} ${anomaly.fix ?? ""}`} anomaly={anomaly} brief={brief} why={why} />
+      {of.map((anomaly, index) => (
+        <Found key={`${anomaly.code} ${anomaly.subject} ${anomaly.fix ?? String(index)}`} anomaly={anomaly} brief={brief} why={why} />
       ))}
     </ul>
   );
