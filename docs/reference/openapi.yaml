@@ -464,7 +464,7 @@ paths:
         - $ref: "#/components/parameters/BodyBytes"
       responses:
         "200":
-          description: One page, the oldest letter first.
+          description: One page, the oldest dead letter first.
           content:
             application/json: {schema: {$ref: "#/components/schemas/Page"}}
         default: {$ref: "#/components/responses/Refused"}
@@ -483,7 +483,7 @@ paths:
         - $ref: "#/components/parameters/Tail"
         - name: limit
           in: query
-          description: The most letters to move. The default is 10,000.
+          description: The most dead letters to move. The default is 10,000.
           schema: {type: integer, minimum: 1, maximum: 100000}
       responses:
         "200":
@@ -895,7 +895,7 @@ components:
     Via:
       name: via
       in: query
-      description: The Channel of the dead-letter Topic that holds the letters. Required if that Topic has durable Channels.
+      description: The Channel of the dead-letter Topic that holds the dead letters. Required if that Topic has durable Channels.
       schema: {$ref: "#/components/schemas/Name"}
     State:
       name: state
@@ -1017,7 +1017,7 @@ components:
         message: {type: string, description: The code of an error.}
         detail: {type: string, description: An explanation of that error for people.}
         https_port: {type: integer, format: int64, description: "With `TLS_REQUIRED`, the port to use."}
-        node_id: {type: integer, format: int64, description: The Broker that answers. The proxy leaves it out.}
+        node_id: {type: integer, format: int64, description: The Broker that responds. The proxy leaves it out.}
         results: {type: array, items: {$ref: "#/components/schemas/CancelResult"}}
     CancelResult:
       type: object
@@ -1030,7 +1030,7 @@ components:
             One of `cancelled`, `finished`, `dead_letter`, `finished_or_letter` and `unknown`, or from the proxy `unresolved` and
             `refused`. Brokers before 0.15.0 also give `redriven`.
         detail: {type: string}
-        channels: {type: array, description: The states before the cancel., items: {$ref: "#/components/schemas/Fate"}}
+        channels: {type: array, description: The states before the cancellation., items: {$ref: "#/components/schemas/Fate"}}
     Fate:
       type: object
       description: What one Channel has done with a message.
@@ -1107,7 +1107,7 @@ components:
         purged_refused: {type: integer, format: int64, description: Refused messages that were discarded.}
         remaining: {type: integer, format: int64}
         stopped: {type: string, description: Why it ended early.}
-        not_found: {type: array, description: The IDs that name no letter., items: {$ref: "#/components/schemas/MessageId"}}
+        not_found: {type: array, description: The IDs that name no dead letter., items: {$ref: "#/components/schemas/MessageId"}}
     Statistics:
       type: object
       required: [complete, node_id, collected_at_ms, tail, start_id, topics, disk_total_bytes, disk_available_bytes,
@@ -1203,7 +1203,7 @@ components:
         waiting_seconds:
           type: integer
           format: int64
-          description: For so long, at least, a message that is not in flight has been due.
+          description: A message that is not in flight has been due for at least this long.
         timeouts_since_finish: {type: integer, format: int64}
         unanswered_seconds: {type: integer, format: int64}
         requeues_since_finish: {type: integer, format: int64}

@@ -126,7 +126,7 @@ queue:
   # How long a Broker waits after its start before it scrubs and collects garbage.
   maintenanceStartupDelaySeconds: 30
 
-  # When a publish gets its OK. durable waits for the fsync. write_ack and nsq_relaxed answer after the write, so a power failure
+  # When a publish gets its OK. durable waits for the fsync. write_ack and nsq_relaxed reply after the write, so a power failure
   # can lose messages (docs/architecture/share-nothing-v7.md).
   publishAckMode: durable
   # In those two modes, the Broker syncs after this many messages.
@@ -172,7 +172,7 @@ queue:
   # at least 100 MiB, and the previous one to at least twice this one.
   connectionDeliveryInflightBytes: 33554432
 
-  # Number of discovery Pods, which answer the consumers' lookups.
+  # Number of discovery Pods, which serve the consumers' lookups.
   discoveryReplicas: 2
   # Labels of the Nodes that get a proxy. Empty means all.
   proxyNodeSelector: {}

@@ -130,7 +130,7 @@ def cliffs_block(results: Results) -> str:
         [f"Publish while {of('collect', 'collected', count)} idle Topics are collected", latency("collect")],
         [f"Publish in the first {of('drain', 'seconds', count)} s of draining eight backlogs from disk at {of('drain', 'MB/s')} MB/s", latency("drain")],
         [f"Lateness of deferred messages among {of('due', 'stored', count)} on disk", latency("due")],
-        ["Cancels by 16 callers over HTTP", f"{of('cancel', 'cancels')}/s, against {of('cancel', 'publishes')} publishes/s"],
+        ["Cancellations by 16 callers over HTTP", f"{of('cancel', 'cancels')}/s, against {of('cancel', 'publishes')} publishes/s"],
         [f"Start after SIGKILL with {of('crash', 'MB stored')} MB of finished messages", f"{of('crash', 'seconds')} s"],
         [f"Clean stop with {of('stop', 'topics', count)} Topics", f"{of('stop', 'seconds')} s"]])
 
