@@ -129,7 +129,7 @@ def idle(args: argparse.Namespace) -> Iterator[Goal]:
     figures = {"alone": alone["p99"], "beside": beside["p99"]}
     show("publish p99 in ms", figures)
     yield Goal(f"publish p99 beside {count:,} idle workers, of that without them", beside["p99"] / alone["p99"], 2, figures=figures)
-    yield Goal("KiB of the proxy for each idle worker", each_kib, 32)
+    yield Goal("KiB of the proxy for each idle worker", each_kib, 32, figures={"KiB": each_kib})
 
 
 CASES = {case.__name__: case for case in (rate, latency, idle)}

@@ -35,9 +35,11 @@ def folder_of(program: Path, short: bool) -> Path:
 
 
 def begin(folder: Path, program: Path, sizes: Sizes, commit: str) -> None:
-    """The run measures a copy of the program, which no build can replace."""
+    """The run measures copies of the programs, which no build can replace."""
     folder.mkdir(parents=True, exist_ok=True)
     shutil.copy(program, folder / "rustqueued")
+    for name in "rustqueue-discovery", "rustqueue-proxy":
+        shutil.copy(program.with_name(name), folder)
     known = report_parts.servers(program)
     save(folder / "run.json", {"commit": commit, "machine": run.machine(run.OUT), "short": sizes == SHORT, **sizes._asdict(),
                                "versions": versions(), "fsync": [name for name in PEERS if known[name].promise == peer_servers.SYNCED],

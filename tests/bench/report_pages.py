@@ -135,6 +135,17 @@ def cliffs_block(results: Results) -> str:
         [f"Clean stop with {of('stop', 'topics', count)} Topics", f"{of('stop', 'seconds')} s"]])
 
 
+def pull_block(results: Results) -> str:
+    def row(title: str, case: str, ours: str, other_title: str, other: str) -> list[str]:
+        figure, beside = (results.value(f"pull-{case}", key) for key in (ours, other))
+        return [title, number(figure), other_title, number(beside), number(figure / beside)]
+    table = run.lines(["Measurement", "Result", "Compared with", "Result", "Ratio"], [
+        row("64 workers receive and finish 1 KiB (/s)", "rate", "jobs", "64 callers publish", "publishes"),
+        row("Publish to receive at 100 messages per second: p50 (ms)", "latency", "http", "An NSQ consumer", "nsq"),
+        row("Publish beside 2,000 idle workers: p99 (ms)", "idle", "beside", "No workers", "alone")])
+    return f"{table}\n\nAn idle worker takes {number(results.value('pull-idle', 'KiB'))} KiB of the proxy's memory."
+
+
 def memory_block(results: Results) -> str:
     states = {"empty": "Empty", **{step: f"A backlog of {count(results.value('memory', step))} messages" for step in ("small", "large")},
               "peak": "The peak until all are consumed"}
@@ -150,6 +161,7 @@ def transports_block(results: Results) -> str:
 PAGES: dict[str, dict[str, Callable[[Results], str]]] = {
     "README.md": {"summary": summary_block},
     "docs/performance.md": {"run": run_block, "peers": peers_block, "throughput": throughput_block, "volume": volume_block,
+                            "pull": pull_block,
                             "life": life_block, "outage": outage_block, "cliffs": cliffs_block, "neighbours": neighbours_block,
                             "finishes": finishes_block, "delays": delays_block, "memory": memory_block, "transports": transports_block}}
 

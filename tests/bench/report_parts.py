@@ -5,7 +5,7 @@ from functools import partial
 from pathlib import Path
 from typing import NamedTuple
 
-from tests.bench import cliffs, cloud_volume, delays, finishes, host, life, outage, peer_servers, peers, run, transports
+from tests.bench import cliffs, cloud_volume, delays, finishes, host, life, outage, peer_servers, peers, pull, run, transports
 from tests.bench.rig import LEVEL, UNSYNCED_FINISHES, Figures, Goal, Rig, Site
 from tests.support.server import Server
 from tests.support.waiting import need
@@ -48,6 +48,7 @@ def build(program: Path) -> None:
     peers.build([servers(program)[name] for name in PEERS])
     cliffs.build_programs()
     outage.build_programs()
+    pull.build_programs()
 
 
 def load(server: Server, arguments: list[str | int], scale: float) -> Figures:
@@ -68,9 +69,17 @@ def outage_of(program: Path, sizes: Sizes, name: str) -> Outcome:
     return outage.measure(outage.arguments([f"--server={program}", f"--seconds={sizes.outage_seconds}"]), name), []
 
 
-def cliff(program: Path, sizes: Sizes, case: str) -> Outcome:
-    goals = list(cliffs.CASES[case](cliffs.arguments([f"--server={program}", f"--scale={sizes.scale}", f"--rounds={sizes.rounds}"])))
+def outcome_of(goals: list[Goal]) -> Outcome:
     return {key: value for goal in goals for key, value in (goal.figures or {}).items()}, goals
+
+
+def cliff(program: Path, sizes: Sizes, case: str) -> Outcome:
+    args = cliffs.arguments([f"--server={program}", f"--scale={sizes.scale}", f"--rounds={sizes.rounds}"])
+    return outcome_of(list(cliffs.CASES[case](args)))
+
+
+def pulling(program: Path, sizes: Sizes, case: str) -> Outcome:
+    return outcome_of(list(pull.CASES[case](argparse.Namespace(server=program, scale=sizes.scale, rounds=sizes.rounds))))
 
 
 def throughput(program: Path, name: str, work_name: str, disk: str, scale: float) -> Outcome:
@@ -131,6 +140,7 @@ def parts(program: Path, sizes: Sizes) -> dict[str, Callable[[], Outcome]]:
     plan = {f"life-{name}": partial(life_of, program, sizes, name) for name in SERVERS}
     plan |= {f"outage-{name}": partial(outage_of, program, sizes, name) for name in OUTAGES}
     plan |= {f"cliffs-{case}": partial(cliff, program, sizes, case) for case in CLIFFS}
+    plan |= {f"pull-{case}": partial(pulling, program, sizes, case) for case in pull.CASES}
     plan |= {f"delays-{kind}-{offered}": without_goals(delays.measure, program, kind, math.ceil(offered * sizes.scale))
              for kind, offers in delays.OFFERS.items() for offered in offers}
     plan |= {f"finishes-crash-{unsynced}": without_goals(finishes.repeats, program, unsynced) for unsynced in finishes.SETTINGS}
