@@ -1,4 +1,5 @@
 // A volume that has free bytes, but creates no file.
+#include "io/sim/machine_disk.h"
 #include "sim/drills/broker_scene.h"
 
 namespace rq::sim::drills {
@@ -10,6 +11,7 @@ void a_lack_of_inodes_refuses_publishes_and_deletes_nothing(BrokerScene& s) {
   s.config.storage.protective_eviction_enabled = true;
   s.config.storage.disk_pressure_grace_seconds = 0;
   s.config.queue.bootstrap_retention_seconds = 3'600;
+  s.config.queue.bootstrap_window_yields = true;
   s.config.queue.topics_file = "topics.toml";
   s.disk.put("topics.toml", "[[topics]]\nname = 'kept'\nkeep_finished_seconds = 3600\n");
   s.start();
@@ -53,6 +55,11 @@ void a_lack_of_inodes_refuses_publishes_and_deletes_nothing(BrokerScene& s) {
   s.equal(s.lines("broker history_released"), 0, "lines about a released history");
   s.equal(s.finish_all(s.consumer(100, "", "late", "window")), each, "deliveries from the bootstrap window");
   s.equal(s.finish_all(s.consumer(100)), each + 2, "deliveries from the backlog");
+
+  // A lack of bytes does release the history, so it was not safe for some other reason.
+  s.disk.claims_full = true;
+  s.await([&] { return s.lines("broker history_released") > 0; }, 15'000, "a released history");
+  s.disk.claims_full = false;
 }
 
 }  // namespace rq::sim::drills

@@ -75,7 +75,8 @@ def test_rustqueued_fits_its_budgets_to_the_limit(workspace):
     workers = [workspace.enter_context(server.connect()) for _ in range(30)]
     for worker in workers:
         worker.subscribe("t", "c", 200)
-    until("the workers have filled the budget", lambda: server.metric("rustqueue_delivery_budget_waits_total") > 0)
+    for worker in workers * 20:
+        assert worker.message()
     for worker in workers:
         worker.close()
     with server.connect() as client:

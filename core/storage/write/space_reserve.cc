@@ -18,6 +18,13 @@ std::uint64_t whole_blocks(std::uint64_t bytes) {
   return (bytes + kBlock - 1) / kBlock * kBlock;
 }
 
+// A write that keeps failing beside ample free bytes probably lacks something else, such as an inode. It is repeated only by
+// hold(), or it would spin and use up the reserve.
+bool is_paced(const SpaceReserve::Request& request, Instant now, std::uint64_t free_bytes) {
+  constexpr std::int64_t kUnpacedNs = 250 * kMillisecond;
+  return now - request.since >= kUnpacedNs && request.bytes <= free_bytes / 2;
+}
+
 }  // namespace
 
 SpaceReserve::SpaceReserve(io::Host& host, std::string path, std::uint64_t bytes, std::uint64_t more_bytes)
@@ -62,6 +69,7 @@ void SpaceReserve::load() {
 
 void SpaceReserve::hold(Now now, std::uint64_t free_bytes, bool room) {
   free_ = free_bytes;
+  serve();  // With less free, a request may no longer be paced.
   if (op_.in_flight || !looked_) return load();
   awaited_ = 0;
   if (!waiting_.empty()) return help_waiting();
@@ -83,9 +91,11 @@ void SpaceReserve::help_waiting() {
   const std::uint64_t wanted = least + kForOpening;
   if (least > free_ && wanted > held_ && wanted - held_ <= std::min(missing(), free_ - free_ / 8))
     return resize(Step::take, wanted);
-  for (const Request* request : waiting_) awaited_ += request->bytes;
+  // Paced writes still get their bytes, because at a quota those are what they lack.
+  std::uint64_t given = 0;
+  for (const Request* request : waiting_) (given + request->bytes + kForOpening <= held_ ? given : awaited_) += request->bytes;
   served_ = waiting_.size();
-  nothing(Step::again);
+  given > 0 ? resize(Step::give, held_ - given) : nothing(Step::again);
 }
 
 void SpaceReserve::open(Step step) {
@@ -172,10 +182,12 @@ bool SpaceReserve::can_serve(const Request& request) const { return request.byte
 void SpaceReserve::serve() {
   if (op_.in_flight || waiting_.empty()) return;
   if (!looked_) return load();
-  const auto next = std::ranges::find_if(waiting_, [this](const Request* each) { return can_serve(*each); });
+  const auto fits = [this](const Request* each) { return can_serve(*each); };
+  const auto is_due = [&](const Request* each) { return fits(each) && !(patient_ && is_paced(*each, host_.clock.now(), free_)); };
+  const auto next = std::ranges::find_if(waiting_, is_due);
   if (patient_ && next != waiting_.end()) std::rotate(waiting_.begin(), next, next + 1);  // I2
   const Request& request = *waiting_.front();
-  if (can_serve(request)) {
+  if (patient_ ? next != waiting_.end() : can_serve(request)) {
     if (!std::exchange(said_given_, true))
       host_.log.log(io::Level::warn, "reserve_given_back", fmt::format("bytes={} left={}", request.bytes, held_ - request.bytes));
     served_ = 1;
@@ -184,7 +196,7 @@ void SpaceReserve::serve() {
     return host_.disk.reserve(op_, file_, held_ - request.bytes);
   }
   if (patient_) {
-    if (!std::exchange(said_used_up_, true))
+    if (!std::ranges::all_of(waiting_, fits) && !std::exchange(said_used_up_, true))
       host_.log.log(io::Level::error, "reserve_used_up", fmt::format("waiting={}", waiting_.size()));
     return;
   }
