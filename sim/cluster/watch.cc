@@ -14,6 +14,7 @@ void Watch::begin() {
 Instant Watch::settled() const { return stage_.world.now() + -(kBoundNs + (stage_.plan.kube > 0 ? kSlicesNs : 0)); }
 
 void Watch::look() {
+  note_served_topics();
   for (std::size_t i = 0; i < members_.discoveries().size(); ++i) {
     const Members::Program& program = members_.discoveries()[i];
     const discovery::Discovery* discovery = members_.discovery(i);
@@ -55,7 +56,7 @@ void Watch::look_at(const discovery::Discovery& discovery, std::size_t number) {
       const bool running = broker.process->running();
       if (named && !running)
         stage_.fail(fmt::format("W2: {} names {} for {}, which is long gone", program.name, broker.name, topic));
-      if (!named && broker.steady() && has_had(broker, topic))
+      if (!named && has_served(broker, topic))
         stage_.fail(fmt::format("W1: {} does not name {} for {}", program.name, broker.name, topic));
       const bool stale = stage_.plan.moves == 2 && std::any_of(broker.former.begin(), broker.former.end(),
                                                                [&](const auto& process) { return names(*process); });
@@ -65,9 +66,22 @@ void Watch::look_at(const discovery::Discovery& discovery, std::size_t number) {
   }
 }
 
-bool Watch::has_had(const Members::Broker& broker, const std::string& topic) {
-  if (!broker.process->broker().engine().has_topic(topic)) return false;
-  return undisturbed(topics_.try_emplace({broker.name, topic}, stage_.world.now()).first->second);
+void Watch::note_served_topics() {
+  for (const Members::Broker& broker : members_.brokers()) {
+    for (std::int64_t t = 0; t < stage_.plan.topics; ++t) {
+      const std::string topic = topic_name(static_cast<std::uint64_t>(t));
+      if (broker.steady() && broker.process->broker().engine().has_topic(topic)) {
+        topics_.try_emplace({broker.name, topic}, stage_.world.now());
+      } else {
+        topics_.erase({broker.name, topic});
+      }
+    }
+  }
+}
+
+bool Watch::has_served(const Members::Broker& broker, const std::string& topic) const {
+  const auto since = topics_.find({broker.name, topic});
+  return since != topics_.end() && undisturbed(since->second);
 }
 
 bool Watch::is_told_everything(std::size_t proxy) const {

@@ -35,7 +35,8 @@ class Watch {
   Instant settled() const;
   bool undisturbed(Instant since) const { return since < settled(); }
   bool is_told_everything(std::size_t proxy) const;
-  bool has_had(const Members::Broker& broker, const std::string& topic);  // for kBoundNs
+  void note_served_topics();  // A Broker on a slow disk serves only long after its process has started.
+  bool has_served(const Members::Broker& broker, const std::string& topic) const;  // for kBoundNs
 
   Stage& stage_;
   Members& members_;

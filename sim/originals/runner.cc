@@ -171,7 +171,11 @@ class Application {
       for (const Book::Key& job : request.copies) {
         const auto places = book_.listing().find(job);
         const bool is_letter = places != book_.listing().end() && !places->second.letters.empty();
-        if (is_letter || request.target.find("/redrive") == std::string::npos) book_.origin_may_be_lost(job);
+        const bool redrives = request.target.find("/redrive") != std::string::npos;
+        if (!redrives) book_.origin_may_be_lost(job);
+        if (!redrives || !is_letter) continue;
+        // A copy that nobody knows as one is an ordinary message of the Topic.
+        for (const char* channel : kChannels) book_.origin_may_be_lost({channel, job.second});
       }
     }
   }

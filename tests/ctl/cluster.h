@@ -180,7 +180,8 @@ class Cluster : public testing::Test {
       static_cast<Ctl&>(process.program()).check_invariants();
       result.out += streams.take_output();
       result.err += streams.take_errors();
-      for (const Terminal::Event& event : streams.take_events()) result.err += event.sentence + "\n";
+      for (const Terminal::Event& event : streams.take_events())
+        if (event.level != io::Level::debug) result.err += event.sentence + "\n";
       for (const Terminal::Run& each : streams.take_runs()) on_run(process, each);
       for (const std::uint64_t number : streams.take_overdue()) on_overdue(process, number);
       if (streams.wanted() == Terminal::Input::none) return;

@@ -68,7 +68,7 @@ TEST_F(Posting, ARequestHasTheBodyTheIdAndTheAttempts) {
 
 TEST_F(Posting, AnythingButARefusalRequeuesAtOnce) {
   for (const auto& [status, said] : std::map<std::string, std::string>{{"307\r\nLocation: /run", "redirects are not followed"},
-                                                                       {"400", "HTTP 400 \"ok\""},
+                                                                       {"400", "HTTP 400 Status \"ok\""},
                                                                        {"500", "HTTP 500"},
                                                                        {"504", "HTTP 504"},
                                                                        {"hang", "no response within 1m0s"}}) {

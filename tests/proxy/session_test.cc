@@ -206,7 +206,7 @@ TEST_F(Following, IdentifyIsAnsweredWithinFourSecondsWhileAllBrokersStandStill) 
   direct.identify(R"({"feature_negotiation":true,"msg_timeout":5000})");
   EXPECT_EQ(reply, direct.answer().payload);
   EXPECT_TRUE(odd.wait_closed()) << "the Broker refuses its settings";
-  EXPECT_EQ(texts(odd), (Bodies{"OK", "E_BAD_BODY IDENTIFY heartbeat interval (500000) is invalid"}));
+  EXPECT_EQ(texts(odd), Bodies{"OK"}) << "no command is pending, so an error would be unasked";
 }
 
 TEST_F(Following, TheProxysOwnReplyToIdentifyAsksForAuthIfTheBrokersDid) {

@@ -113,8 +113,7 @@ void Consume::take_outcome(const Handler::Outcome& outcome, Now now) {
   if (!succeeded) ++failed_;
   if (succeeded && job.held)
     session_.terminal.log(io::Level::debug, "attempt_succeeded",
-                          fmt::format("message {}, attempt {}: it has succeeded", message.id, message.attempts),
-                          fields_about(message));
+                          fmt::format("message {}, attempt {}: succeeded", message.id, message.attempts), fields_about(message));
   if (succeeded && now.mono >= job.kept_until) {
     if (overdue_.size() == kParallelMax) overdue_.pop_front();
     overdue_.push_back(message);
