@@ -50,8 +50,13 @@ async function post(route, parameters, body) {
   return { status: response.status, headers: response.headers, body: content };
 }
 
+// When fetch() fails, only the cause says why.
+function describe(error) {
+  return error?.cause ? `${error} (${error.cause.message || error.cause.code})` : String(error);
+}
+
 function warn(route, error) {
-  console.warn(`${route} failed: ${error.cause?.message ?? error.message}`);
+  console.warn(`${route} failed: ${describe(error)}`);
 }
 
 async function report(route, parameters, errorText) {
@@ -79,7 +84,7 @@ async function runJob({ headers, body }) {
     // The delay doubles from a second to ten minutes.
     const defer = 1000 * Math.min(2 ** (Number(headers.get('X-RustQueue-Attempts')) - 1), 600);
     if (error instanceof BadJob) await report('reject', { receipt }, error.message);
-    else await report('requeue', { receipt, defer }, String(error));
+    else await report('requeue', { receipt, defer }, describe(error));
   } finally {
     clearInterval(timer);
   }

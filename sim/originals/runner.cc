@@ -47,6 +47,8 @@ class Application {
     std::string target;
     std::function<void(const HttpReply&)> then = [](const HttpReply&) {};
     std::vector<Book::Key> copies{};  // the jobs of which it may write a letter or a copy
+
+    bool redrives() const { return target.find("/redrive") != std::string::npos; }
   };
 
   void fail(std::string why) {
@@ -167,13 +169,15 @@ class Application {
 
   // Only a job that was a dead letter, or was becoming one, can have had a record on its way to the disk.
   void excuse_crash(const std::vector<Request>& requests) {
+    std::set<Book::Key> moving;
+    for (const Request& request : requests)
+      if (!request.redrives()) moving.insert(request.copies.begin(), request.copies.end());
+    for (const Book::Key& job : moving) book_.origin_may_be_lost(job);
     for (const Request& request : requests) {
       for (const Book::Key& job : request.copies) {
         const auto places = book_.listing().find(job);
         const bool is_letter = places != book_.listing().end() && !places->second.letters.empty();
-        const bool redrives = request.target.find("/redrive") != std::string::npos;
-        if (!redrives) book_.origin_may_be_lost(job);
-        if (!redrives || !is_letter) continue;
+        if (!request.redrives() || !(is_letter || moving.contains(job))) continue;
         // A copy that nobody knows as one is an ordinary message of the Topic.
         for (const char* channel : kChannels) book_.origin_may_be_lost({channel, job.second});
       }

@@ -97,8 +97,10 @@ PublishParse parse_pub(std::string_view query, const Slice& body, const PublishL
     const char* key =
         most == limits.defer_ms_max ? "queue.max_defer_ms, or the Topic's max_defer_seconds" : "the Topic's max_defer_seconds";
     const auto value = parse_defer(*defer, most);
-    if (!value)
-      return publish_refused(400, "INVALID_DEFER", "the delay must be 0 to " + std::to_string(most) + " ms (" + key + ")");
+    if (!value) {
+      const char* hint = defer->find_first_not_of("0123456789") == std::string::npos ? "" : ", written as a whole number";
+      return publish_refused(400, "INVALID_DEFER", "the delay must be 0 to " + std::to_string(most) + " ms (" + key + ")" + hint);
+    }
     request.defer_ms = *value;
   }
   if (topic.query.find("delay") != nullptr) request.ignored = kDelayIgnored;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/probe.h"
 #include "core/storage/format/record.h"
 
 namespace rq::queue {
@@ -236,14 +237,17 @@ bool Transfers::sync(Now now) {
   finish_in_other_channels(now);
   if (!task.copies->addressed) return false;
   if (task.awaited > 0) return true;
+  const tl::expected<Backlog, Outcome> from = source(now);
+  Outcome refused = refusal(now);
+  if (refused.ok() && !from) refused = from.error();
+  RQ_SOMETIMES(refused.code == Code::busy, "transfer: a copied batch waits for a rewind");
+  if (refused.code == Code::busy) return false;  // I8
   const storage::Range copies = task.copies->positions;
   if (is(TransferRequest::Kind::redrive))
     target->redriven.save({task.request.channel, copies, task.copies->first_id + (copies.last - copies.first)});
   record_origins(task.copies->first_id);
   // If the Channel was deleted meanwhile, the letters stay.
-  if (Outcome refused = refusal(now); !refused.ok()) return end(std::move(refused));
-  const tl::expected<Backlog, Outcome> from = source(now);
-  if (!from) return end(from.error());
+  if (!refused.ok()) return end(std::move(refused));
   if (is(TransferRequest::Kind::move) && from->lane() != nullptr) ++from->lane()->outcomes.dead_letters;
   remove_from(*from, reader_.messages(), now);
   return true;
