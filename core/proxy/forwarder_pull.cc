@@ -35,7 +35,7 @@ void Forwarder::forward_pull(Exchange& exchange, Now now) {
   const std::uint64_t node_id = wire::node_of(request->receipt.message_id);
   if (const wire::Producer* broker = broker_of(node_id, inventory_)) return start_attempt(exchange, *broker, true, now);
   if (inventory_.rules_out(node_id)) return forward_for_refusal(exchange, now);
-  respond(exchange, pull::unavailable(fmt::format("discovery lists no Broker with the node id {}", node_id)));
+  respond(exchange, pull::unavailable(fmt::format("the Broker with the node id {} is down, or has left the cluster", node_id)));
 }
 
 // Only a Broker knows whether the switch or a credential is missing, and those errors come first.

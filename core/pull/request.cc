@@ -64,11 +64,13 @@ std::optional<std::int64_t> milliseconds_of(std::string_view text) {
 Refusal read_times(const http::Query& query, Request& out) {
   if (const std::string* text = query.find("wait")) {
     out.wait_ms = milliseconds_of(*text).value_or(INT64_MAX);
-    if (out.wait_ms > kWaitMsMax) return bad_argument(fmt::format("wait must be 0 to {} milliseconds", kWaitMsMax));
+    if (out.wait_ms > kWaitMsMax)
+      return bad_argument(fmt::format("wait must be a whole number of milliseconds, from 0 to {}", kWaitMsMax));
   }
   if (const std::string* text = query.find("lease")) {
     out.lease_ms = milliseconds_of(*text).value_or(0);
-    if (out.lease_ms < kLeaseMsMin) return bad_argument(fmt::format("lease must be at least {} milliseconds", kLeaseMsMin));
+    if (out.lease_ms < kLeaseMsMin)
+      return bad_argument(fmt::format("lease must be a whole number of milliseconds, and at least {}", kLeaseMsMin));
   }
   if (const std::string* text = query.find("defer")) {
     out.defer_ms = milliseconds_of(*text).value_or(-1);
@@ -79,14 +81,9 @@ Refusal read_times(const http::Query& query, Request& out) {
 
 // A receipt that a shell has cut from the headers may still have its carriage return.
 Refusal read_receipt(const std::string* given, Receipt& out) {
-  const std::string_view text = given == nullptr ? "" : trimmed(*given, kBlanks);
-  if (text.size() == 50 && text[16] == '-' && text[33] == '-') {
-    const auto id = parse_hex16(text.substr(0, 16)), start = parse_hex16(text.substr(17, 16)),
-               lease = parse_hex16(text.substr(34));
-    if (id && start && lease) {
-      out = {*id, *start, *lease};
-      return std::nullopt;
-    }
+  if (const auto receipt = Receipt::parse(given == nullptr ? "" : trimmed(*given, kBlanks))) {
+    out = *receipt;
+    return std::nullopt;
   }
   return bad_argument(fmt::format("receipt must be the value of the header {} that came with the message", kReceiptHeader));
 }
@@ -97,6 +94,13 @@ std::optional<Verb> verb_of(std::string_view path) {
   const auto* row = std::ranges::find(kVerbs, path, &VerbRow::path);
   if (row == std::end(kVerbs)) return std::nullopt;
   return static_cast<Verb>(row - kVerbs);
+}
+
+std::optional<Receipt> Receipt::parse(std::string_view text) {
+  if (text.size() != 50 || text[16] != '-' || text[33] != '-') return std::nullopt;
+  const auto id = parse_hex16(text.substr(0, 16)), start = parse_hex16(text.substr(17, 16)), lease = parse_hex16(text.substr(34));
+  if (!id || !start || !lease) return std::nullopt;
+  return Receipt{*id, *start, *lease};
 }
 
 std::string Receipt::text() const { return fmt::format("{:016x}-{:016x}-{:016x}", message_id, start_id, lease); }

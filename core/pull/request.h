@@ -34,6 +34,7 @@ inline constexpr std::string_view kWorkerHeader = "X-RustQueue-Worker";
 struct Receipt {
   std::uint64_t message_id = 0, start_id = 0, lease = 0;
 
+  static std::optional<Receipt> parse(std::string_view text);
   std::string text() const;
   bool operator==(const Receipt&) const = default;
 };

@@ -85,9 +85,9 @@ def test_without_a_kubeconfig_only_a_command_that_reads_uses_the_local_ports(tre
         assert "uses --brokers 127.0.0.1:4151" in run("rustqueuectl topic list")
 
 
-def test_one_broker_shows_bodies_only_with_a_token(tree):
-    for flag, shown in ((" --admin-token", True), ("", False)):
+def test_one_broker_shows_bodies_with_and_without_a_token(tree):
+    for flag in " --admin-token", "":
         with sandbox.terminal("scripts/run" + flag, tree, "serving"):
             printed = sandbox.paste("rustqueuectl pub greetings hello --brokers 127.0.0.1 && rustqueuectl peek greetings --brokers 127.0.0.1", tree)
-            assert ("\thello\n" in printed) == shown, printed
+            assert "\thello\n" in printed, printed
     assert (tree / "state/rustqueue/admin.token").stat().st_mode & 0o077 == 0, "others can read the token"

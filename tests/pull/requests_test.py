@@ -39,9 +39,9 @@ def test_replacing_200_idle_workers_costs_no_attempt(workspace):
         assert (headers["X-RustQueue-Attempts"], shop.answer("finish", headers)) == ("1", 200)
 
 
-@pytest.mark.parametrize("pause_seconds", [0, 0.02])
+@pytest.mark.parametrize("pause_seconds", [0, 0.04])
 def test_a_message_of_20_mib_arrives_whole(workspace, pause_seconds):
-    """With the pauses, the transfer takes more than its lease."""
+    """With the pauses, even the part that the sockets between Broker and worker can hold takes more than the lease."""
     shop, body = Shop(workspace), os.urandom(20 << 20)
     shop.proxy.post("/pub?topic=orders", body)
     with begin_receive(shop, "&lease=5000", buffer_bytes=1 << 16) as connection:

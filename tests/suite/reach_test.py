@@ -31,5 +31,5 @@ def test_a_rule_is_read_whole_and_its_name_is_unique(tmp_path):
     (folder / "a.h").write_text("//  I1 An invariant.\n//  K1 A job\n//     ends.\n//  K2 Another rule.\n")
     (folder / "b.h").write_text("//  I1 An invariant.\n//  K1 The same name.\n")
     found = rules.read(tmp_path)
-    assert found[0] == rules.Rule("K1", "A job ends.", f"{folder.name}/a.h:2")
+    assert found[0] == rules.Rule("K1", "A job ends.", f"{folder.name}/a.h:2", timing=False)
     assert rules.clashes(found) == [f"{folder.name}/b.h:2: the rule K1 is also in {folder.name}/a.h:2"]

@@ -232,8 +232,8 @@ std::string Peek::progress(Now) const {
 void Peek::explain_missing_fields() const {
   if (without_error_ > 0)
     session_.terminal.complain(fmt::format(
-        "No error is known for {} of these dead letters. Either the worker gave none, or newer errors have replaced it: a Broker "
-        "keeps the newest 4 MiB.",
+        "No error is known for {} of these dead letters. A dead letter has one only if the worker sent it with the final "
+        "attempt, and a Broker keeps only the newest 4 MiB of errors.",
         grouped(without_error_)));
   if (without_origin_ > 0)
     session_.terminal.complain(

@@ -166,6 +166,7 @@ void Receives::stop() {
 void Receives::close_all() {
   client_.close_all();
   calls_.clear();
+  extensions_.clear();
   deadlines_.clear();
   receives_.clear();
   wakes_.clear();

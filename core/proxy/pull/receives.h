@@ -6,6 +6,8 @@
 //  I3 A 204 means that at least one Broker has said that it has nothing. Without that, the response is an error.
 //  I4 A large message is relayed in parts, as fast as the worker reads it, and counts against no byte budget.
 //  I5 Watches are renewed only while a receive waits. At most kIdleLinesMax lines have no receive.
+//  I6 The lease of such a message is extended while the worker reads. The Broker cannot do that, because the sockets in between
+//     take megabytes from it long before the worker has them.
 #pragma once
 
 #include <cstdint>
@@ -84,6 +86,7 @@ class Receives {
     bool at_broker = false;  // It counts as in flight there.
     std::string body{};      // of a response that is gathered
     bool streams = false, writing = false, part_waits = false;
+    Instant extended_at{};  // of a message that is relayed in parts
   };
 
   // receives.cc
@@ -94,10 +97,12 @@ class Receives {
   void forget_idle_queues(Now now);
 
   // receives_calls.cc
-  http::Call call_for(http::ExchangeId id, const Line::Broker& broker, const pull::Request& request) const;
+  http::Call call_for(http::ExchangeId id, const std::string& broker, const pull::Request& request) const;
   void start_watch(Queue& queue, Line::Broker& broker, Now now);
   void forward(Queue& queue, const Line::Broker& broker, Now now);
+  void extend_lease(http::CallId id, Call& call, Now now);
   void serve_calls(Now now);
+  void on_extension_event(const http::CallEvent& event);
   void on_head(http::CallId id, Call& call, Now now);
   void on_part(http::CallId id, Call& call, Now now);
   void on_end(http::CallId id, Now now);
@@ -118,6 +123,7 @@ class Receives {
   std::map<http::ExchangeId, Receive> receives_;
   std::set<std::pair<Instant, http::ExchangeId>> deadlines_;  // of the receives in a queue
   std::map<http::CallId, Call> calls_;
+  std::set<http::CallId> extensions_;  // Nobody waits for their responses.
   std::uint64_t last_number_ = 0, messages_ = 0, timeouts_ = 0;
   bool stopping_ = false;
 };

@@ -16,6 +16,12 @@ namespace {
 constexpr std::uint64_t kGatheredBytesMax = 64 * 1024;  // A longer message is relayed in parts.
 constexpr std::int64_t kWatchSlackNs = 5 * kSecond;
 constexpr std::int64_t kBodySilenceNs = 10 * kSecond;
+constexpr std::uint64_t kExtensionsPerLease = 10;
+
+std::string_view value_of(const http::Headers& headers, std::string_view name) {
+  const std::string* value = headers.find(name);
+  return value != nullptr ? std::string_view(*value) : std::string_view();
+}
 
 bool says_no_topic(const http::Headers& headers) { return headers.find(pull::kNoTopicHeader) != nullptr; }
 
@@ -29,8 +35,8 @@ http::Response clear_refusal(http::Response response, const std::string& broker)
 
 // --- requests
 
-http::Call Receives::call_for(http::ExchangeId id, const Line::Broker& broker, const pull::Request& request) const {
-  http::Call call{.origin = {broker.address}, .target = request.target(), .repeatable = true};
+http::Call Receives::call_for(http::ExchangeId id, const std::string& broker, const pull::Request& request) const {
+  http::Call call{.origin = {broker}, .target = request.target(), .repeatable = true};
   for (const std::string_view name : {"Authorization", "X-RustQueue-Token", "User-Agent", "Via"})
     if (const std::string* value = server_.request(id).headers.find(name)) call.headers.add(name, *value);
   call.headers.add("Via", via_);
@@ -42,7 +48,7 @@ void Receives::start_watch(Queue& queue, Line::Broker& broker, Now now) {
   const http::ExchangeId oldest = *queue.waiting.begin();
   const pull::Request& request = receives_.at(oldest).request;
   const std::int64_t wait_ms = broker.answered ? pull::kWaitMsMax : 0;
-  http::Call call = call_for(oldest, broker, {pull::Verb::watch, request.topic, request.channel, wait_ms});
+  http::Call call = call_for(oldest, broker.address, {pull::Verb::watch, request.topic, request.channel, wait_ms});
   call.limits = {.connect_ns = kWatchSlackNs, .all_ns = wait_ms * kMillisecond + kWatchSlackNs};
   broker.watch = client_.start(std::move(call), now);
   calls_.emplace(broker.watch, Call{&queue, broker.address, http::ExchangeId::none, now.mono});
@@ -52,11 +58,28 @@ void Receives::forward(Queue& queue, const Line::Broker& broker, Now now) {
   const http::ExchangeId id = queue.waiting.extract(queue.waiting.begin()).value();
   Receive& receive = receives_.at(id);
   deadlines_.erase({receive.deadline, id});
-  http::Call call = call_for(id, broker, receive.request);
+  http::Call call = call_for(id, broker.address, receive.request);
   call.method = "POST";
   call.limits = {.connect_ns = broker.head_ns, .head_ns = broker.head_ns, .silence_ns = kBodySilenceNs};
   receive.call = client_.start(std::move(call), now);
   calls_.emplace(receive.call, Call{&queue, broker.address, id, now.mono, broker.head_ns, true});
+}
+
+void Receives::extend_lease(http::CallId id, Call& call, Now now) {
+  const http::Headers& headers = client_.head(id).headers;
+  const std::uint64_t lease_ms = parse_decimal(value_of(headers, pull::kLeaseHeader)).value_or(0);
+  const auto elapsed_ms = static_cast<std::uint64_t>((now.mono - call.extended_at) / kMillisecond);
+  if (elapsed_ms < std::max<std::uint64_t>(lease_ms, pull::kLeaseMsMin) / kExtensionsPerLease) return;
+  call.extended_at = now.mono;
+  const pull::Request& receive = receives_.at(call.receive).request;
+  const std::optional<pull::Receipt> receipt = pull::Receipt::parse(value_of(headers, pull::kReceiptHeader));
+  if (!receipt) return;
+  http::Call extension =
+      call_for(call.receive, call.broker,
+               {.verb = pull::Verb::extend, .topic = receive.topic, .channel = receive.channel, .receipt = *receipt});
+  extension.method = "POST";
+  extension.limits = {.connect_ns = kSecond, .all_ns = kSecond};
+  extensions_.insert(client_.start(std::move(extension), now));
 }
 
 Receives::Call Receives::end_call(http::CallId id) {
@@ -76,6 +99,10 @@ Receives::Call Receives::end_call(http::CallId id) {
 void Receives::serve_calls(Now now) {
   using What = http::CallEvent::What;
   while (const auto event = client_.next()) {
+    if (extensions_.contains(event->id)) {
+      on_extension_event(*event);
+      continue;
+    }
     Call& call = calls_.at(event->id);
     if (call.receive != http::ExchangeId::none && !server_.alive(call.receive)) {
       forget(call.receive, now);
@@ -91,20 +118,27 @@ void Receives::serve_calls(Now now) {
   }
 }
 
+void Receives::on_extension_event(const http::CallEvent& event) {
+  using What = http::CallEvent::What;
+  if (event.what == What::part) client_.take_part(event.id);
+  if (event.what != What::head && event.what != What::part) extensions_.erase(event.id);
+}
+
 // A large message leaves its place at the Broker here, because a slow worker must not hold up the others.
 void Receives::on_head(http::CallId id, Call& call, Now now) {
   const http::ResponseHead& head = client_.head(id);
   if (call.receive == http::ExchangeId::none || (head.status != 200 && head.status != 204)) return;
   Line::Broker& broker = call.queue->line.broker(call.broker);
-  const std::string* waiting = head.headers.find(pull::kWaitingHeader);
+  const std::uint64_t waiting = parse_decimal(value_of(head.headers, pull::kWaitingHeader)).value_or(0);
   Line::on_head(broker, now.mono - call.began);
-  Line::on_count(broker, waiting == nullptr ? 0 : parse_decimal(*waiting).value_or(0), says_no_topic(head.headers), now.mono);
+  Line::on_count(broker, waiting, says_no_topic(head.headers), now.mono);
   if (head.status != 200 || head.body_bytes.value_or(0) <= kGatheredBytesMax) return;
   RQ_SOMETIMES(true, "proxy.pull: a message is relayed in parts");
   --broker.in_flight;
   call.at_broker = false;
   dirty_.emplace(call.queue->number, call.queue);
   call.streams = true;
+  call.extended_at = now.mono;
   server_.begin_answer(call.receive, relayed(id, call.broker), head.body_bytes);
 }
 
@@ -114,6 +148,7 @@ void Receives::on_part(http::CallId id, Call& call, Now now) {
   const Slice part = client_.take_part(id);
   if (call.streams) {
     call.writing = true;
+    extend_lease(id, call, now);
     return server_.send(call.receive, part.bytes());
   }
   call.body += text_of(part.bytes());
