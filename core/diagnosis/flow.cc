@@ -73,14 +73,6 @@ std::uint64_t Flow::limiting_rate(std::span<const Share> shares) const {
   return measured && per_second >= kMeasurablePerSecond && runs_per_second < per_second / 2 ? 0 : per_hour;
 }
 
-// A worker can get a message from each owner at once, and then holds them until its rate lets them run.
-std::uint64_t Flow::rate_wait_seconds(std::span<const Share> shares) const {
-  if (!rate_limited()) return 0;
-  std::uint64_t connections = 0;
-  for (const Share& share : shares) connections += share.counts->client_count.value_or(1);
-  return connections * kHourSeconds / rate_per_hour_;
-}
-
 Flow::Verdict Flow::judge(std::span<const Share> shares) const {
   Verdict dying{Fault::dying}, timing_out{Fault::timing_out}, unanswered{Fault::unanswered}, requeuing{Fault::requeuing};
   bool hung_on_an_owner = false, any_consumer = false;  // The finishes on other owners must not hide the first.
@@ -100,7 +92,7 @@ Flow::Verdict Flow::judge(std::span<const Share> shares) const {
   }
   if (dying.count > 0) return dying;
   if (hung_on_an_owner || (timing_out.count > 0 && !flows_)) return timing_out;
-  if (unanswered.seconds >= (flows_ ? kLongGraces : 1) * grace_ + rate_wait_seconds(shares)) return unanswered;
+  if (unanswered.seconds / (flows_ ? kLongGraces : 1) >= grace_) return unanswered;
   if (!flows_ && any_consumer && requeuing.count >= kRequeuesMin && requeuing.seconds >= grace_) return requeuing;
   return {};
 }

@@ -61,7 +61,6 @@ class Flow {
   bool finishes(const wire::ChannelCounts& counts) const;
   bool keeps_losing(const wire::ChannelCounts& counts) const;
   std::uint64_t limiting_rate(std::span<const Share> shares) const;
-  std::uint64_t rate_wait_seconds(std::span<const Share> shares) const;
   Verdict judge(std::span<const Share> shares) const;
 
   const std::uint64_t grace_;

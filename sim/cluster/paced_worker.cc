@@ -14,9 +14,14 @@ PacedWorker::PacedWorker(Stage& stage, Members& members, const std::string& topi
   constexpr ctl::Rate kRates[] = {{20, 3'600 * kSecond}, {6, 60 * kSecond}};
   command_ = {.action = ctl::Action::consume, .argument = topic, .channel = channel};
   command_.rate = kRates[draws.below(std::size(kRates))];
+  command_.timeout_ns = 60 * kSecond;
   command_.post = ctl::Endpoint{.url = *http::parse_url("http://" + endpoint_.process().ip() + "/job")};
   for (const Members::Broker& broker : members.brokers()) command_.brokers.push_back(broker.name + ":4151");
-  process_.after_turn = [this](Now) { static_cast<ctl::Ctl&>(process_.program()).terminal().take_output(); };
+  process_.after_turn = [this, &stage](Now) {
+    ctl::Terminal& terminal = static_cast<ctl::Ctl&>(process_.program()).terminal();
+    for (const ctl::Terminal::Event& event : terminal.take_events()) stage.world.note("paced worker: " + event.sentence);
+    terminal.take_output();
+  };
   process_.boot();
 }
 

@@ -70,8 +70,9 @@ std::string Gates::defect_of(const Deed& deed, const Json& queue) {
   if (deed.kind() == "Pod" && deed.method == "POST") probes_[purpose_of(image_in(deed.body), queue)].emplace(deed.name());
   if (deed.name() == op::claim_name(kQueueName, 0)) growers_.insert(life_of(deed));
   const std::string_view phase = kube::text_at(deed.body, {"status", "phase"});
-  const bool awaits_replacement = phase == "Rolling" && !has_condition(deed.body, "Upgradeable");
-  if (!deed.pass.broker_change.empty() && (phase.starts_with("Preflight") || phase.starts_with("Storage") || awaits_replacement))
+  // With Upgradeable, the phase Preflight only says that a Broker's disk is full or hangs, which must not block a repair.
+  const bool waits = (phase == "Rolling" || phase == "Preflight") && !has_condition(deed.body, "Upgradeable");
+  if (!deed.pass.broker_change.empty() && (waits || phase == "PreflightBlocked" || phase.starts_with("Storage")))
     return fmt::format("JP4: {} in a pass that ends as {}", deed.pass.broker_change, phase);
   if (!is_for_brokers(deed)) return {};
   if (std::string defect = defect_of_image(deed, queue); !defect.empty()) return defect;

@@ -75,21 +75,6 @@ TEST_F(Flowing, AWorkerIsRateLimitedWhileItKeepsItsRateAndStalledOnceItDoesNot) 
   EXPECT_EQ(findings(), "backlog_stalled orders/billing: rustqueuectl clients orders billing\n");
 }
 
-TEST_F(Flowing, AMessageThatWaitsForItsWorkersRateIsNotHung) {
-  publish(0, "orders", 2);
-  sim::Client worker(*world, *disk, "limited");
-  ASSERT_TRUE(worker.connect("b1:4150"));
-  worker.identify(R"({"rate_per_hour":20})");
-  worker.send("SUB orders billing\nRDY 1\n");
-  worker.fin(worker.message().value().id);
-  const std::string held = worker.message().value().id;
-  each_second = [&] { worker.send("TOUCH " + held + "\n"); };
-  pass(150);
-  EXPECT_EQ(findings(), "");
-  pass(120);
-  EXPECT_EQ(findings(), "consumers_hung orders/billing: rustqueuectl clients orders billing\n");
-}
-
 TEST_F(Flowing, AMessageMayBeHeldForMinutesWhileOthersAreFinished) {
   publish(1, "orders", 1);
   const auto holder = join(2);

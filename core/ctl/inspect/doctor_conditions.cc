@@ -28,7 +28,7 @@ constexpr std::string_view kBacklogCodes[] = {"dead_letters", "no_channel", "no_
 bool is_among(std::span<const std::string_view> list, std::string_view text) { return std::ranges::count(list, text) > 0; }
 
 // As a whole name: q-1 is neither in q-10 nor in data-q-1.
-bool mentions(std::string_view message, std::string_view name) {
+bool has_name(std::string_view message, std::string_view name) {
   const auto continues = [message](std::size_t at) {
     const char c = at < message.size() ? message[at] : ' ';
     return c == '-' || c == '_' || (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
@@ -43,7 +43,7 @@ bool mentions(std::string_view message, std::string_view name) {
 bool explain_brokers(Diagnosed findings, std::span<const std::string> brokers, std::string_view message) {
   bool any = false;
   for (const std::string& broker : brokers) {
-    if (!mentions(message, broker)) continue;
+    if (!has_name(message, broker)) continue;
     const auto explains = [&](const diagnosis::Finding& each) {
       return each.subject == broker && is_among(kBrokerCodes, each.code);
     };
@@ -55,7 +55,7 @@ bool explain_brokers(Diagnosed findings, std::span<const std::string> brokers, s
 
 bool explain_backlog(Diagnosed findings, std::string_view message) {
   return std::ranges::any_of(findings, [message](const diagnosis::Finding& each) {
-    return is_among(kBacklogCodes, each.code) && mentions(message, each.topic);
+    return is_among(kBacklogCodes, each.code) && has_name(message, each.topic);
   });
 }
 
