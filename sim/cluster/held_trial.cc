@@ -84,7 +84,8 @@ class HeldTrial final : public DiagnosisTrial {
       case Held::size_limit_too_low:
         return restart_with_size_limit(1);
       case Held::quiet_topic_loses_consumer:
-        return abandon_side_topic(server_of(broker_), stage_.credentials, 20 * kSecond, "no consumer");
+        return abandon_side_topic(server_of(broker_), stage_.credentials,
+                                  static_cast<std::int64_t>(15 + draws_.below(15)) * kSecond, "no consumer");
       case Held::worker_rate_too_low:
         abandon_side_topic(server_of(broker_), stage_.credentials, kSecond / 2, "--rate");
         worker_.emplace(stage_, members_, kSideTopic, Canary::kChannel, draws_);

@@ -63,6 +63,26 @@ void a_message_is_cancelled_or_a_letter_and_never_both(BrokerScene& s) {
   }
 }
 
+void a_cancel_waits_for_a_redrive_and_cancels_its_copy(BrokerScene& s) {
+  constexpr Number kCallUs = 2'000;
+  s.config.queue.max_delivery_attempts = 16;
+  s.start();
+  s.fix_latency(kCallUs);
+  Client& consumer = s.consumer(10, R"({"feature_negotiation":true,"reject":true})");
+  for (int round = 0; round < 12; ++round) {
+    s.publish(1);
+    const std::string id = s.take(consumer).at(0).id;
+    consumer.send("REJ " + id + " 0\n");
+    s.pass(1'500);
+    Client& redrive = s.request("broker", "POST", "/v1/dead-letters/redrive?topic=t&channel=c");
+    s.pass_us(s.draw(2 * kCallUs, 20 * kCallUs));
+    s.has(s.must("broker", "POST", "/topic/cancel?topic=t&id=" + id), R"("result":"cancelled")", "a response");
+    s.replies(redrive, 200, R"("moved":1)");
+    s.has(s.must("broker", "GET", "/v1/peek?topic=t&channel=c"), R"("messages":[])", "an empty Channel");
+    s.take(consumer);  // The copy may have been delivered before the cancel.
+  }
+}
+
 // The manual gives a publish 10 s beside a healthy Broker, and 4 s more for each MiB of the commit.
 void a_hang_in_a_large_commit_has_a_deadline(ProxyScene& s) {
   s.start(2);

@@ -156,7 +156,8 @@ namespace rq::sim::drills {
   X(ProxyScene, a_cancel_is_unresolved_for_as_long_as_its_broker_is_away) \
   X(BrokerScene, discovery_offers_each_replaced_token_for_five_minutes) \
   X(SecuredScene, a_late_refusal_answers_only_commands) \
-  X(BrokerScene, a_lack_of_inodes_refuses_publishes_and_deletes_nothing)
+  X(BrokerScene, a_lack_of_inodes_refuses_publishes_and_deletes_nothing) \
+  X(BrokerScene, a_cancel_waits_for_a_redrive_and_cancels_its_copy)
 // clang-format on
 
 #define RQ_DECLARE_DRILL(Stage, name) void name(Stage& s);
