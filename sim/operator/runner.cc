@@ -51,9 +51,10 @@ Plan plan_of(const World& world, const RunOptions& options) {
   if (plan.walk > 0) plan.lost = plan.bare = 0;  // either would block scale-downs for the rest of the walk
   if (plan.walk > 0) plan.slip_ms = plan.surge_ms = plan.reap_ms = 0;
   if (plan.lost != 0) plan.network = plan.slip_ms = plan.blunder_ms = plan.rotate_ms = plan.tune_ms = 0;
-  if (plan.lost != 0 || (plan.linger > 0 && plan.secure > 0)) plan.held = plan.users = 0;  // Both need a whole, open cluster.
+  // These need a whole, open cluster, and `secure` ends beside a scale-down that still waits.
+  if (plan.lost != 0 || (plan.linger > 0 && plan.secure > 0)) plan.held = plan.users = plan.full = 0;
   if (plan.held != 0) plan.users = 0;
-  if (plan.lost != 0 || plan.held != 0) plan.full = 0;
+  if (plan.held != 0) plan.full = 0;
   if (plan.follow == 0) plan.external = 0;
   if (plan.lost == 2) plan.console = std::min<std::int64_t>(plan.console, 1);
   return plan;
