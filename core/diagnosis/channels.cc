@@ -156,11 +156,11 @@ bool Diagnoser::judge_consumers(const Topic& topic, const Channel& channel, cons
   }
   const wire::ChannelRates rates = channel.rates.value_or(wire::ChannelRates{});
   if (rates.timed_out <= rates.finished / kFinishesPerTimeoutMin || channel.in_flight == 0 || flow.lost_consumer()) return false;
-  return tell(
-      "messages_time_out", channel.in_flight,
-      say("more than one message in ten times out and is redelivered; a consumer hangs, dies, or needs a longer {}",
-          "超过十分之一的消息超时并被重新投递；有消费者卡住、退出，或需要更长的 {}", flow.pulled() ? "lease" : "msg_timeout"),
-      show_holders);
+  const Text longer = flow.pulled() ? say("a longer lease", "更长的租约") : say("a longer msg_timeout", "更长的 msg_timeout");
+  return tell("messages_time_out", channel.in_flight,
+              say("more than one message in ten times out and is redelivered; a consumer hangs, dies, or needs {}",
+                  "超过十分之一的消息超时并被重新投递；有消费者卡住、退出，或需要{}", longer),
+              show_holders);
 }
 
 void Diagnoser::judge_backlog(const Topic& topic, const Channel& channel, std::span<const Share> shares, const Flow& flow,

@@ -141,7 +141,7 @@ std::optional<Finding> Diagnoser::judge_disk(const BrokerReport& broker) const {
     return about(broker, kCritical, "disk_pressure",
                  say("it refuses publishes because a write finds no space, although {} of {} are free; check the volume's inodes "
                      "(`df -i`) and quotas",
-                     "有写入得不到空间，因此它拒绝发布，尽管仍剩余 {}（共 {}）；请检查存储卷的 inode（`df -i`）和配额",
+                     "有写入得不到空间，因此它拒绝发布，尽管仍剩余 {}（共 {}）；请检查存储卷的索引节点（`df -i`）和配额",
                      bytes_text(health.volume.available_bytes), bytes_text(health.volume.total_bytes)));
   const Space space = space_on(broker.name, topics_);
   if (!health.disk_pressure && !nearly_full(health.volume, space)) return std::nullopt;

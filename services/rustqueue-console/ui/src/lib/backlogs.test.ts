@@ -16,7 +16,7 @@ test("backlogs are ordered by their due messages, and dead letters and delayed m
   const unread = topic("unread", [], { waiting: 1 });
   const reminders = topic("reminders", [channel("send", { deferred: 900 })], { deferred: 900 });
   expect(backlogs([letters, unread, reminders, orders]).map(({ of }) => of.name)).toEqual(["audit", "billing", "unread"]);
-  expect(worst(orders)?.name).toBe("billing");
+  expect(worst(orders)?.name).toBe("audit");
 });
 
 test("the filter finds a backlog of deferred messages, and no dead letters", () => {

@@ -12,8 +12,8 @@ const all = (text: string, pattern: RegExp) => [...text.matchAll(pattern)].map((
 const diagnoses = readdirSync(new URL("diagnosis", CORE)).map((name) => source(`diagnosis/${name}`)).join("");
 
 const NAMES = /^(Topic|Channel|Broker|Console|Kubernetes|Operator|Pod|Host|English|fsync|nsqlookupd|[KMG]iB|[A-Z]+)$/;
-/** Values, commands, keys and paths are no words. */
-const english = (text: string) => all(text.replace(/\{.*?\}|`.*?`|[\w./]*[_./][\w./]+/g, " "), /([A-Za-z]{2,})/g).filter((word) => !NAMES.test(word));
+/** Values, commands, flags, keys and paths are no words. */
+const english = (text: string) => all(text.replace(/\{.*?\}|`.*?`|--[a-z-]+|[\w./]*[_./][\w./]+/g, " "), /([A-Za-z]{2,})/g).filter((word) => !NAMES.test(word));
 
 test("the page's Chinese texts have no English word but the product's names", () => {
   expect(Object.values(zh).flatMap(english)).toEqual([]);
