@@ -7,6 +7,10 @@ NAMES = "?topic=t&channel=c"
 CONFIG = {"security": {"open_bodies": True}}
 
 
+def letters(server):
+    return json.loads(server.get("/v1/dead-letters" + NAMES)[1])["messages"]
+
+
 def test_origins_and_errors_survive_a_rollback_and_the_next_upgrade(versions, workspace):
     def run(programs):
         return workspace.broker(CONFIG, program=programs / "rustqueued").wait_open()
@@ -15,7 +19,7 @@ def test_origins_and_errors_survive_a_rollback_and_the_next_upgrade(versions, wo
         ctl = [workspace.programs / "rustqueuectl", "--brokers", server.address]
         subprocess.run([*ctl, "consume", "t", "c", "--count", "1", "--reject", error, "--", "sh", "-c", f"exit {error}"],
                        capture_output=True, timeout=60, check=False)
-        return until("it is a letter", lambda: server.get("/v1/dead-letters" + NAMES)["messages"])
+        return until("it is a letter", lambda: letters(server))
 
     with run(versions.new) as server:
         server.create("t", "c")
@@ -23,12 +27,12 @@ def test_origins_and_errors_survive_a_rollback_and_the_next_upgrade(versions, wo
         fail_once(server, "7")
         server.stop()
     with run(versions.old) as server:
-        assert [(row["first_id"], row["error"]) for row in server.get("/v1/dead-letters" + NAMES)["messages"]] == [(original, "exit status 7")]
+        assert [(row["first_id"], row["error"]) for row in letters(server)] == [(original, "exit status 7")]
         server.post(f"/v1/dead-letters/redrive-ids{NAMES}&id={original}")
         fail_once(server, "8")
         server.stop()
     with run(versions.new) as server:
-        assert [(row["first_id"], row["error"]) for row in server.get("/v1/dead-letters" + NAMES)["messages"]] == [(original, "exit status 8")]
+        assert [(row["first_id"], row["error"]) for row in letters(server)] == [(original, "exit status 8")]
         server.post(f"/v1/dead-letters/redrive-ids{NAMES}&id={original}")
         assert json.loads(server.post("/topic/cancel?topic=t&id=" + original)[1])["results"][0]["result"] == "cancelled"
         assert server.channel("t", "c")["depth"] == 0
