@@ -120,12 +120,20 @@ class Week {
     scene_.has(answer, "DPUB too many delayed messages", "a refusal");
     scene_.expect(topic.starts_with("reminders"), "refusals only where max_defer_seconds is declared");
     ++result_.figures.counts["refused"];
-    const Number peak = most_gaps_from(wall() - kForecastAgeMs);
+    const Number peak = most_gaps_from(oldest_forecast());
     Number pending = 0;
     for (const Reader& reader : readers_) pending += reader.topic == "hog" ? 0 : std::ssize(reader.owed);
     const Number room = plan_.hog == Plan::no_hog ? plan_.budget : plan_.budget / kSmallTopicsParts;
     if (peak * kGapBytes + pending < room / 8 * 7)
       throw BrokenPromise(fmt::format("GP2: needless refusal: {} pending messages leave at most {} gaps", pending, peak));
+  }
+
+  // A forecast ages with the time that passes, and a skip moves only the wall clock.
+  Number oldest_forecast() {
+    Number oldest = wall() - kForecastAgeMs;
+    for (const auto& [at, ms] : skips_)
+      if (scene_.world.now() - at <= kForecastAgeMs * kMillisecond) oldest -= ms;
+    return oldest;
   }
 
   // Gaps that have closed by then excuse no refusal.
@@ -161,6 +169,7 @@ class Week {
 
   void skip(Number ms) {
     scene_.process.process().wall_offset_ns += ms * kMillisecond;
+    skips_.emplace_back(scene_.world.now(), ms);
     const Number reached = wall();
     consume();
     for (const Reader& reader : readers_) {
@@ -240,6 +249,7 @@ class Week {
   std::vector<Stored> messages_;
   std::map<std::string, Number> last_due_;  // by Topic
   std::map<Number, Number> gap_changes_;    // of all Channels but the hog's, by time
+  std::vector<std::pair<Instant, Number>> skips_;
   Number began_ = 0;
   bool hog_is_cured_ = false;
 };
