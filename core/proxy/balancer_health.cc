@@ -23,7 +23,7 @@ void Balancer::take_lists(Instant now) {
   std::vector<Record> before = std::exchange(records_, {});
   for (const Broker& broker : inventory_.known()) {
     const auto in = [&](const Inventory::Brokers& list) { return std::ranges::binary_search(list, broker, wire::precedes); };
-    const bool named = in(inventory_.named()), agreed = in(inventory_.publishers()), disputed = ejects_ && named && !agreed;
+    const bool named = in(inventory_.named()), agreed = in(inventory_.publishers()), disputed = named && !agreed;
     const Listing listing{in(inventory_.all()),
                           named,
                           agreed || disputed,
