@@ -104,7 +104,7 @@ class Balancer {
     bool hopeless = false;  // The publish waits only for kGiveUpNs.
     Instant at_least;       // The Broker may need until then for what it commits.
   };
-  Patience on_waiting(const Broker& broker, const Publish& publish);  // every second, from kSuspectNs on
+  Patience on_waiting(Port port, const Broker& broker, const Publish& publish);  // every second, from kSuspectNs on
   struct Verdict {
     bool departed = false;  // Discovery no longer names it, and names another.
     bool repels = false;    // It is sick, and the connections that can move should.
@@ -201,7 +201,8 @@ class Balancer {
   State diagnose(const Record& record) const;
   static std::string_view cause_of(const Record& record);
   static void allow_for(Record& record, std::uint64_t bytes, Instant since);
-  bool is_hopeless(const Broker& broker);
+  static bool may_hang(Port port, const Record& record);
+  bool is_hopeless(Port port, const Broker& broker);
   void judge(Instant now);
 
   // balancer_ejections.cc

@@ -148,7 +148,7 @@ void Balancer::judge(Instant now) {
     const bool hangs = std::cmp_greater_equal(record.checked.stalled_ms.value_or(0), kGiveUpNs / kMillisecond);
     const bool motionless = record.state == State::unreachable ? now - record.checked.failing_since >= kGiveUpNs
                                                                : hangs && now >= record.committing_until;
-    verdict.ends_tunnels = motionless && is_hopeless(record.broker);
+    verdict.ends_tunnels = motionless && is_hopeless(Port::tcp, record.broker);
     changed_ |= std::exchange(record.verdict, verdict) != verdict;
   }
 }
@@ -164,9 +164,14 @@ Balancer::Verdict Balancer::verdict_on(const Broker& broker) const {
   return record != nullptr ? record->verdict : Verdict{.departed = has_publishers_};
 }
 
-bool Balancer::is_hopeless(const Broker& broker) {
+// Checks use the HTTP port, so their failure counts against that port even if the Broker has never passed one.
+bool Balancer::may_hang(Port port, const Record& record) {
+  return record.is().may_hang || (port == Port::http && record.checked.failures >= kFailedChecksMin);
+}
+
+bool Balancer::is_hopeless(Port port, const Broker& broker) {
   const Record* record = find(broker);
-  if (!ejects_ || (record != nullptr && record->listing.named && !record->is().may_hang)) return false;
+  if (!ejects_ || (record != nullptr && record->listing.named && !may_hang(port, *record))) return false;
   return another(broker, [](const Record& other) { return other.is().serves; }) != nullptr;
 }
 
@@ -175,13 +180,13 @@ void Balancer::allow_for(Record& record, std::uint64_t bytes, Instant since) {
   record.committing_until = std::max(record.committing_until, since + slowness::limit_for_commit(kGiveUpNs, bytes));
 }
 
-Balancer::Patience Balancer::on_waiting(const Broker& broker, const Publish& publish) {
+Balancer::Patience Balancer::on_waiting(Port port, const Broker& broker, const Publish& publish) {
   suspect(broker);
   Record* record = find(broker);
-  if (!ejects_ || record == nullptr || record->state == State::unreachable) return {is_hopeless(broker), {}};
+  if (!ejects_ || record == nullptr || record->state == State::unreachable) return {is_hopeless(port, broker), {}};
   // An older Broker does not say what it commits, so the proxy goes by what it has sent there.
   if (!record->checked.reports_commits) allow_for(*record, publish.bytes, publish.sent_at);
-  return {is_hopeless(broker), record->committing_until};
+  return {is_hopeless(port, broker), record->committing_until};
 }
 
 }  // namespace rq::proxy

@@ -124,7 +124,7 @@ void Forwarder::watch_publishes(Instant now) {
     const Exchange& exchange = *find(attempt.exchange);
     if (exchange.route != HttpRoute::publish || now - exchange.attempted_at < Balancer::kSuspectNs) continue;
     const Balancer::Patience patience =
-        balancer_.on_waiting(exchange.tried[attempt.number], {{}, exchange.body.size(), exchange.attempted_at});
+        balancer_.on_waiting(Port::http, exchange.tried[attempt.number], {{}, exchange.body.size(), exchange.attempted_at});
     const Instant overdue_at = exchange.attempted_at + kRequestNs;
     if (now < overdue_at) watch_at_ = std::min(watch_at_, overdue_at);
     if (now < patience.at_least) continue;

@@ -53,7 +53,7 @@ void Router::take_replies(Instant now) {
   if (current_->ended()) return fail_current(current_->cause(), current_->garbled() ? kInvalidResponse : kConnectionFailed, now);
   if (now >= suspicion_deadline() && reply_deadline() != Instant::never()) {
     suspected_at_ = now;
-    patience_ = context_.balancer.on_waiting(current_->broker(), {{}, first(State::sent)->bytes, progress_at_});
+    patience_ = context_.balancer.on_waiting(Port::tcp, current_->broker(), {{}, first(State::sent)->bytes, progress_at_});
   }
   if (now < reply_deadline()) return;
   fail_current("no response to a publish", kResponseTimedOut, now);

@@ -81,7 +81,7 @@ TEST_P(Judging, EachStateHasItsConsequences) {
       EXPECT_EQ(chosen({need, std::span(all).first(i)}), need <= rows[i].meets ? std::to_string(i + 1) : "");
     EXPECT_EQ(balancer.verdict_on(all[i]).repels, rows[i].repels);
     EXPECT_EQ(balancer.verdict_on(all[i]).ends_tunnels, rows[i].ends_tunnels);
-    EXPECT_EQ(balancer.on_waiting(all[i], {}).hopeless, rows[i].hopeless);
+    EXPECT_EQ(balancer.on_waiting(GetParam(), all[i], {}).hopeless, rows[i].hopeless);
   }
 }
 
@@ -181,9 +181,9 @@ TEST_P(Judging, ALargeCommitEarnsFourSecondsForEachMebibyteUpToAMinute) {
   answer(0, 12'000, 2 << 20);
   answer(1, 3'000, 100 << 20);
   answer(2, 3'000, std::nullopt);
-  EXPECT_EQ(balancer.on_waiting(all[0], {"", 9 << 20, now}).at_least - now, 6 * kSecond);
-  EXPECT_EQ(balancer.on_waiting(all[1], {}).at_least - now, 57 * kSecond);
-  EXPECT_EQ(balancer.on_waiting(all[2], {"", 1 << 20, now}).at_least - now, 14 * kSecond);
+  EXPECT_EQ(balancer.on_waiting(GetParam(), all[0], {"", 9 << 20, now}).at_least - now, 6 * kSecond);
+  EXPECT_EQ(balancer.on_waiting(GetParam(), all[1], {}).at_least - now, 57 * kSecond);
+  EXPECT_EQ(balancer.on_waiting(GetParam(), all[2], {"", 1 << 20, now}).at_least - now, 14 * kSecond);
   pass(5);
   EXPECT_FALSE(balancer.verdict_on(all[0]).ends_tunnels);
   pass(1);
@@ -193,11 +193,11 @@ TEST_P(Judging, ALargeCommitEarnsFourSecondsForEachMebibyteUpToAMinute) {
 TEST_P(Judging, AHangAfterALargeCommitGetsNoneOfItsTime) {
   list(3);
   answer(0, std::nullopt, 20 << 20);
-  balancer.on_waiting(all[1], {"", 20 << 20, now});
+  balancer.on_waiting(GetParam(), all[1], {"", 20 << 20, now});
   balancer.on_stored(GetParam(), all[1], {"", 20 << 20, now}, now);
   pass(4);
   answer(0, 4'000, 100);
-  for (const std::size_t i : {0u, 1u}) EXPECT_EQ(balancer.on_waiting(all[i], {}).at_least - now, 6 * kSecond);
+  for (const std::size_t i : {0u, 1u}) EXPECT_EQ(balancer.on_waiting(GetParam(), all[i], {}).at_least - now, 6 * kSecond);
 }
 
 TEST_P(Judging, RepeatedHangsAreSlownessUnlessAllHaveThemAndOneHangIsNot) {
@@ -237,7 +237,7 @@ TEST_P(Judging, SlowIsAboveTwentyMillisecondsAndFiveTimesTheOthersForTenSeconds)
   pass(1, {21, 4, 4});
   EXPECT_EQ(balancer.report(all[0], now).value().detail, "a publish takes 21 ms, and 4.0 ms on the fastest other Broker");
   EXPECT_TRUE(balancer.verdict_on(all[0]).repels);
-  EXPECT_FALSE(balancer.on_waiting(all[0], {}).hopeless);
+  EXPECT_FALSE(balancer.on_waiting(GetParam(), all[0], {}).hopeless);
 }
 
 TEST_P(Judging, CreatingTopicsIsNotSlowness) {
@@ -304,13 +304,20 @@ TEST_P(Judging, OldTimesOfOtherBrokersConvictNobodyAndOneConnectionGoesToCompare
 TEST_P(Judging, WhileAllAreStalledNobodyIsAvoidedOrGivenUp) {
   list(2);
   answer(0, 9'999);
-  EXPECT_TRUE(balancer.on_waiting(all[0], {}).hopeless);
+  EXPECT_TRUE(balancer.on_waiting(GetParam(), all[0], {}).hopeless);
   EXPECT_FALSE(balancer.verdict_on(all[0]).ends_tunnels);
   answer(0, 10'000);
   EXPECT_TRUE(balancer.verdict_on(all[0]).ends_tunnels);
   list(2, all);
   EXPECT_EQ(avoided(), 0);
-  EXPECT_FALSE(balancer.on_waiting(all[0], {}).hopeless || balancer.verdict_on(all[0]).ends_tunnels);
+  EXPECT_FALSE(balancer.on_waiting(GetParam(), all[0], {}).hopeless || balancer.verdict_on(all[0]).ends_tunnels);
+}
+
+TEST_P(Judging, ABrokerThatHasNeverPassedACheckLosesOnlyItsHttpPublishes) {
+  list(2);
+  for (int i = 0; i < 2; ++i) balancer.on_check_failed(all[0], "timed out", now);
+  EXPECT_EQ(avoided(), 0);
+  EXPECT_EQ(balancer.on_waiting(GetParam(), all[0], {}).hopeless, GetParam() == Port::http);
 }
 
 TEST_P(Judging, TheFirstBrokerToRecoverDoesNotGetAllConnections) {
