@@ -6,7 +6,7 @@
 
 #include <algorithm>
 #include <deque>
-#include <ranges>
+#include <span>
 
 #include "core/api/conditions.h"
 #include "sim/operator/errands.h"
@@ -83,7 +83,7 @@ class DiskDrill final : public Part {
     const std::string_view cause = hangs_ ? "StorageStalled" : "DiskPressure";
     if (!has_condition(*queue, "Degraded") || kube::text_at(degraded, {"reason"}) != cause)
       return fmt::format("it is not Degraded by {}", cause);
-    for (const std::string& pod : victims_ | std::views::take(5))
+    for (const std::string& pod : std::span(victims_).first(std::min<std::size_t>(victims_.size(), 5)))
       if (kube::text_at(degraded, {"message"}).find(pod) == std::string_view::npos) return "Degraded does not name " + pod;
     return kube::text_at(*queue, {"status", "phase"}) == "Preflight" ? "" : "the phase is not Preflight";
   }

@@ -166,7 +166,8 @@ bool Cancels::trace(Task& task, Shares& shares, Now now) {
     for (const Trace& traced : share.traces)
       share.messages.insert(share.messages.end(), traced.unfinished.begin(), traced.unfinished.end());
     std::ranges::sort(share.messages, {}, &MessageMeta::position);
-    share.messages.erase(std::ranges::unique(share.messages, {}, &MessageMeta::position).begin(), share.messages.end());
+    const auto is_same = [](const MessageMeta& left, const MessageMeta& right) { return left.position == right.position; };
+    share.messages.erase(std::unique(share.messages.begin(), share.messages.end(), is_same), share.messages.end());
   }
   return true;
 }
