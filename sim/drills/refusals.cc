@@ -29,10 +29,15 @@ void check_that_it_ends(Scene& s, const Refusal& refusal) {
 
 std::function<bool()> admission_at(Scene& s, const std::string& host, const std::function<std::uint64_t()>& reported) {
   return [&s, host, reported, refused = Number{0}]() mutable {
-    Client& producer = s.connect(host);
-    refused = is_accepted(producer) ? 0 : refused + 1;
-    producer.close();
-    s.pass(5);
+    const auto attempt = [&] {
+      Client& producer = s.connect(host);
+      refused = is_accepted(producer) ? 0 : refused + 1;
+      producer.close();
+      s.pass(5);
+    };
+    attempt();
+    // The cause can end just after a refusal. A program that stops reporting must then admit the very next client.
+    if (refused >= 3 && reported() == 0) attempt();
     s.equal(static_cast<Number>(reported()), refused < 3 ? 0 : refused, "reported refusals in a row");
     return refused == 0;
   };

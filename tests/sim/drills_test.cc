@@ -15,4 +15,10 @@ TEST(Drills, TheMetricsIncludeTheLastGroups) {
   EXPECT_EQ(run_seed(1'198, options).failure, "");
 }
 
+// In this seed, the Broker refuses a client just as the others leave, and notices the free connections 2 ms later.
+TEST(Drills, AReportMayEndRightAfterTheLastRefusal) {
+  const RunOptions options = only("a_limit_on_connections_ends_with_them");
+  EXPECT_EQ(run_seed(239'152'515'846'296, options).failure, "");
+}
+
 }  // namespace rq::sim::drills
