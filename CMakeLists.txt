@@ -68,7 +68,6 @@ endif()
 if(RQ_HARDEN)
   include(cmake/hardening.cmake)
 endif()
-set(RQ_UNOPTIMISED -O0 -U_FORTIFY_SOURCE)  # glibc warns if it is asked to fortify such code.
 if(RQ_EXPENSIVE_CHECKS)
   add_compile_definitions(RQ_EXPENSIVE_CHECKS _GLIBCXX_ASSERTIONS)
 endif()
@@ -188,8 +187,6 @@ rq_options(rustqueue-operator operator kubeconfig toml)
 set(ctl_options command_line completion queue_options queue_usage since usage)
 list(TRANSFORM ctl_options REPLACE ".+" "services/rustqueuectl/\\0.cc")
 rq_part(rustqueuectl_options "${ctl_options}" ctl)
-set_target_properties(rq_rustqueuectl_options PROPERTIES DISABLE_PRECOMPILE_HEADERS ON)
-target_compile_options(rq_rustqueuectl_options PRIVATE ${RQ_UNOPTIMISED})
 
 if(RQ_FAULT_INJECTION)
   rq_part(ledger ledger/*.cc base)
@@ -253,10 +250,6 @@ install(DIRECTORY build/ui/ DESTINATION share/rustqueue-console OPTIONAL)
 install(CODE [[if(NOT EXISTS "$ENV{DESTDIR}${CMAKE_INSTALL_PREFIX}/share/rustqueue-console/index.html")
   message(WARNING "The Console's page is not built. Run `scripts/ui build`, and install again.")
 endif()]])
-# Run once at the start, and CLI11 is the costliest header here.
-file(GLOB command_lines CONFIGURE_DEPENDS services/*/command_line.cc services/rustqueue-qualify/main.cc)
-list(FILTER command_lines EXCLUDE REGEX "/rustqueuectl/command_line[.]cc$")
-set_source_files_properties(${command_lines} PROPERTIES COMPILE_OPTIONS "${RQ_UNOPTIMISED}" SKIP_PRECOMPILE_HEADERS ON)
 
 # rustqueued-crash: the worker of tests/kill, which kills itself at a crash point. Every other program is without them.
 set(RQ_CRASH_POINTS io/real/file_calls.cc io/real/path_calls.cc io/real/crash_points.cc)
@@ -310,15 +303,19 @@ else()
       list(PREPEND sources ${first})
       list(REMOVE_DUPLICATES sources)
     endif()
-    add_executable(test_${name} ${sources})
-    rq_link(test_${name} ${ARGN})
-    target_include_directories(test_${name} PRIVATE ${CMAKE_BINARY_DIR}/generated)
-    target_compile_options(test_${name} PRIVATE -O0)  # half the time to compile; what they test is optimized
+    add_library(cases_${name} OBJECT ${sources})
+    rq_link(cases_${name} ${ARGN})
+    target_include_directories(cases_${name} PRIVATE ${CMAKE_BINARY_DIR}/generated)
+    target_compile_options(cases_${name} PRIVATE -O0)  # half the time to compile; what they test is optimized
     if(RQ_SANITIZE MATCHES "undefined")  # These checks of every pointer are slow to compile. The parts under test keep them.
-      target_compile_options(test_${name} PRIVATE -fno-sanitize=null,alignment,vptr,pointer-overflow)
+      target_compile_options(cases_${name} PRIVATE -fno-sanitize=null,alignment,vptr,pointer-overflow)
     endif()
-    rq_precompile(test_${name} test_base <gtest/gtest.h> <rapidcheck.h> <rapidcheck/gtest.h>)
-    target_link_libraries(test_${name} PRIVATE Threads::Threads GTest::gtest GTest::gtest_main rapidcheck)
+    rq_precompile(cases_${name} cases_base <gtest/gtest.h> <rapidcheck.h> <rapidcheck/gtest.h>)
+    target_link_libraries(cases_${name} PUBLIC Threads::Threads GTest::gtest GTest::gtest_main rapidcheck)
+    # The linker keeps the first copy of an inline function for the whole program, so the unoptimised objects come last.
+    add_executable(test_${name})
+    rq_link(test_${name} ${ARGN})
+    target_link_libraries(test_${name} PRIVATE cases_${name})
     add_test(NAME ${name} COMMAND test_${name} --gtest_brief=1)
     set_tests_properties(${name} PROPERTIES TIMEOUT 1800)  # only ends what hangs
   endfunction()
@@ -359,8 +356,8 @@ else()
   set_tests_properties(operator sim queue console PROPERTIES COST 100)  # The longest start first.
   if(TARGET test_process AND TARGET rustqueued)
     add_dependencies(test_process rustqueued rustqueue-bench rustqueue-qualify)
-    target_link_libraries(test_process PRIVATE OpenSSL::SSL)  # for its clients
-    target_compile_definitions(test_process PRIVATE RQ_PROGRAM="$<TARGET_FILE:rustqueued>"
+    target_link_libraries(cases_process PUBLIC OpenSSL::SSL)  # for its clients
+    target_compile_definitions(cases_process PRIVATE RQ_PROGRAM="$<TARGET_FILE:rustqueued>"
                                RQ_BENCH="$<TARGET_FILE:rustqueue-bench>" RQ_QUALIFY="$<TARGET_FILE:rustqueue-qualify>")
   endif()
 endif()

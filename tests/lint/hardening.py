@@ -1,4 +1,4 @@
-"""The programs of an optimised build have the protections of cmake/hardening.cmake.
+"""The programs of an optimised build have the protections of cmake/hardening.cmake, and no unoptimised object.
 
     python3 -m tests.lint.hardening build/release
 """
@@ -27,8 +27,14 @@ def missing_flags(command: str) -> Iterator[str]:
     words = command.split()
     yield from (flag for flag in ("-fstack-protector-strong", "-fstack-clash-protection") if flag not in words)
     fortify = [word for word in words if "_FORTIFY_SOURCE" in word]
-    if "-O0" not in words and not (fortify and fortify[-1].endswith(("=2", "=3"))):
+    if not (fortify and fortify[-1].endswith(("=2", "=3"))):
         yield "_FORTIFY_SOURCE"
+
+
+def is_optimised(command: str) -> bool:
+    """The linker keeps one copy of each inline function, so a single -O0 object can slow down std::string for a whole program."""
+    levels = [word for word in command.split() if word.startswith("-O")]
+    return bool(levels) and levels[-1] not in ("-O0", "-Og")
 
 
 def main(build: pathlib.Path) -> None:
@@ -42,6 +48,7 @@ def main(build: pathlib.Path) -> None:
     units = json.loads((build / "compile_commands.json").read_text())
     report.check("every file is compiled with the protections",
                  (f"{unit['file']} lacks {flag}" for unit in units for flag in missing_flags(unit["command"])))
+    report.check("every file is optimised", (f"{unit['file']} is not" for unit in units if not is_optimised(unit["command"])))
     report.end()
 
 
