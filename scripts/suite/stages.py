@@ -156,7 +156,7 @@ GATE = (
           prepare="build release rustqueued rustqueue-discovery rustqueue-proxy rustqueuectl"),
     Stage("upgrade", Load.WAITS, ("scripts/upgrade 87843ac", "scripts/upgrade e37f51d", "scripts/upgrade 7302b03",
                                   "scripts/upgrade 2c634736", "scripts/upgrade 148b17d6", "scripts/upgrade bb421387",
-                                  "scripts/upgrade e4d89bc6", "scripts/upgrade 0957df54",
+                                  "scripts/upgrade e4d89bc6", "scripts/upgrade 0957df54", "scripts/upgrade c3b8329c",
                                   *pytest("tests/upgrade/ctl_output_test.py --older build/released/e37f51d",
                                           "tests/cluster/sick_broker_test.py --older build/released/148b17d6",
                                           "tests/cluster/framing_test.py -m gate --older build/released/2c634736")),

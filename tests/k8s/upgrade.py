@@ -12,7 +12,7 @@ from tests.k8s.pods import Ledger
 from tests.k8s.rows import row
 from tests.support import ROOT
 
-LAST_RELEASE, LAST = "0957df54", "rustqueue:last"
+LAST_RELEASE, LAST = "c3b8329c", "rustqueue:last"
 
 
 def paste(test: Any, heading: str) -> None:
