@@ -314,6 +314,7 @@ else()
     target_link_libraries(cases_${name} PUBLIC Threads::Threads GTest::gtest GTest::gtest_main rapidcheck)
     # The linker keeps the first copy of an inline function for the whole program, so the unoptimised objects come last.
     add_executable(test_${name})
+    set_target_properties(test_${name} PROPERTIES UNITY_BUILD OFF)
     rq_link(test_${name} ${ARGN})
     target_link_libraries(test_${name} PRIVATE cases_${name})
     add_test(NAME ${name} COMMAND test_${name} --gtest_brief=1)
