@@ -216,6 +216,7 @@ void Server::resume() { resumed_ = 0; }
 std::size_t Server::held() const { return shared_->held; }
 
 void Server::watch_client(ExchangeId id) { open(id).watch_client(); }
+bool Server::client_left(ExchangeId id) const { return open(id).client_left(); }
 
 bool Server::set_apart(ExchangeId id, std::uint64_t most) {
   Connection& connection = open(id);

@@ -131,6 +131,8 @@ class Server {
   // --- long polls, after `request`
   // The connection is read while the request waits, so that `gone` follows as soon as its client closes it.
   void watch_client(ExchangeId id);
+  // Asks the network directly, because a close can be queued behind its request when this process has been paused.
+  bool client_left(ExchangeId id) const;
   // From now on the connection counts against `most` instead of connections_max. If so many are set apart, the one that has been
   // idle longest gives way. False if none is idle.
   bool set_apart(ExchangeId id, std::uint64_t most);

@@ -270,6 +270,8 @@ void Server::Connection::watch_client() {
   mark_dirty();
 }
 
+bool Server::Connection::client_left() const { return input_.empty() && shared_.host.net.peer_closed(stream_); }
+
 void Server::Connection::set_apart() {
   RQ_CHECK(!apart_ && !reserved_ && !leaving_);
   apart_ = true;

@@ -116,6 +116,7 @@ class Server::Connection final : public DeadlineNode {
   Slice take_part();
   void hold(std::int64_t ns);
   void watch_client();
+  bool client_left() const;
   void set_apart();
   HandedOver hand_over();
   void answer(Response response);

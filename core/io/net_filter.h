@@ -31,6 +31,7 @@ class NetFilter : public Net {
   }
   PeerInfo info(StreamId stream) const override { return inner_.info(stream); }
   std::string local_address(StreamId stream) const override { return inner_.local_address(stream); }
+  bool peer_closed(StreamId stream) const override { return inner_.peer_closed(stream); }
   std::optional<Validity> certificate_validity() const override { return inner_.certificate_validity(); }
   bool certificate_proves(std::string_view host) const override { return inner_.certificate_proves(host); }
   void shutdown_write(StreamId stream) override { inner_.shutdown_write(stream); }

@@ -227,6 +227,8 @@ struct Net {
   virtual void start_tls_client(Op&, StreamId, const TlsClientOptions&, Instant deadline) = 0;
   virtual PeerInfo info(StreamId) const = 0;
   virtual std::string local_address(StreamId) const = 0;  // "ip:port" of a listener or stream
+  // The peer has closed its side or reset the stream, even if no read has shown that yet.
+  virtual bool peer_closed(StreamId) const = 0;
   // Of the certificate that start_tls() shows. Without one there is no validity, and no host is proved.
   virtual std::optional<Validity> certificate_validity() const = 0;
   virtual bool certificate_proves(std::string_view host) const = 0;  // a name or an IP address

@@ -1,5 +1,6 @@
 #include "io/real/net.h"
 
+#include <poll.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -189,6 +190,13 @@ io::PeerInfo RealNet::info(io::StreamId id) const {
   if (slot->agreed != nullptr) info = *slot->agreed;
   info.address = slot->peer;
   return info;
+}
+
+bool RealNet::peer_closed(io::StreamId id) const {
+  const Slot* slot = find(id);
+  if (slot == nullptr) return true;
+  pollfd socket{.fd = slot->fd, .events = POLLRDHUP, .revents = 0};
+  return ::poll(&socket, 1, 0) > 0;
 }
 
 std::string RealNet::local_address(io::StreamId id) const {

@@ -57,6 +57,7 @@ class RealNet final : public io::Net, private EndpointOwner {
   void start_tls_client(io::Op&, io::StreamId, const io::TlsClientOptions&, Instant deadline) override;
   io::PeerInfo info(io::StreamId) const override;
   std::string local_address(io::StreamId) const override;
+  bool peer_closed(io::StreamId) const override;
   std::optional<io::Validity> certificate_validity() const override;
   bool certificate_proves(std::string_view host) const override;
   void shutdown_write(io::StreamId) override;

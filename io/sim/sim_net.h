@@ -45,6 +45,7 @@ class SimNet final : public EventTarget {
   void start_tls_client(Station, io::Op&, io::StreamId, const io::TlsClientOptions&, Instant deadline);
   io::PeerInfo info(Station, io::StreamId) const;
   std::string local_address(Station, io::StreamId) const;
+  bool peer_closed(io::StreamId) const;
   const std::optional<Certificate>& certificate(Station station) const { return stations_[station].tls->certificate; }
   void shutdown_write(Station, io::StreamId);
   void close(Station, io::StreamId);
@@ -200,6 +201,7 @@ class NetPort final : public io::Net {
   }
   io::PeerInfo info(io::StreamId id) const override { return net_.info(station_, id); }
   std::string local_address(io::StreamId id) const override { return net_.local_address(station_, id); }
+  bool peer_closed(io::StreamId id) const override { return net_.peer_closed(id); }
   std::optional<io::Validity> certificate_validity() const override {
     const std::optional<Certificate>& own = net_.certificate(station_);
     return own ? std::optional(own->validity) : std::nullopt;

@@ -249,6 +249,11 @@ void SimNet::apply_reset(Endpoint& endpoint) {
   if (endpoint.write != nullptr) drain_write(endpoint);
 }
 
+bool SimNet::peer_closed(io::StreamId id) const {
+  const Endpoint* endpoint = find(static_cast<Handle>(id));
+  return endpoint == nullptr || endpoint->in.end || endpoint->in.reset;
+}
+
 std::string SimNet::local_address(Station station, io::StreamId id) const {
   const Endpoint* endpoint = const_cast<SimNet*>(this)->mine(station, id);
   return endpoint == nullptr ? "" : endpoint->local;

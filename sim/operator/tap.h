@@ -44,6 +44,7 @@ class Tap final : public io::Net {
     net_.start_tls_client(op, stream, options, deadline);
   }
   io::PeerInfo info(io::StreamId stream) const override { return net_.info(stream); }
+  bool peer_closed(io::StreamId stream) const override { return net_.peer_closed(stream); }
   std::string local_address(io::StreamId stream) const override { return net_.local_address(stream); }
   std::optional<io::Validity> certificate_validity() const override { return net_.certificate_validity(); }
   bool certificate_proves(std::string_view host) const override { return net_.certificate_proves(host); }

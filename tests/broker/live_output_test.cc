@@ -35,6 +35,7 @@ class Pipe final : public io::Net {
   void start_tls(io::Op&, io::StreamId, std::span<const ConstBuf>, Instant) override { RQ_CHECK(false); }
   void start_tls_client(io::Op&, io::StreamId, const io::TlsClientOptions&, Instant) override { RQ_CHECK(false); }
   io::PeerInfo info(io::StreamId) const override { return {}; }
+  bool peer_closed(io::StreamId) const override { return false; }
   std::string local_address(io::StreamId) const override { return {}; }
   std::optional<io::Validity> certificate_validity() const override { return {}; }
   bool certificate_proves(std::string_view) const override { return false; }
