@@ -8,7 +8,6 @@
 #include "core/proxy/forwarder.h"
 #include "core/proxy/node_ids.h"
 #include "core/pull/response.h"
-#include "core/wire/message_ids.h"
 
 namespace rq::proxy {
 
@@ -32,7 +31,7 @@ void Forwarder::forward_pull(Exchange& exchange, Now now) {
     return end(exchange);
   }
   if (auto refusal = refusal_of_shared_node_id(inventory_)) return respond(exchange, std::move(*refusal));
-  const std::uint64_t node_id = wire::node_of(request->receipt.message_id);
+  const std::uint64_t node_id = request->receipts.front().node_id();
   if (const wire::Producer* broker = broker_of(node_id, inventory_)) return start_attempt(exchange, *broker, true, now);
   if (inventory_.rules_out(node_id)) return forward_for_refusal(exchange, now);
   respond(exchange, pull::unavailable(fmt::format("the Broker with the node id {} is down, or has left the cluster", node_id)));

@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <array>
 #include <span>
 
 #include "core/base/hex.h"
@@ -18,13 +19,16 @@ constexpr std::string_view kBlanks = " \t\r\n";
 
 struct VerbRow {
   std::string_view path;
-  std::string_view parameters[4];  // empty ones at the end do not count
+  std::string_view parameters[6];  // empty ones at the end do not count
 };
 // In the order of Verb.
 constexpr VerbRow kVerbs[] = {
-    {"/v1/receive", {"topic", "channel", "wait", "lease"}}, {"/v1/waiting", {"topic", "channel", "wait"}},
-    {"/v1/finish", {"topic", "channel", "receipt"}},        {"/v1/requeue", {"topic", "channel", "receipt", "defer"}},
-    {"/v1/reject", {"topic", "channel", "receipt"}},        {"/v1/extend", {"topic", "channel", "receipt"}},
+    {"/v1/receive", {"topic", "channel", "wait", "lease", "max"}},
+    {"/v1/waiting", {"topic", "channel", "wait"}},
+    {"/v1/finish", {"topic", "channel", "receipt", "receipts"}},
+    {"/v1/requeue", {"topic", "channel", "receipt", "receipts", "defer", "attempt"}},
+    {"/v1/reject", {"topic", "channel", "receipt", "receipts"}},
+    {"/v1/extend", {"topic", "channel", "receipt", "receipts", "lease"}},
 };
 
 const VerbRow& row_of(Verb verb) { return kVerbs[static_cast<std::size_t>(verb)]; }
@@ -79,12 +83,44 @@ Refusal read_times(const http::Query& query, Request& out) {
   return std::nullopt;
 }
 
+Refusal read_options(const http::Query& query, Request& out) {
+  if (const std::string* text = query.find("max")) {
+    out.max = parse_max(*text);
+    if (!out.max) return bad_argument(fmt::format("max must be a whole number from 1 to {}", kBatchMax));
+  }
+  if (const std::string* text = query.find("attempt")) {
+    if (*text != "true" && *text != "false") return bad_argument("attempt must be true or false");
+    out.counts_attempt = *text == "true";
+  }
+  return std::nullopt;
+}
+
+Refusal read_receipt_list(std::string_view text, Request& out) {
+  std::optional<std::vector<Receipt>> receipts = parse_receipts(text);
+  if (!receipts) return bad_argument("receipts must be a comma-separated list of the receipts that came with the messages");
+  if (receipts->size() > kBatchMax)
+    return bad_argument(fmt::format("receipts has {} entries, and a request takes at most {}", receipts->size(), kBatchMax));
+  std::vector<Receipt> sorted = *receipts;
+  std::ranges::sort(sorted);
+  if (const auto twice = std::ranges::adjacent_find(sorted); twice != sorted.end())
+    return bad_argument(fmt::format("receipts lists {} twice", twice->text()));
+  if (sorted.front().node_id() != sorted.back().node_id())
+    return bad_argument(fmt::format("these receipts come from different Brokers; send one request for each {}", kBrokerHeader));
+  out.receipts = std::move(*receipts);
+  out.lists_receipts = true;
+  return std::nullopt;
+}
+
 // A receipt that a shell has cut from the headers may still have its carriage return.
-Refusal read_receipt(const std::string* given, Receipt& out) {
-  if (const auto receipt = Receipt::parse(given == nullptr ? "" : trimmed(*given, kBlanks))) {
-    out = *receipt;
+Refusal read_receipts(const http::Query& query, Request& out) {
+  const std::string *one = query.find("receipt"), *list = query.find("receipts");
+  if (one != nullptr && list != nullptr) return bad_argument("give either receipt or receipts, not both");
+  if (list != nullptr) return read_receipt_list(*list, out);
+  if (const auto receipt = Receipt::parse(one == nullptr ? "" : trimmed(*one, kBlanks))) {
+    out.receipts = {*receipt};
     return std::nullopt;
   }
+  if (one != nullptr && parse_receipts(*one)) return bad_argument("receipt takes one receipt; use receipts for a list");
   return bad_argument(fmt::format("receipt must be the value of the header {} that came with the message", kReceiptHeader));
 }
 
@@ -97,20 +133,76 @@ std::optional<Verb> verb_of(std::string_view path) {
 }
 
 std::optional<Receipt> Receipt::parse(std::string_view text) {
-  if (text.size() != 50 || text[16] != '-' || text[33] != '-') return std::nullopt;
+  if (text.size() != kTextBytes || text[16] != '-' || text[33] != '-') return std::nullopt;
   const auto id = parse_hex16(text.substr(0, 16)), start = parse_hex16(text.substr(17, 16)), lease = parse_hex16(text.substr(34));
   if (!id || !start || !lease) return std::nullopt;
   return Receipt{*id, *start, *lease};
 }
 
-std::string Receipt::text() const { return fmt::format("{:016x}-{:016x}-{:016x}", message_id, start_id, lease); }
+std::string Receipt::text() const {
+  std::string out;
+  append_to(out);
+  return out;
+}
+
+void Receipt::append_to(std::string& out) const {
+  std::array<std::byte, kTextBytes> text;
+  store_hex16(&text[0], message_id);
+  store_hex16(&text[17], start_id);
+  store_hex16(&text[34], lease);
+  text[16] = text[33] = std::byte{'-'};
+  out += text_of(text);
+}
+
+std::optional<std::vector<Receipt>> parse_receipts(std::string_view text) {
+  std::vector<Receipt> receipts;
+  receipts.reserve(text.size() / Receipt::kTextBytes);
+  while (true) {
+    const std::size_t comma = text.find(',');
+    const std::optional<Receipt> receipt = Receipt::parse(trimmed(text.substr(0, comma), kBlanks));
+    if (!receipt) return std::nullopt;
+    receipts.push_back(*receipt);
+    if (comma == std::string_view::npos) return receipts;
+    text.remove_prefix(comma + 1);
+  }
+}
+
+std::string receipts_text(const std::vector<Receipt>& receipts) {
+  std::string out;
+  out.reserve(receipts.size() * (Receipt::kTextBytes + 1));
+  for (const Receipt& receipt : receipts) {
+    if (!out.empty()) out += ',';
+    receipt.append_to(out);
+  }
+  return out;
+}
+
+std::optional<std::uint32_t> parse_max(std::string_view text) {
+  const std::uint64_t max = parse_decimal(text).value_or(0);
+  if (max < 1 || max > kBatchMax) return std::nullopt;
+  return static_cast<std::uint32_t>(max);
+}
 
 std::string Request::target() const {
   std::string out = fmt::format("{}?topic={}&channel={}", row_of(verb).path, topic, channel);
-  out += waits(verb) ? fmt::format("&wait={}", wait_ms) : "&receipt=" + receipt.text();
+  if (waits(verb)) {
+    out += fmt::format("&wait={}", wait_ms);
+  } else {
+    out += lists_receipts ? "&receipts=" : "&receipt=";
+    out += receipts_text(receipts);
+  }
   if (lease_ms) out += fmt::format("&lease={}", *lease_ms);
   if (defer_ms > 0) out += fmt::format("&defer={}", defer_ms);
+  if (max) out += fmt::format("&max={}", *max);
+  if (counts_attempt) out += fmt::format("&attempt={}", *counts_attempt);
   return out;
+}
+
+std::string_view Request::parameter_since_0_16() const {
+  if (max) return "max";
+  if (lists_receipts) return "receipts";
+  if (counts_attempt) return "attempt";
+  return verb == Verb::extend && lease_ms ? "lease" : "";
 }
 
 tl::expected<Request, http::Response> parse(Verb verb, std::string_view query_text, std::string_view body) {
@@ -124,7 +216,8 @@ tl::expected<Request, http::Response> parse(Verb verb, std::string_view query_te
   if (!refusal) refusal = read_name(query->find("topic"), "MISSING_ARG_TOPIC", "INVALID_TOPIC", request.topic);
   if (!refusal) refusal = read_name(query->find("channel"), "MISSING_ARG_CHANNEL", "INVALID_ARG_CHANNEL", request.channel);
   if (!refusal) refusal = read_times(*query, request);
-  if (!refusal && !waits(verb)) refusal = read_receipt(query->find("receipt"), request.receipt);
+  if (!refusal) refusal = read_options(*query, request);
+  if (!refusal && !waits(verb)) refusal = read_receipts(*query, request);
   if (refusal) return tl::unexpected(std::move(*refusal));
   return request;
 }

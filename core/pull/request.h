@@ -1,13 +1,16 @@
 // The requests of a worker that pulls over HTTP, as the proxy and the Broker both read them.
 #pragma once
 
+#include <compare>
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <tl/expected.hpp>
+#include <vector>
 
 #include "core/http/response.h"
+#include "core/wire/message_ids.h"
 
 namespace rq::pull {
 
@@ -22,6 +25,7 @@ std::optional<Verb> verb_of(std::string_view path);
 inline constexpr std::int64_t kWaitMsMax = 20'000;
 inline constexpr std::int64_t kLeaseMsMin = 1'000;      // A smaller number is probably meant as seconds.
 inline constexpr std::uint32_t kBodyBytesKept = 1'024;  // of a request; an error text is cut far below that
+inline constexpr std::uint32_t kBatchMax = 100;         // messages of one receive, and receipts of one request
 
 inline constexpr std::string_view kIdHeader = "X-RustQueue-Message-Id", kAttemptsHeader = "X-RustQueue-Attempts";
 inline constexpr std::string_view kReceiptHeader = "X-RustQueue-Receipt", kLeaseHeader = "X-RustQueue-Lease";
@@ -29,15 +33,28 @@ inline constexpr std::string_view kTimestampHeader = "X-RustQueue-Timestamp";
 inline constexpr std::string_view kWaitingHeader = "X-RustQueue-Waiting", kNoTopicHeader = "X-RustQueue-No-Topic";
 // The proxy passes on the worker's address. An older proxy does not, and would send the request to any one Broker.
 inline constexpr std::string_view kWorkerHeader = "X-RustQueue-Worker";
+// The proxy passes on `max` in this header, which a 0.15.0 Broker ignores. A newer one then lists the batch's receipts in the
+// second header, so the proxy never has to parse a body.
+inline constexpr std::string_view kMaxHeader = "X-RustQueue-Max", kReceiptsHeader = "X-RustQueue-Receipts";
+inline constexpr std::string_view kBrokerHeader = "X-RustQueue-Broker";  // Receipts that share it can share a request.
 
 // Names one delivery. No other delivery has the same, also after a restart.
 struct Receipt {
+  static constexpr std::size_t kTextBytes = 50;
   std::uint64_t message_id = 0, start_id = 0, lease = 0;
 
   static std::optional<Receipt> parse(std::string_view text);
   std::string text() const;
-  bool operator==(const Receipt&) const = default;
+  void append_to(std::string& out) const;
+  std::uint64_t node_id() const { return wire::node_of(message_id); }
+  auto operator<=>(const Receipt&) const = default;
 };
+
+// Lists of receipts are separated by commas.
+std::optional<std::vector<Receipt>> parse_receipts(std::string_view text);
+std::string receipts_text(const std::vector<Receipt>& receipts);
+
+std::optional<std::uint32_t> parse_max(std::string_view text);
 
 struct Request {
   Verb verb = Verb::receive;
@@ -45,9 +62,13 @@ struct Request {
   std::int64_t wait_ms = kWaitMsMax;
   std::optional<std::int64_t> lease_ms{};  // Only the Broker knows its default and its maximum.
   std::int64_t defer_ms = 0;
-  Receipt receipt{};
+  std::vector<Receipt> receipts{};       // distinct, and all of one Broker
+  bool lists_receipts = false;           // It came with `receipts`, so the response is a list too.
+  std::optional<std::uint32_t> max{};    // With it, the response is a batch.
+  std::optional<bool> counts_attempt{};  // of a requeue; false gives the job back
 
-  std::string target() const;  // parse() reads the same request from it
+  std::string target() const;                     // parse() reads the same request from it
+  std::string_view parameter_since_0_16() const;  // the name of one that it has, or empty
   bool operator==(const Request&) const = default;
 };
 

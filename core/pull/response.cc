@@ -4,11 +4,29 @@
 
 #include <charconv>
 
+#include "core/base/json_writer.h"
 #include "core/pull/request.h"
 
 namespace rq::pull {
 namespace {
+
 constexpr std::string_view kWatchPrefix = R"({"waiting":)";
+
+struct EndingRow {
+  std::string_view reason, detail;
+};
+// In the order of Ending.
+constexpr EndingRow kEndings[] = {
+    {"answered", "nothing changed: this job was already finished, requeued or rejected with this receipt"},
+    {"expired", "nothing changed: the lease has run out; ask for a longer lease, or extend it while the job runs"},
+    {"limit",
+     "nothing changed: the lease reached its limit; raise the Topic's max_lease_seconds or queue.max_message_timeout_ms"},
+    {"removed", "nothing changed: the job was cancelled or its TTL has passed, or its Channel was emptied, rewound or deleted"},
+    {"unknown", "nothing changed: the receipt belongs to another Channel, or its lease ended long ago or with a restart"},
+};
+
+const EndingRow& row_of(Ending ending) { return kEndings[static_cast<std::size_t>(ending)]; }
+
 }  // namespace
 
 http::Response no_message(bool lacks_topic) {
@@ -18,10 +36,36 @@ http::Response no_message(bool lacks_topic) {
   return response;
 }
 
-http::Response lease_over() {
-  return http::error_response(410, "E_LEASE_OVER",
-                              "nothing changed: the lease has run out, was answered before, belongs to another Channel, "
-                              "or was ended by a restart, a rewind or a cancel");
+http::Response lease_over(Ending ending) {
+  std::string body;
+  JsonWriter json(body);
+  json.begin_object().key("message").value("E_LEASE_OVER");
+  json.key("detail").value(row_of(ending).detail);
+  json.key("reason").value(row_of(ending).reason).end_object();
+  http::Response response = http::json_response(std::move(body));
+  response.status = 410;
+  return response;
+}
+
+http::Response receipt_response(const Result& result) {
+  if (result.ending) return lease_over(*result.ending);
+  return http::text_response(result.lease_ms ? std::to_string(*result.lease_ms) : "OK");
+}
+
+http::Response receipts_response(std::span<const Result> results) {
+  std::string body = R"({"results":[)";
+  for (const Result& result : results) {
+    if (&result != results.data()) body += ',';
+    if (result.ending) {
+      body += fmt::format(R"({{"status":410,"reason":"{}"}})", row_of(*result.ending).reason);
+    } else if (result.lease_ms) {
+      body += fmt::format(R"({{"status":200,"lease_ms":{}}})", *result.lease_ms);
+    } else {
+      body += R"({"status":200})";
+    }
+  }
+  body += "]}";
+  return http::json_response(std::move(body));
 }
 
 http::Response unavailable(std::string_view why) {

@@ -64,6 +64,8 @@ void HttpApi::act_pull(Exchange& exchange) {
 }
 
 std::optional<http::Response> HttpApi::refuse_pull(const Exchange& exchange, const pull::Request& request) {
+  if (const std::string_view name = request.parameter_since_0_16(); !name.empty())
+    return http::error_response(400, "E_BAD_ARGUMENT", fmt::format("this Broker does not take {}", name));
   const std::int64_t lease_ms_max = env_.config.queue.max_message_timeout_ms;
   if (request.lease_ms > lease_ms_max) {
     return http::error_response(

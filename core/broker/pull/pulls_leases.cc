@@ -86,10 +86,10 @@ void Pulls::on_policy_changed(queue::ConsumerId consumer, Now now) {
 
 void Pulls::use_receipt(Ticket ticket, const pull::Request& request, std::string_view error, Now now) {
   RQ_CHECK(!pull::waits(request.verb));
-  const queue::ConsumerId consumer{request.receipt.lease};
+  const queue::ConsumerId consumer{request.receipts.front().lease};
   const auto found = leases_.find(consumer);
   const bool is_current =
-      found != leases_.end() && found->second.matches(request) && request.receipt.start_id == engine_.start_id();
+      found != leases_.end() && found->second.matches(request) && request.receipts.front().start_id == engine_.start_id();
   const queue::Code code = is_current ? apply(request, consumer, error, now) : queue::Code::not_in_flight;
   if (code == queue::Code::not_in_flight || code == queue::Code::not_owner) {
     RQ_SOMETIMES(true, "pull: a stale receipt");
@@ -107,12 +107,12 @@ void Pulls::use_receipt(Ticket ticket, const pull::Request& request, std::string
 }
 
 bool Pulls::Lease::matches(const pull::Request& request) const {
-  return message != 0 && message == request.receipt.message_id && answer == Ticket::none && channel->topic == request.topic &&
-         channel->name == request.channel;
+  return message != 0 && message == request.receipts.front().message_id && answer == Ticket::none &&
+         channel->topic == request.topic && channel->name == request.channel;
 }
 
 queue::Code Pulls::apply(const pull::Request& request, queue::ConsumerId lease, std::string_view error, Now now) {
-  const queue::MessageId id = request.receipt.message_id;
+  const queue::MessageId id = request.receipts.front().message_id;
   if (request.verb == pull::Verb::finish) return engine_.finish(lease, id, now);
   if (request.verb == pull::Verb::extend) return engine_.touch(lease, id, now);
   return engine_.requeue(lease, id, request.defer_ms, now, request.verb == pull::Verb::reject, error);

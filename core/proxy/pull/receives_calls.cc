@@ -76,7 +76,7 @@ void Receives::extend_lease(http::CallId id, Call& call, Now now) {
   if (!receipt) return;
   http::Call extension =
       call_for(call.receive, call.broker,
-               {.verb = pull::Verb::extend, .topic = receive.topic, .channel = receive.channel, .receipt = *receipt});
+               {.verb = pull::Verb::extend, .topic = receive.topic, .channel = receive.channel, .receipts = {*receipt}});
   extension.method = "POST";
   extension.limits = {.connect_ns = kSecond, .all_ns = kSecond};
   extensions_.insert(client_.start(std::move(extension), now));
