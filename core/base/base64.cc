@@ -1,6 +1,5 @@
 #include "core/base/base64.h"
 
-#include <algorithm>
 #include <cstdint>
 
 namespace rq {
@@ -12,12 +11,15 @@ constexpr std::string_view kDigits = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnop
 }  // namespace
 
 std::string to_base64(std::string_view bytes) {
-  std::string out;
-  for (std::size_t at = 0; at < bytes.size(); at += 3) {
-    const std::size_t count = std::min<std::size_t>(3, bytes.size() - at);
-    std::uint32_t group = 0;
-    for (std::size_t i = 0; i < 3; ++i) group = group << 8 | (i < count ? static_cast<std::uint8_t>(bytes[at + i]) : 0u);
-    for (std::size_t i = 0; i < 4; ++i) out.push_back(i <= count ? kDigits[group >> (18 - 6 * i) & 63] : '=');
+  std::string out((bytes.size() + 2) / 3 * 4, '=');
+  char* digit = out.data();
+  const auto byte = [&](std::size_t at) -> std::uint32_t { return at < bytes.size() ? static_cast<std::uint8_t>(bytes[at]) : 0; };
+  for (std::size_t at = 0; at < bytes.size(); at += 3, digit += 4) {
+    const std::uint32_t group = byte(at) << 16 | byte(at + 1) << 8 | byte(at + 2);
+    digit[0] = kDigits[group >> 18];
+    digit[1] = kDigits[group >> 12 & 63];
+    if (at + 1 < bytes.size()) digit[2] = kDigits[group >> 6 & 63];
+    if (at + 2 < bytes.size()) digit[3] = kDigits[group & 63];
   }
   return out;
 }
