@@ -1,17 +1,23 @@
-"""Measures workers that pull over HTTP, on three Brokers behind one proxy. Each Broker has its own model of a gp3 volume.
+"""Measures workers that pull over HTTP. The proxy and discovery are those in the folder of --server. It needs root.
 
+On one Broker with a local disk:
+    batches  single jobs and batches of 100, at the Broker and through a proxy, beside River on Postgres
+
+On three Brokers behind one proxy, each with its own model of a gp3 volume:
     rate     64 workers receive and finish messages of 1 KiB, beside the rate at which 64 callers publish them
     latency  from publish to receive at 100 messages a second, beside an NSQ consumer
     idle     what 2,000 idle workers, started over 20 s, cost 16 publishers and the proxy's memory
 
-The proxy and discovery are those in the folder of --server. It needs root.
+For profiling, each load of `batches` also runs alone: single-broker, single-proxy, batch-broker and batch-proxy.
+With --baseline, both sets of programs run each case five times, without River, and no figure may get more than 5 % worse.
 """
 import argparse, contextlib, http.client, json, selectors, socket, statistics, subprocess, sys, threading, time
 from collections.abc import Callable, Iterator
+from functools import partial
 from pathlib import Path
 
-from tests.bench import run
-from tests.bench.rig import LEVEL, MISSED, UNSYNCED_FINISHES, Figures, Goal, Rig, enter, parser_with, show, sleep_until
+from tests.bench import backlog, pull_pairs, river, run
+from tests.bench.rig import LEVEL, MISSED, UNSYNCED_FINISHES, Figures, Goal, Rig, enter, figures_of, parser_with, show, sleep_until
 from tests.support.cluster import Cluster
 from tests.support.consumer import finish
 from tests.support.waiting import need, until
@@ -42,7 +48,7 @@ def load(cluster: Cluster, kind: str, connections: int, seconds: float) -> Figur
 def rate(args: argparse.Namespace) -> Iterator[Goal]:
     """The workers run for half as long as the callers, so that they always find a backlog."""
     with cluster_on_gp3(args.server) as cluster:
-        rounds = [(load(cluster, "publish", 64, 1 + 7 * args.scale)["rate"], load(cluster, "work", 64, 4 * args.scale)["rate"])
+        rounds = [(load(cluster, "publish", 64, 1 + 3 * args.scale)["rate"], load(cluster, "work", 64, 2 * args.scale)["rate"])
                   for _ in range(args.rounds)]
     figures = {"publishes": statistics.median(each[0] for each in rounds), "jobs": statistics.median(each[1] for each in rounds)}
     show("per second", figures)
@@ -67,7 +73,7 @@ def keep_pulling(cluster: Cluster, topic: str, on_message: Callable[[bytes], Non
 def latency(args: argparse.Namespace) -> Iterator[Goal]:
     """The two kinds of consumer have a Topic each, and take turns every second."""
     times: dict[str, list[float]] = {"http": [], "nsq": []}
-    seconds = 2 * max(1, round(10 * args.scale))
+    seconds = 2 * max(1, round(5 * args.scale))
 
     def note(kind: str, body: bytes) -> None:
         times[kind].append(1e3 * (time.monotonic() - float(body)))
@@ -132,28 +138,91 @@ def idle(args: argparse.Namespace) -> Iterator[Goal]:
     yield Goal("KiB of the proxy for each idle worker", each_kib, 32, figures={"KiB": each_kib})
 
 
-CASES = {case.__name__: case for case in (rate, latency, idle)}
+def batches_round(args: argparse.Namespace, database: str) -> Figures:
+    figures = {}
+    for name, each in backlog.LOADS.items():
+        show(name, measured := backlog.measure(args.server, each, args.scale))
+        figures |= {name: measured[backlog.RATE], f"{name} µs": measured[backlog.CPU]}
+    show("River", rivers := {f"river-{workers}": river.rate(database, workers, args.scale) for workers in river.CONCURRENCIES})
+    return figures | rivers
 
 
-def build_programs() -> None:
+def batches(args: argparse.Namespace) -> Iterator[Goal]:
+    with river.database() as database:
+        rounds = [batches_round(args, database) for _ in range(args.rounds)]
+    figures = {key: statistics.median(each[key] for each in rounds) for key in rounds[0]}
+    show("medians", figures)
+    best = max(river.CONCURRENCIES, key=lambda workers: figures[f"river-{workers}"])
+    for what, ours, other, goal in (
+            (f"batches through the proxy, of River's best rate ({best:,} workers)", "batch-proxy", f"river-{best}", 3),
+            ("batches through the proxy, of single jobs", "batch-proxy", "single-proxy", 4),
+            ("single jobs through the proxy, of River's rate with 64 workers", "single-proxy", "river-64", 1)):
+        yield Goal(what, figures[ours] / figures[other], goal, at_least=True, figures=figures)
+
+
+CASES = {case.__name__: case for case in (batches, rate, latency, idle)}
+
+
+def build_programs(with_river: bool = True) -> None:
     run.build_programs([("pull_load", [])])
+    if with_river:
+        river.build()
+
+
+def one_load(args: argparse.Namespace, name: str, server: Path) -> Figures:
+    usual = backlog.LOADS[name]
+    return backlog.measure(server, usual._replace(workers=args.workers or usual.workers), args.scale, args.perf)
+
+
+def compared_figures(args: argparse.Namespace, case: str, server: Path) -> Figures:
+    if case in CASES:
+        return figures_of(CASES[case](argparse.Namespace(server=server, scale=args.scale, rounds=1)))
+    figures = one_load(args, case, server)
+    return {key: figures[key] for key in (backlog.RATE, backlog.CPU)}
+
+
+def goals_of(args: argparse.Namespace, case: str) -> Iterator[Goal]:
+    if args.baseline:
+        try:
+            yield from pull_pairs.compare(partial(compared_figures, args, case), args.server, args.baseline, args.rounds)
+        except backlog.NoBatches as error:
+            print(f"     not compared: {error}")
+    elif case in CASES:
+        yield from CASES[case](args)
+    else:
+        for _ in range(args.rounds):
+            show(case, one_load(args, case, args.server))
+
+
+def arguments() -> argparse.Namespace:
+    parser, names = parser_with(__doc__), [*CASES, *backlog.LOADS]
+    parser.add_argument("cases", nargs="*", metavar="CASE", help=", ".join(names))
+    parser.add_argument("--rounds", type=int, help="of batches, rate or a single load (3), or the runs of a comparison (5)")
+    parser.add_argument("--scale", type=float, default=1, help="of sizes and times; the goals are meant for 1")
+    parser.add_argument("--workers", type=int, help="of a single load")
+    parser.add_argument("--perf", type=Path, metavar="FILE", help="profile the servers of a single load with perf, into this file")
+    args = parser.parse_intermixed_args()
+    if unknown := set(args.cases) - set(names):
+        parser.error(f"there is no case {min(unknown)}; the cases are {', '.join(names)}")
+    args.cases = args.cases or list(CASES)
+    if args.baseline:
+        args.cases = [part for case in args.cases for part in (backlog.LOADS if case == "batches" else [case])]
+    if args.rounds is None:
+        args.rounds = 5 if args.baseline else 3
+    if not (0.01 <= args.scale <= 10 and args.rounds >= 1 and (args.workers is None or 1 <= args.workers <= 2000)):
+        parser.error("--scale is from 0.01 to 10, --rounds at least 1, and --workers from 1 to 2000")
+    if (args.workers or args.perf) and set(args.cases) & set(CASES):
+        parser.error(f"--workers and --perf are only for {', '.join(backlog.LOADS)}")
+    return args
 
 
 def main() -> None:
-    parser = parser_with(__doc__)
-    parser.add_argument("cases", nargs="*", metavar="CASE", help=", ".join(CASES))
-    parser.add_argument("--rounds", type=int, default=3, help="of rate (%(default)s)")
-    parser.add_argument("--scale", type=float, default=1, help="of sizes and times; the goals are meant for 1")
-    args = parser.parse_intermixed_args()
-    if unknown := set(args.cases) - set(CASES):
-        parser.error(f"there is no case {min(unknown)}; the cases are {', '.join(CASES)}")
-    if not (0.01 <= args.scale <= 1 and args.rounds >= 1):
-        parser.error("--scale is from 0.01 to 1, and --rounds at least 1")
-    enter(args, build_programs)
+    args = arguments()
+    enter(args, lambda: build_programs(with_river="batches" in args.cases))
     met = True
-    for case in args.cases or CASES:
+    for case in args.cases:
         print(case)
-        for goal in CASES[case](args):
+        for goal in goals_of(args, case):
             print(goal)
             met &= goal.met
     sys.exit(0 if met else MISSED)

@@ -1,109 +1,109 @@
-// Callers that publish over HTTP, or workers that receive and finish, each on a kept connection. pull.py runs it.
-//   pull_load publish|work PORT CONNECTIONS SECONDS
-// It prints one JSON object. A worker's latency is that of a receive together with its finish.
-#include <arpa/inet.h>
-#include <netinet/tcp.h>
+// Callers that publish over HTTP, or workers that receive and finish, each on a kept connection. It prints one JSON object.
+//   pull_load publish|work PORT CONNECTIONS SECONDS   for pull.py; a worker's latency is that of a receive with its finish
+//   pull_load drain PORT CONNECTIONS JOBS MAX         for backlog.py; MAX is the batch size, or 0 for single jobs
 #include <sys/epoll.h>
-#include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <chrono>
 #include <cstdio>
-#include <cstdlib>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "pull_load_backlog.hpp"
+#include "pull_load_connection.hpp"
+
+namespace pull_load {
 namespace {
 
 struct Caller {
-  int fd = -1;
-  std::string input;
+  Connection connection;
   double began = 0;
+  std::size_t finishing = 0;  // receipts in the request that is under way
 };
 
 double now() { return std::chrono::duration<double>(std::chrono::steady_clock::now().time_since_epoch()).count(); }
 
-[[noreturn]] void fail(const std::string& what) {
-  std::fprintf(stderr, "pull_load: %s\n", what.substr(0, 300).c_str());
-  std::exit(1);
-}
-
-int connect_to(int port) {
-  const int fd = socket(AF_INET, SOCK_STREAM, 0), on = 1;
-  sockaddr_in address{};
-  address.sin_family = AF_INET;
-  address.sin_port = htons(port);
-  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-  if (connect(fd, reinterpret_cast<sockaddr*>(&address), sizeof address) != 0) fail("cannot connect");
-  setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
-  return fd;
-}
-
-void post(const Caller& caller, const std::string& target, const std::string& body = {}) {
-  const std::string request =
-      "POST " + target + " HTTP/1.1\r\nHost: proxy\r\nContent-Length: " + std::to_string(body.size()) + "\r\n\r\n" + body;
-  if (write(caller.fd, request.data(), request.size()) != std::ssize(request)) fail("cannot write");
-}
-
-std::string header(std::string_view response, std::string_view name) {
-  const std::size_t at = response.find(name);
-  if (at == std::string_view::npos) return {};
-  const std::string_view rest = response.substr(at + name.size());
-  return std::string(rest.substr(0, rest.find('\r')));
-}
-
-// Empty while the response is incomplete.
-std::string take_response(Caller& caller) {
-  char buffer[4096];
-  const ssize_t count = read(caller.fd, buffer, sizeof buffer);
-  if (count <= 0) fail("the connection has ended");
-  caller.input.append(buffer, count);
-  const std::size_t head_end = caller.input.find("\r\n\r\n");
-  if (head_end == std::string::npos) return {};
-  if (!caller.input.starts_with("HTTP/1.1 200")) fail(caller.input);
-  if (caller.input.size() < head_end + 4 + std::stoul(header(caller.input, "Content-Length: "))) return {};
-  std::string response;
-  response.swap(caller.input);
-  return response;
-}
-
-}  // namespace
-
-int main(int argc, char** argv) {
-  if (argc != 5) fail("usage: pull_load publish|work PORT CONNECTIONS SECONDS");
-  const bool publishes = std::string_view(argv[1]) == "publish";
-  const auto begin = [publishes, body = std::string(1024, 'x')](Caller& caller) {
-    caller.began = now();
-    publishes ? post(caller, "/pub?topic=t", body) : post(caller, "/v1/receive?topic=t&channel=c");
-  };
+template <typename OnResponse, typename Done>
+void serve(std::vector<Caller>& callers, OnResponse on_response, Done done) {
   const int epoll = epoll_create1(0);
-  std::vector<Caller> callers(std::stoul(argv[3]));
   for (Caller& caller : callers) {
-    caller.fd = connect_to(std::stoi(argv[2]));
     epoll_event event{.events = EPOLLIN, .data = {.ptr = &caller}};
-    epoll_ctl(epoll, EPOLL_CTL_ADD, caller.fd, &event);
+    epoll_ctl(epoll, EPOLL_CTL_ADD, caller.connection.fd(), &event);
   }
-  const double began = now(), end = began + std::stod(argv[4]);
-  for (Caller& caller : callers) begin(caller);
-  std::vector<double> latencies;
-  for (std::size_t active = callers.size(); active > 0;) {
-    epoll_event events[64];
-    const int count = epoll_wait(epoll, events, 64, 60'000);
+  std::array<epoll_event, 64> events{};
+  while (!done()) {
+    const int count = epoll_wait(epoll, events.data(), events.size(), 60'000);
     if (count <= 0) fail("no response for a minute");
     for (int i = 0; i < count; ++i) {
       Caller& caller = *static_cast<Caller*>(events[i].data.ptr);
-      const std::string response = take_response(caller);
-      if (response.empty()) continue;
-      if (const std::string receipt = header(response, "X-RustQueue-Receipt: "); !receipt.empty()) {
-        post(caller, "/v1/finish?topic=t&channel=c&receipt=" + receipt);
-        continue;
-      }
-      latencies.push_back(1e3 * (now() - caller.began));
-      now() < end ? begin(caller) : void(--active);
+      if (const auto response = caller.connection.take_response()) on_response(caller, *response);
     }
   }
+}
+
+void run_for(std::vector<Caller>& callers, bool publishes, double seconds) {
+  const auto begin = [publishes, body = std::string(1024, 'x')](Caller& caller) {
+    caller.began = now();
+    publishes ? caller.connection.post("/pub?topic=t", body) : caller.connection.post("/v1/receive?topic=t&channel=c");
+  };
+  const double began = now();
+  std::vector<double> latencies;
+  std::size_t active = callers.size();
+  const auto on_response = [&](Caller& caller, const Response& response) {
+    if (const std::string_view receipt = response.header("X-RustQueue-Receipt: "); !receipt.empty()) {
+      caller.connection.post("/v1/finish?topic=t&channel=c&receipt=" + std::string(receipt));
+      return;
+    }
+    latencies.push_back(1e3 * (now() - caller.began));
+    now() < began + seconds ? begin(caller) : void(--active);
+  };
+  for (Caller& caller : callers) begin(caller);
+  serve(callers, on_response, [&] { return active == 0; });
   std::sort(latencies.begin(), latencies.end());
   std::printf("{\"rate\": %f, \"p50\": %f, \"p99\": %f}\n", static_cast<double>(latencies.size()) / (now() - began),
               latencies[latencies.size() / 2], latencies[latencies.size() * 99 / 100]);
+}
+
+// If a job never arrives, the receives end with a 204, which fails the run.
+void drain(std::vector<Caller>& callers, std::size_t jobs, std::size_t max) {
+  const bool batches = max > 0;
+  const std::string receive = "/v1/receive?topic=t&channel=c" + (batches ? "&max=" + std::to_string(max) : "");
+  Backlog backlog(jobs, batches);
+  std::string finish;
+  std::size_t receives = 0;
+  const auto on_response = [&](Caller& caller, const Response& response) {
+    if (caller.finishing > 0) {
+      batches ? backlog.finished_batch(response, caller.finishing) : backlog.finished_single();
+      caller.finishing = 0;
+      caller.connection.post(receive);
+      return;
+    }
+    ++receives;
+    finish.assign("/v1/finish?topic=t&channel=c").append(batches ? "&receipts=" : "&receipt=");
+    caller.finishing = batches ? backlog.take_batch(response, finish) : backlog.take_single(response, finish);
+    caller.connection.post(finish);
+  };
+  const double began = now();
+  for (Caller& caller : callers) caller.connection.post(receive);
+  serve(callers, on_response, [&] { return backlog.complete(); });
+  std::printf("{\"seconds\": %f, \"receives\": %zu}\n", now() - began, receives);
+}
+
+}  // namespace
+}  // namespace pull_load
+
+int main(int argc, char** argv) {
+  using pull_load::number_in;
+  const std::string_view kind = argc > 1 ? argv[1] : "";
+  if (argc != (kind == "drain" ? 6 : 5))
+    pull_load::fail("usage: pull_load publish|work PORT CONNECTIONS SECONDS, or drain PORT CONNECTIONS JOBS MAX");
+  std::vector<pull_load::Caller> callers;
+  while (callers.size() < number_in(argv[3])) callers.push_back({.connection = pull_load::Connection(std::stoi(argv[2]))});
+  if (kind == "drain") {
+    pull_load::drain(callers, number_in(argv[4]), number_in(argv[5]));
+  } else {
+    pull_load::run_for(callers, kind == "publish", std::stod(argv[4]));
+  }
 }

@@ -8,7 +8,7 @@ import argparse, hashlib, os, re, shutil, signal, subprocess, sys, time, traceba
 from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
 
-from tests.bench import host, life, outage, peer_servers, report_pages, report_parts, rig, run
+from tests.bench import host, life, outage, peer_servers, report_pages, report_parts, rig, river, run
 from tests.bench.report_parts import FULL, PEERS, SHORT, Outcome, Sizes
 from tests.bench.report_results import Results, save
 from tests.support import ROOT
@@ -27,7 +27,7 @@ def versions() -> dict[str, str]:
     sources = {"rustqueued": ("version.txt", ""), "nsqd": ("tests/bench/nsqd/go.mod", "nsqio/nsq v"),
                "nats-always": ("tests/bench/nats-server/go.mod", "nats-server/v2 v"),
                **{name: (f"build/unpacked/control/{package}", r"\nVersion: (?:\d+:)?") for name, package in packages.items()}}
-    return {name: re.findall(before + r"([\d.]+)", (ROOT / file).read_text())[0] for name, (file, before) in sources.items()}
+    return {name: re.findall(before + r"([\d.]+)", (ROOT / file).read_text())[0] for name, (file, before) in sources.items()} | river.versions()
 
 
 def folder_of(program: Path, short: bool) -> Path:

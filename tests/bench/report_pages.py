@@ -3,7 +3,7 @@ import re, textwrap
 from collections.abc import Callable, Mapping
 from pathlib import Path
 
-from tests.bench import delays, finishes, life, outage, run
+from tests.bench import backlog, delays, finishes, life, outage, river, run
 from tests.bench.report_chart import PANELS, chart
 from tests.bench.report_parts import OUTAGES, PEERS, SERVERS, VOLUMES, WORKS
 from tests.bench.report_results import Results, count, number
@@ -135,6 +135,21 @@ def cliffs_block(results: Results) -> str:
         [f"Clean stop with {of('stop', 'topics', count)} Topics", f"{of('stop', 'seconds')} s"]])
 
 
+def batches_block(results: Results) -> str:
+    best = max(results.value("pull-batches", f"river-{workers}") for workers in river.CONCURRENCIES)
+
+    def row(title: str, workers: int, key: str, cpu: str) -> list[str]:
+        rate = results.value("pull-batches", key)
+        return [title, count(workers), number(rate), number(rate / best), cpu]
+
+    def title(load: backlog.Load) -> str:
+        return f"{f'Batches of {load.batch}' if load.batch else 'Single jobs'} {'through the proxy' if load.proxied else 'at the Broker'}"
+    peer = "River {river} on Postgres {postgres}".format_map(results.run["versions"])
+    return run.lines(["Receive and finish", "Workers", "Jobs/s", "Ratio to River's best", "Server CPU (µs)"], [
+        *(row(title(load), load.workers, name, number(results.value("pull-batches", f"{name} µs"))) for name, load in backlog.LOADS.items()),
+        *(row(peer, workers, f"river-{workers}", "") for workers in river.CONCURRENCIES)])
+
+
 def pull_block(results: Results) -> str:
     def row(title: str, case: str, ours: str, other_title: str, other: str) -> list[str]:
         figure, beside = (results.value(f"pull-{case}", key) for key in (ours, other))
@@ -161,7 +176,7 @@ def transports_block(results: Results) -> str:
 PAGES: dict[str, dict[str, Callable[[Results], str]]] = {
     "README.md": {"summary": summary_block},
     "docs/performance.md": {"run": run_block, "peers": peers_block, "throughput": throughput_block, "volume": volume_block,
-                            "pull": pull_block,
+                            "batches": batches_block, "pull": pull_block,
                             "life": life_block, "outage": outage_block, "cliffs": cliffs_block, "neighbours": neighbours_block,
                             "finishes": finishes_block, "delays": delays_block, "memory": memory_block, "transports": transports_block}}
 

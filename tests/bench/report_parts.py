@@ -6,7 +6,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from tests.bench import cliffs, cloud_volume, delays, finishes, host, life, outage, peer_servers, peers, pull, run, transports
-from tests.bench.rig import LEVEL, UNSYNCED_FINISHES, Figures, Goal, Rig, Site
+from tests.bench.rig import LEVEL, UNSYNCED_FINISHES, Figures, Goal, Rig, Site, figures_of
 from tests.support.server import Server
 from tests.support.waiting import need
 
@@ -70,7 +70,7 @@ def outage_of(program: Path, sizes: Sizes, name: str) -> Outcome:
 
 
 def outcome_of(goals: list[Goal]) -> Outcome:
-    return {key: value for goal in goals for key, value in (goal.figures or {}).items()}, goals
+    return figures_of(goals), goals
 
 
 def cliff(program: Path, sizes: Sizes, case: str) -> Outcome:

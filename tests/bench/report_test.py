@@ -5,7 +5,7 @@ from xml.etree import ElementTree
 
 import pytest
 
-from tests.bench import life, outage, report, report_chart, report_pages, rig, run
+from tests.bench import backlog, life, outage, pull_pairs, report, report_chart, report_pages, rig, river, run
 from tests.bench.report_parts import FULL, PEERS, Outcome, parts
 from tests.bench.report_results import Results, number, save
 from tests.support import ROOT
@@ -13,7 +13,8 @@ from tests.support import ROOT
 
 def saved(folder: Path, figures: dict[str, rig.Figures], planned: list[str] | None = None) -> Results:
     save(folder / "run.json", {"commit": "0123abcd", "machine": "2 x Z80", "short": False, **FULL._asdict(), "fsync": list(PEERS)[:-1],
-                               "versions": dict.fromkeys(PEERS, "1.0"), "parts": planned or list(parts(Path(), FULL))})
+                               "versions": dict.fromkeys([*PEERS, "river", "postgres"], "1.0"),
+                               "parts": planned or list(parts(Path(), FULL))})
     for name, some in figures.items():
         save(folder / f"{name}.json", {"figures": some, "missed": []})
     return Results(folder)
@@ -42,6 +43,20 @@ def test_a_workload_of_two_tables_has_one_figure(tmp_path: Path) -> None:
     results = saved(tmp_path, {"peers-rustqueued.1": figures})
     for block in report_pages.peers_block, report_pages.throughput_block:
         assert "| 2,720 |" in block(results) and "| 836,000 |" in block(results)
+
+
+def test_batches_are_compared_with_the_best_rate_of_river(tmp_path: Path) -> None:
+    figures = {key: 60_000.0 for name in backlog.LOADS for key in (name, f"{name} µs")}
+    figures |= {f"river-{workers}": 20_000 if workers == 500 else 10_000 for workers in river.CONCURRENCIES}
+    rows = report_pages.batches_block(saved(tmp_path, {"pull-batches": figures})).splitlines()[2:]
+    assert [row.split("|")[4].strip() for row in rows] == ["3.00"] * 4 + ["0.50", "1.00", "0.50"]
+
+
+def test_a_lower_rate_and_a_higher_cost_are_both_worse_than_the_baseline() -> None:
+    baseline = {"jobs": 100.0, "publishes": 100.0, "http": 100.0, "nsq": 100.0}
+    candidate = {"jobs": 90.0, "publishes": 110.0, "http": 110.0, "nsq": 90.0}
+    goals = pull_pairs.judge([(candidate, baseline), (baseline, candidate), (candidate, baseline)])
+    assert [goal.met for goal in goals] == [False, True, False, True]
 
 
 def test_the_pages_show_every_part_and_no_other(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -1,6 +1,6 @@
 """What life.py, outage.py, cliffs.py and report.py share: servers with their defaults on the model of gp3, official clients, and goals."""
 import argparse, contextlib, os, resource, subprocess, sys, tempfile, time
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import NamedTuple, Self
 
@@ -32,6 +32,10 @@ class Goal(NamedTuple):
 
     def __str__(self) -> str:
         return f"{'ok  ' if self.met else 'MISS'} {self.what}: {self.value:.3g} (goal: at {'least' if self.at_least else 'most'} {self.limit:g})"
+
+
+def figures_of(goals: Iterable[Goal]) -> Figures:
+    return {key: value for goal in goals for key, value in (goal.figures or {}).items()}
 
 
 def show(name: str, figures: Mapping[str, float]) -> None:

@@ -106,7 +106,8 @@ def vet(new):
     """go vet on each package with a new file, in its module. Those of k8s/cluster start programs of Kubernetes: to look at them takes as long as to build all of it.
     Those of tests/kodo/replay compile only inside a copy of Kodo's module."""
     for folder in sorted({(ROOT / n).parent for n in new if n.endswith(".go") and not n.startswith(("k8s/cluster/", "tests/kodo/replay/"))}):
-        yield from ("%s: %s" % (folder.relative_to(ROOT), f) for f in findings(["go", "vet", "."], folder))
+        go = str(ROOT / "k8s/cluster/go") if folder == ROOT / "tests/bench/river" else "go"     # Debian's Go is too old for River.
+        yield from ("%s: %s" % (folder.relative_to(ROOT), f) for f in findings([go, "vet", "."], folder))
 
 
 new = new_files()
