@@ -141,6 +141,8 @@ struct Config {
     std::optional<std::string> kodo_cleanup_token_file;
     bool open_bodies = false;
     bool console_management_enabled = false;
+    bool console_dead_letters = false;
+    bool console_errors = false;
     bool kodo_cleanup_enabled = false;
     Tls tls;
     bool requires_auth() const { return users_file || !auth_http_addresses.empty(); }
@@ -150,6 +152,9 @@ struct Config {
     // Whether the routes that peek show bodies. Without an admin token they are open to everybody who reaches the port, so
     // `open_bodies` applies only if anybody could consume the messages anyway.
     bool shows_bodies() const { return admin_token_file || users_file || (open_bodies && !identifies_consumers()); }
+    // Without a console token anybody counts as the Console, who must not get around a protected administration.
+    bool can_trust_console() const { return console_token_file || (!admin_token_file && !users_file); }
+    bool shows_console_errors() const { return console_errors && shows_bodies(); }  // An error can quote a body.
   } security;
 
   struct Limits {

@@ -99,6 +99,8 @@ constexpr ConfigKey kTable[] = {
     RQ_VAL(security.kodo_cleanup_token_file, ""),
     RQ_VAL(security.open_bodies, ""),
     RQ_VAL(security.console_management_enabled, ""),
+    RQ_VAL(security.console_dead_letters, ""),
+    RQ_VAL(security.console_errors, ""),
     RQ_VAL(security.kodo_cleanup_enabled, ""),
     RQ_VAL(security.tls.certificate_file, ""),
     RQ_VAL(security.tls.private_key_file, ""),

@@ -135,6 +135,12 @@ std::vector<std::string> doubts(const Config& config) {
   if (seems_to_verify_clients(config))
     out.emplace_back(
         "security.tls.client_ca_file is set, but clients are verified only with security.tls.client_auth = \"require-verify\"");
+  if (config.security.console_dead_letters && !config.security.can_trust_console())
+    out.emplace_back("security.console_dead_letters needs security.console_token_file, because administration is protected");
+  if (config.security.console_errors && !(config.security.console_dead_letters && config.security.shows_bodies()))
+    out.emplace_back(
+        "security.console_errors has no effect: it needs security.console_dead_letters, and a Broker that shows bodies "
+        "(see security.open_bodies)");
   const std::string_view defect = host_defect(config.node.broadcast_address);
   if (!defect.empty() && !config.network.tcp_address.starts_with(io::kUnixForm))
     out.push_back(fmt::format("node.broadcast_address {} {}, so consumers that use a lookup may not reach this Broker",

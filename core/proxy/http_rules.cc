@@ -59,7 +59,7 @@ std::string failure_text(const BrokerResult& result) {
 HttpRoute route_of(std::string_view method, std::string_view path) {
   if (is_own_path(path)) return HttpRoute::own;
   if (path == "/v1/peek" || path == "/v1/find" || path.starts_with("/v1/dead-letters") || path == "/v1/topics/policy" ||
-      path == "/v1/channels/rewind" || pull::verb_of(path) == pull::Verb::watch)
+      path == "/v1/channels/rewind" || path == "/v1/manage/dead-letters" || pull::verb_of(path) == pull::Verb::watch)
     return HttpRoute::only_broker;
   if (method != "POST") return HttpRoute::any_broker;
   if (path == "/pub" || path == "/mpub") return HttpRoute::publish;

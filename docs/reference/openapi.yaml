@@ -1332,6 +1332,7 @@ components:
         tls_negotiated_protocol: {type: string}
         last_finish_ts: {type: integer, format: int64}
         unanswered_seconds: {type: integer, format: int64}
+        rate_per_hour: {type: integer, format: int64}
     PublishCount:
       type: object
       required: [topic, count]

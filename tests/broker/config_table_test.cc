@@ -79,6 +79,8 @@ constexpr Row kRows[] = {
     {"security.kodo_cleanup_token_file", "", ""},
     {"security.open_bodies", "false", ""},
     {"security.console_management_enabled", "false", ""},
+    {"security.console_dead_letters", "false", ""},
+    {"security.console_errors", "false", ""},
     {"security.kodo_cleanup_enabled", "false", ""},
     {"security.tls.certificate_file", "", ""},
     {"security.tls.private_key_file", "", ""},

@@ -48,7 +48,7 @@ class Guarded(Cluster):
         users += "".join(new_user(name, *grant) for name, (grant, _) in CANCELLERS.items())
         security = {name + "_token_file": workspace.file(name + ".token", name + "-password") for name in ("registry", "console")}
         security |= {"users_file": workspace.file("users.toml", users + entry("revoked", "t", "--admin")),
-                     "console_management_enabled": True}
+                     "console_management_enabled": True, "console_dead_letters": True}
         super().__init__(workspace, {"security": security, "websocket": {"enabled": True}, "queue": {"http_consumers": True}}, 1)
         [self.broker] = self.brokers
         self.broker.token = self.read("right.token")

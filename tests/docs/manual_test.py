@@ -97,6 +97,7 @@ def test_http_reference(tree):
     """Against a Broker with all four tokens: every block works, and each route accepts exactly the tokens in its row."""
     config = "[storage]\ndata_path = 'api-data'\nmin_free_bytes = 0\n[metrics]\ndetailed_queue_metrics = true\n"
     config += "[queue]\nhttp_consumers = true\n[websocket]\nenabled = true\n[security]\nconsole_management_enabled = true\n"
+    config += "console_dead_letters = true\n"
     for name, token in TOKENS.items():
         (tree / (name + ".token")).write_text(token + "\n")
         config += "%s_token_file = '%s.token'\n" % (name, name)

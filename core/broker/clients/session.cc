@@ -417,6 +417,7 @@ ClientRow Session::row() const {
   row.finish_count = finished_;
   row.requeue_count = requeued_;
   row.connect_ts = connect_ts_;
+  row.rate_per_hour = rate_per_hour_;
   row.snappy = transport_.kind() == Transport::Kind::snappy;
   row.deflate = transport_.kind() == Transport::Kind::deflate;
   row.tls = peer_.tls;

@@ -56,7 +56,7 @@ http::Response consumer_refusal(const Config& config, Route route, bool has_toke
 
 std::optional<http::Response> HttpApi::check_credential(Exchange& exchange) {
   const Route route = exchange.routed->route;
-  const TokenClass wanted = token_class(route);
+  const TokenClass wanted = exchange.routed->for_console ? TokenClass::console : token_class(route);
   const http::Request& request = server_.request(exchange.id);
   const std::string_view token = presented_token(request.header("Authorization"), request.header("X-RustQueue-Token"));
   const TokenClasses::Verdict verdict = env_.tokens.check(wanted, token, now_.mono);
@@ -66,7 +66,8 @@ std::optional<http::Response> HttpApi::check_credential(Exchange& exchange) {
   };
   if (verdict == TokenClasses::Verdict::ok) {
     note_publish(true);
-    if (exchange.audit && wanted == TokenClass::console) exchange.audit->caller = "token=console";
+    if (exchange.audit && wanted == TokenClass::console && env_.config.security.console_token_file)
+      exchange.audit->caller = "token=console";
     if (exchange.audit && wanted == TokenClass::admin && env_.config.security.admin_token_file)
       exchange.audit->caller = "token=admin";
     return std::nullopt;

@@ -187,6 +187,13 @@ std::optional<http::Response> HttpApi::refusal(Exchange& exchange) {
   };
   if (is_management(route) && !env_.config.security.console_management_enabled)
     return switched_off("security.console_management_enabled");
+  if (exchange.routed->for_console && !env_.config.security.console_dead_letters)
+    return switched_off("security.console_dead_letters");
+  if (exchange.routed->for_console && !env_.config.security.can_trust_console()) {
+    log_refusal(env_.host, "security.console_token_file");
+    return http::error_response(403, "E_FORBIDDEN",
+                                "administration is protected, so the Console needs security.console_token_file");
+  }
   if (route == Route::live_feed && !env_.config.websocket.enabled) return switched_off("websocket.enabled");
   if (pull_verb(route) && !env_.config.queue.http_consumers) {
     log_refusal(env_.host, "queue.http_consumers");

@@ -196,6 +196,39 @@ tl::expected<queue::TransferRequest, http::Response> parse_transfer(Route route,
   return arguments.result(std::move(request));
 }
 
+// The Console merges the lists of all Brokers by millisecond, node id and position. The three arguments `after_*` name the last
+// row that it has shown, which may be another Broker's.
+tl::expected<queue::PeekRequest, http::Response> parse_console_list(std::string_view query, std::uint64_t node_id) {
+  constexpr std::uint64_t kMostMs = INT64_MAX / kMillisecond - 1;
+  Arguments arguments(query);
+  queue::PeekRequest request{.scope = queue::PeekRequest::Scope::dead_letters, .strict = true};
+  request.topic = arguments.topic();
+  request.channel = arguments.channel();
+  request.id = arguments.id("id");
+  request.limit = static_cast<std::uint32_t>(arguments.number("limit", 1, kPeekMessagesMax, request.limit));
+  request.errors = arguments.choice<bool>("errors", {{"true", true}, {"false", false}}).value_or(false);
+  request.from = arguments.number("from", 0, INT64_MAX, 1);
+  const std::uint64_t after_node = arguments.number("after_node", 0, UINT16_MAX, 0);
+  const std::uint64_t after_position = arguments.number("after_position", 0, INT64_MAX - 1, 0);
+  const std::uint64_t after_ms = arguments.number("after_ms", 0, kMostMs, 0) + (node_id < after_node ? 1 : 0);
+  request.since_ms = static_cast<std::int64_t>(std::max(after_ms, arguments.number("since_ms", 0, kMostMs, 0)));
+  if (node_id == after_node) request.from = std::max(request.from, after_position + 1);
+  arguments.take_only(
+      {"topic", "channel", "id", "limit", "errors", "from", "since_ms", "after_ms", "after_node", "after_position"});
+  return arguments.result(std::move(request));
+}
+
+// `via` would act on another consumer's messages, and `with_refused` on jobs that no list shows.
+tl::expected<queue::TransferRequest, http::Response> parse_console_transfer(Route route, std::string_view query) {
+  tl::expected<queue::TransferRequest, http::Response> request = parse_transfer(route, query);
+  if (!request) return request;
+  request->strict = true;
+  Arguments arguments(query);
+  if (!request->via.empty() || request->with_refused)
+    arguments.refuse("E_BAD_ARGUMENT", "the Console's routes take neither via nor with_refused");
+  return arguments.result(std::move(*request));
+}
+
 tl::expected<queue::CancelRequest, http::Response> parse_cancel(std::string_view query) {
   Arguments arguments(query);
   queue::CancelRequest request;

@@ -39,6 +39,9 @@ std::optional<http::Response> refuse_arguments_in_body(std::string_view body);
 tl::expected<FindArguments, http::Response> parse_find(std::string_view query);
 tl::expected<queue::PeekRequest, http::Response> parse_peek(Route route, std::string_view query);
 tl::expected<queue::TransferRequest, http::Response> parse_transfer(Route route, std::string_view query);
+// The Console's forms of the routes for dead letters. `node_id` is this Broker's.
+tl::expected<queue::PeekRequest, http::Response> parse_console_list(std::string_view query, std::uint64_t node_id);
+tl::expected<queue::TransferRequest, http::Response> parse_console_transfer(Route route, std::string_view query);
 tl::expected<queue::CancelRequest, http::Response> parse_cancel(std::string_view query);
 tl::expected<RewindArguments, http::Response> parse_rewind(std::string_view query);
 tl::expected<PolicyRequest, http::Response> parse_policy(std::string_view query);

@@ -41,13 +41,16 @@ void HttpApi::on_done(queue::FindDone& done) {
 }
 
 void HttpApi::act_peek(Exchange& exchange) {
-  auto request = parse_peek(exchange.routed->route, exchange.routed->target.query);
+  const Routed& routed = *exchange.routed;
+  auto request = routed.for_console ? parse_console_list(routed.target.query, env_.config.node.id)
+                                    : parse_peek(routed.route, routed.target.query);
   if (!request) return respond(exchange, std::move(request.error()));
   if (server_.output_bytes() > kOutputBytesMax) return respond(exchange, peeks_unread());
   if (!env_.config.security.shows_bodies()) request->body_bytes = 0;
+  if (!env_.config.security.shows_console_errors()) request->errors = false;
   Waiter waiter;
   waiter.bodies = request->body_bytes > 0;
-  if (!waiter.bodies) exchange.audit.reset();
+  if (!waiter.bodies && !request->errors) exchange.audit.reset();
   waiter.whole_log = request->scope == queue::PeekRequest::Scope::log;
   env_.engine.peek(std::move(*request), wait(exchange, std::move(waiter)));
 }
@@ -67,6 +70,7 @@ void HttpApi::on_done(queue::PeekDone& done) {
   std::sort(holders.begin(), holders.end());
   holders.erase(std::unique(holders.begin(), holders.end()), holders.end());
   PeekView view{std::move(done), env_.config.node.id, env_.engine.tail(), waiter.bodies, waiter.whole_log, {}};
+  if (exchange->routed->for_console) view.console = {env_.engine.start_id(), env_.config.security.shows_console_errors()};
   for (const queue::ConsumerId holder : holders)
     if (std::optional<ClientRow> client = client_of(holder)) view.holders.push_back(std::move(*client));
   respond(*exchange, peek_json(std::move(view)), http::kJson, bytes);
@@ -74,7 +78,8 @@ void HttpApi::on_done(queue::PeekDone& done) {
 
 void HttpApi::act_transfer(Exchange& exchange) {
   const Route route = exchange.routed->route;
-  auto request = parse_transfer(route, exchange.routed->target.query);
+  const std::string& query = exchange.routed->target.query;
+  auto request = exchange.routed->for_console ? parse_console_transfer(route, query) : parse_transfer(route, query);
   if (!request) return respond(exchange, std::move(request.error()));
   if (takes_body(route)) {
     const Slice body = server_.body(exchange.id);

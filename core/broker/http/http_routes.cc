@@ -13,6 +13,7 @@ struct Entry {
   std::string_view path;
   std::string_view method;
   Route route;
+  bool for_console = false;
 };
 
 constexpr Entry kRoutes[] = {
@@ -58,6 +59,11 @@ constexpr Entry kRoutes[] = {
     {"/v1/dead-letters/redrive-one", "POST", Route::letters_redrive_ids},
     {"/v1/dead-letters/purge-ids", "POST", Route::letters_purge_ids},
     {"/v1/dead-letters/move", "POST", Route::letters_move},
+    {"/v1/manage/dead-letters", "GET", Route::dead_letters, true},
+    {"/v1/manage/dead-letters/redrive", "POST", Route::letters_redrive, true},
+    {"/v1/manage/dead-letters/purge", "POST", Route::letters_purge, true},
+    {"/v1/manage/dead-letters/redrive-ids", "POST", Route::letters_redrive_ids, true},
+    {"/v1/manage/dead-letters/purge-ids", "POST", Route::letters_purge_ids, true},
     {"/v1/topics/policy", "POST", Route::topic_policy},
     {"/v1/channels/rewind", "POST", Route::channel_rewind},
     {"/v1/users", "GET", Route::users},
@@ -199,7 +205,7 @@ RouteResult find_route(const http::Request& request) {
   auto target = http::parse_target(request.target);
   if (!target) return {std::nullopt, http::error_response(400, "INVALID_REQUEST")};
   if (const Entry* entry = find_entry(target->path, request.method)) {
-    if (request.method == entry->method) return {Routed{entry->route, std::move(*target), ""}, {}};
+    if (request.method == entry->method) return {Routed{entry->route, std::move(*target), "", entry->for_console}, {}};
     return {std::nullopt, other_method(request, allowed_methods(*entry))};
   }
   const std::string_view path = target->path;

@@ -76,7 +76,8 @@ enum class Route : std::uint8_t {
 struct Routed {
   Route route = Route::ping;
   http::Target target;
-  std::string argument;  // <opt> of /config/<opt>, or the action of /v1/manage/...
+  std::string argument;      // <opt> of /config/<opt>, or the action of /v1/manage/...
+  bool for_console = false;  // the Console's narrower form of a route for dead letters
 };
 
 // The route, or the answer: 400 for an unusable target, 404, 405, the redirect of a misspelt path, OPTIONS.

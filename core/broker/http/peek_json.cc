@@ -22,6 +22,8 @@ class PeekText final : public http::Rendering {
     json_.key("log_id").value(hex16(page.log_id)).key("bodies").value(view_.bodies).key("next").or_null(page.next);
     if (page.pending > 0) json_.key("pending").value(page.pending);
     if (page.refused) json_.key("refused").value(true);
+    if (view_.console)
+      json_.key("start_id").value(hex16(view_.console->start_id)).key("shows_errors").value(view_.console->shows_errors);
     json_.key("messages").begin_array();
   }
 

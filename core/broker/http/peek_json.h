@@ -2,6 +2,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "core/broker/node/client_row.h"
@@ -17,6 +18,11 @@ struct PeekView {
   bool bodies = false;
   bool whole_log = false;          // its messages belong to no Channel's backlog, and so have no state
   std::vector<ClientRow> holders;  // the clients that hold messages of the page
+  struct ForConsole {
+    std::uint64_t start_id = 0;
+    bool shows_errors = false;  // if it is asked to
+  };
+  std::optional<ForConsole> console{};
 };
 
 std::unique_ptr<http::Rendering> peek_json(PeekView view);

@@ -19,6 +19,7 @@ struct ClientRow {
   std::uint64_t ready_count = 0, in_flight_count = 0, message_count = 0, finish_count = 0, requeue_count = 0;
   std::int64_t connect_ts = 0;  // Unix seconds
   queue::ConsumerProgress progress{};
+  std::uint64_t rate_per_hour = 0;  // the limit that it has announced
   std::uint32_t sample_rate = 0;
   bool deflate = false, snappy = false, tls = false, authed = false;
   std::string tls_version, tls_cipher_suite, auth_identity, auth_identity_url;

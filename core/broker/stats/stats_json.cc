@@ -31,6 +31,7 @@ void put_client(JsonWriter& json, const ClientRow& row, const std::string& topic
   json.key("tls_negotiated_protocol").value("").key("tls_negotiated_protocol_is_mutual").value(row.tls);
   if (row.progress.finished_at) json.key("last_finish_ts").value(row.progress.finished_at->ns / kSecond);
   if (row.progress.unanswered_seconds > 0) json.key("unanswered_seconds").value(row.progress.unanswered_seconds);
+  if (row.rate_per_hour > 0) json.key("rate_per_hour").value(row.rate_per_hour);
   json.end_object();
 }
 

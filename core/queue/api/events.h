@@ -147,7 +147,7 @@ struct PeekedMessage {
   Slice body;
   std::optional<LetterCause> letter;  // of a dead letter, if it is known
   MessageId first_id = 0;             // likewise
-  std::string error;                  // likewise, and only with its body
+  std::string error;                  // likewise, and only with its body or on request
 };
 struct PeekDone {
   WaiterId waiter = WaiterId::none;

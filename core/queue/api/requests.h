@@ -94,6 +94,8 @@ struct PeekRequest {
   std::uint32_t limit = 20;      // messages
   std::uint32_t body_bytes = 0;  // the most of each body
   std::int64_t since_ms = 0;     // Unix ms; older messages are left out
+  bool errors = false;           // Dead letters have their errors also without their bodies.
+  bool strict = false;           // The Channel must exist, and must not share its dead-letter Topic.
 };
 // `topic` and `channel` name the Channel whose dead letters are meant, never the dead-letter Topic.
 struct TransferRequest {
@@ -107,6 +109,8 @@ struct TransferRequest {
   std::optional<std::uint64_t> tail_start = {};  // as in ManagedRequest
   bool with_refused = false;                     // A purge also discards the messages whose move is refused.
   bool disk_pressure = false;                    // A move is then refused, unless it helps to free a log.
+  // Takes only what a strict peek lists: no message whose move is refused, and no letter by the id of its original.
+  bool strict = false;
 };
 struct CancelRequest {
   std::string topic = {}, channel = {};  // Without a Channel, it concerns all.

@@ -85,6 +85,12 @@ tl::expected<Backlog, Outcome> Peeks::backlog(Now now) {
 bool Peeks::step(Now now) {
   Task& task = *task_;
   if (!task.reading) {
+    if (task.request.strict)
+      task.done.outcome = Backlog::check_letter_owner(shared_, topics_, task.request.topic, task.request.channel, now);
+    if (!task.done.outcome.ok()) {
+      task.done.messages.clear();
+      return true;
+    }
     const tl::expected<Backlog, Outcome> found = backlog(now);
     if (!found) {
       const bool no_letters =
@@ -163,7 +169,7 @@ bool Peeks::select(const Backlog& backlog, Now now) {
     if (task.bytes > kPageBytesMax && !task.selected.empty()) break;
     if (const LetterOrigins::Origin* origin = origins_.of_letter(row.id)) {
       row.first_id = origins_.original_id(*origin);
-      if (request.body_bytes > 0) row.error = errors_.of(*origin);
+      if (request.body_bytes > 0 || request.errors) row.error = errors_.of(*origin);
       if (origin->cause != 0) row.letter = {static_cast<DeadLetterCause>(origin->cause), origin->deliveries};
     }
     task.selected.push_back(message);

@@ -15,7 +15,8 @@ bool Transfers::choose(const Backlog& from, Now now) {
   if (!task.lookup) {
     std::vector<MessageId> all;
     for (const MessageId id : ids) {
-      task.source_ids.push_back(move ? std::vector{id} : origins_.letter_ids(id, task.done.dead_letter_topic));
+      const bool own_id = move || task.request.strict;
+      task.source_ids.push_back(own_id ? std::vector{id} : origins_.letter_ids(id, task.done.dead_letter_topic));
       all.insert(all.end(), task.source_ids.back().begin(), task.source_ids.back().end());
     }
     task.lookup.emplace(std::move(all));

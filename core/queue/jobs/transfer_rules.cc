@@ -1,5 +1,4 @@
 // Where a transfer takes its messages from, and what refuses it. Both are asked again for every batch.
-#include "core/nsq/names.h"
 #include "core/queue/jobs/transfers.h"
 
 namespace rq::queue {
@@ -21,7 +20,8 @@ tl::expected<Backlog, Outcome> Transfers::source(Now now) {
 
 Outcome Transfers::refusal(Now now) const {
   const TransferRequest& request = task_->request;
-  if (is(TransferRequest::Kind::purge)) return ambiguity();
+  if (is(TransferRequest::Kind::purge))
+    return request.strict ? Backlog::check_letter_owner(shared_, topics_, request.topic, request.channel, now) : ambiguity();
   const tl::expected<Backlog, Outcome> channel = Backlog::find(shared_, topics_, request.topic, request.channel, now);
   if (!channel) return channel.error();
   if (channel->provisional()) return {Code::channel_not_found, "the Channel was deleted meanwhile"};
@@ -43,23 +43,8 @@ std::optional<std::uint64_t> Transfers::room() const {
   return std::min(within_limit, shared_.copies.for_redrives());
 }
 
-// "a.b" with "c" and "a" with "b.c" share one dead-letter Topic, and a letter does not say where it came from.
 Outcome Transfers::ambiguity() const {
-  const TransferRequest& request = task_->request;
-  const std::string& target = task_->done.dead_letter_topic;
-  const std::string& suffix = shared_.options.dead_letters.suffix;
-  for (std::size_t dot = target.find('.'); dot != std::string::npos; dot = target.find('.', dot + 1)) {
-    if (dot + suffix.size() + 1 >= target.size()) break;
-    const std::string channel = target.substr(dot + 1, target.size() - suffix.size() - dot - 1);
-    for (const std::string& topic : {target.substr(0, dot), target.substr(0, dot).append(nsq::kEphemeralSuffix)}) {
-      Topic* found = topics_.find(topic);
-      if (found == nullptr) continue;
-      if (found->lane(channel) == nullptr && !found->provisional.contains(channel)) continue;
-      if (topic != request.topic || channel != request.channel)
-        return {Code::ambiguous_name, target + " also holds the letters of Topic " + topic + ", Channel " + channel};
-    }
-  }
-  return {};
+  return Backlog::letter_ambiguity(shared_, topics_, task_->request.topic, task_->request.channel);
 }
 
 }  // namespace rq::queue

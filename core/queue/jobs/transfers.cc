@@ -49,7 +49,7 @@ void Transfers::begin(Queued queued) {
   task.done.waiter = queued.waiter;
   task.done.dead_letter_topic = dead_letter_target(task.request.topic, task.request.channel, shared_.options.dead_letters.suffix);
   task.done.tail = task.request.tail.value_or(shared_.meta->newest_id());
-  task.refused.over = !is(TransferRequest::Kind::redrive) && !task.request.with_refused;
+  task.refused.over = task.request.strict || (!is(TransferRequest::Kind::redrive) && !task.request.with_refused);
   RQ_CHECK(!is(TransferRequest::Kind::move) || task.request.ids.size() == 1);
   if (!by_id()) task.search.emplace(task.done.tail);
 }

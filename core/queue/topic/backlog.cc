@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "core/nsq/names.h"
+
 namespace rq::queue {
 
 tl::expected<Backlog, Outcome> Backlog::find(const Shared& shared, const TopicTable& topics, std::string_view topic,
@@ -28,6 +30,31 @@ tl::expected<Backlog, Outcome> Backlog::find_letters(const Shared& shared, const
   for (const auto& [name, lane] : owner.lanes())
     if (!lane->ephemeral()) names.append(names.empty() ? "" : ", ").append(name);
   return tl::unexpected(Outcome{Code::via_required, "the letters of " + owner.name() + " are held by its Channels: " + names});
+}
+
+// "a.b" with "c" and "a" with "b.c" share one dead-letter Topic, and a letter does not say where it came from.
+Outcome Backlog::letter_ambiguity(const Shared& shared, const TopicTable& topics, std::string_view topic,
+                                  std::string_view channel) {
+  const std::string& suffix = shared.options.dead_letters.suffix;
+  const std::string target = dead_letter_target(topic, channel, suffix);
+  for (std::size_t dot = target.find('.'); dot != std::string::npos; dot = target.find('.', dot + 1)) {
+    if (dot + suffix.size() + 1 >= target.size()) break;
+    const std::string other_channel = target.substr(dot + 1, target.size() - suffix.size() - dot - 1);
+    for (const std::string& other_topic : {target.substr(0, dot), target.substr(0, dot).append(nsq::kEphemeralSuffix)}) {
+      Topic* found = topics.find(other_topic);
+      if (found == nullptr) continue;
+      if (found->lane(other_channel) == nullptr && !found->provisional.contains(other_channel)) continue;
+      if (other_topic != topic || other_channel != channel)
+        return {Code::ambiguous_name, target + " also holds the letters of Topic " + other_topic + ", Channel " + other_channel};
+    }
+  }
+  return {};
+}
+
+Outcome Backlog::check_letter_owner(const Shared& shared, const TopicTable& topics, std::string_view topic,
+                                    std::string_view channel, Now now) {
+  const tl::expected<Backlog, Outcome> owner = find(shared, topics, topic, channel, now);
+  return owner ? letter_ambiguity(shared, topics, topic, channel) : owner.error();
 }
 
 Backlog Backlog::of_provisional(Topic& topic, Position start) {

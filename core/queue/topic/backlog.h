@@ -18,6 +18,12 @@ class Backlog {
   // The letters in a dead-letter Topic. As find(), but it refuses to ignore the durable Channels that hold them.
   static tl::expected<Backlog, Outcome> find_letters(const Shared& shared, const TopicTable& topics, std::string_view topic,
                                                      std::string_view via, Now now);
+  // Fails if another Channel has the same dead-letter Topic as this one.
+  static Outcome letter_ambiguity(const Shared& shared, const TopicTable& topics, std::string_view topic,
+                                  std::string_view channel);
+  // As letter_ambiguity(), but the Channel must also exist.
+  static Outcome check_letter_owner(const Shared& shared, const TopicTable& topics, std::string_view topic,
+                                    std::string_view channel, Now now);
   static Backlog of_lane(ChannelLane& lane) { return {lane.topic(), &lane, lane.channel().ack_floor()}; }
   static Backlog of_provisional(Topic& topic, Position start);
   // Every stored message, finished or not.
