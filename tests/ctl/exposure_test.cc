@@ -40,6 +40,7 @@ TEST(Exposures, EachOpenWayIsNamedWithItsSetting) {
   EXPECT_EQ(warnings_for({"tls", "tls_required", "publish_token", "admin_token"}, "{}"),
             Warnings{"NSQ clients can publish and consume without credentials on 1 of 1 Brokers; set queue.requireCredentials"});
   EXPECT_TRUE(warnings_for({}, R"({"consoleManagementEnabled":true})").at(0).ends_with("unless console.allowedFrom is set"));
+  EXPECT_TRUE(warnings_for({}, R"({"consoleDeadLetters":true})").at(0).starts_with("every Pod can discard dead letters"));
 }
 
 TEST(Exposures, ASwitchThatHasNotReachedABrokerIsNoProtection) {

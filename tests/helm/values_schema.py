@@ -11,7 +11,7 @@ from tests.helm import chart
 Schema = dict[str, Any]
 
 # Set by other values of the chart, or never by a chart.
-ELSEWHERE = ("consoleManagementEnabled", "imagePullSecrets", "maintenance", "podSecurity")
+ELSEWHERE = ("consoleDeadLetterErrors", "consoleDeadLetters", "consoleManagementEnabled", "imagePullSecrets", "maintenance", "podSecurity")
 # Texts that people write as numbers; the chart makes texts of them.
 NUMBERS_TOO = ("cpuLimit", "cpuRequest", "memoryLimit", "memoryRequest", "producerRestartNonce", "restartNonce", "retryNonce")
 # Of these the chart says itself what is wrong.

@@ -120,8 +120,9 @@ void Exposure::warn_of_access(const kube::Json& queue, std::vector<std::string>&
         fmt::format("{} of {} Brokers do not confirm that they require credentials: they have an older image, or the "
                     "rollout has not replaced them yet",
                     silent, access_.size()));
-  if (manages && !is_switched_on)
-    out.emplace_back("every Pod can delete Topics through the Console, which has no login, unless console.allowedFrom is set");
+  if ((manages || kube::flag_at(queue, {"spec", "consoleDeadLetters"})) && !is_switched_on)
+    out.push_back(fmt::format("every Pod can {} through the Console, which has no login, unless console.allowedFrom is set",
+                              manages ? "delete Topics" : "discard dead letters"));
 }
 
 }  // namespace rq::ctl

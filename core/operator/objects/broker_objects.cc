@@ -42,6 +42,8 @@ Object broker_container(const Blueprint& from) {
     env.push_back(variable("RUSTQUEUE_BROKER_DISCOVERY_URLS", fmt::format("http://{}:4161", discovery_name(from.queue))));
   if (from.topics) env.push_back(variable("RUSTQUEUE_TOPICS_FILE", fmt::format("/etc/rustqueue/{}", kTopicsKey)));
   if (from.adopts_level) env.push_back(variable(broker::kAdoptLevelVariable, "true"));
+  if (from.spec.console_letters) env.push_back(variable("RUSTQUEUE_SECURITY_CONSOLE_DEAD_LETTERS", "true"));
+  if (from.spec.console_errors) env.push_back(variable("RUSTQUEUE_SECURITY_CONSOLE_ERRORS", "true"));
   // A kubelet reads it at each start of the container, so neither a scale-down nor its end changes the template.
   Object leaving{{"name", to_json(config_name(from.queue))}, {"key", to_json(kLeavingKey)}, {"optional", true}};
   env.push_back(

@@ -123,9 +123,10 @@ std::string defect_of_credentials(const Spec& spec) {
   if (!has_auth && spec.websocket.enabled)
     return "spec.requireCredentials is true: spec.websocket.enabled needs spec.usersSecretName or spec.auth.addresses, because a "
            "live feed has no client certificate";
-  if (spec.management && !spec.has_policies)
-    return "spec.requireCredentials is true: spec.consoleManagementEnabled needs spec.networkPolicy.enabled, because the Console "
-           "has no login";
+  if ((spec.management || spec.console_letters) && !spec.has_policies)
+    return fmt::format(
+        "spec.requireCredentials is true: spec.{} needs spec.networkPolicy.enabled, because the Console has no login",
+        spec.management ? "consoleManagementEnabled" : "consoleDeadLetters");
   return {};
 }
 

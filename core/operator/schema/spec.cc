@@ -86,6 +86,8 @@ void read_access(Spec& out, const Members& from) {
   out.tls_required = from["clientTls"]["required"].flag() || out.requires_credentials;
   out.follows_owners = from["followOwners"].flag() && !from["kodoCompatibility"]["enabled"].flag();
   out.management = from["consoleManagementEnabled"].flag();
+  out.console_letters = from["consoleDeadLetters"].flag();
+  out.console_errors = out.console_letters && from["consoleDeadLetterErrors"].flag();
   out.users_secret = from["usersSecretName"].text();
   out.proxy_tls_secret = from["proxyTlsSecretName"].text();
   out.auth_addresses = from["auth"]["addresses"].texts();

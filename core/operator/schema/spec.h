@@ -38,11 +38,11 @@ struct Spec {
   std::int64_t sync_messages = 0, sync_bytes = 0, sync_interval_ms = 0;
   bool detailed_metrics = false;
   std::int64_t metric_series = 0;
-  std::string secret, tls_secret, tls_client_auth;          // names; empty: none
-  bool tls_required = false, requires_credentials = false;  // The second implies the first.
-  bool management = false;
-  bool follows_owners = false;                 // never under the Kodo profile
-  std::string users_secret, proxy_tls_secret;  // names; empty: none
+  std::string secret, tls_secret, tls_client_auth;                           // names; empty: none
+  bool tls_required = false, requires_credentials = false;                   // The second implies the first.
+  bool management = false, console_letters = false, console_errors = false;  // The third implies the second.
+  bool follows_owners = false;                                               // never under the Kodo profile
+  std::string users_secret, proxy_tls_secret;                                // names; empty: none
   std::vector<std::string> auth_addresses;
   std::int64_t auth_timeout_ms = 0;
   boost::json::object proxy_nodes;

@@ -303,6 +303,14 @@ spec:
                   type: boolean
                   description: Lets the Console change Topics and Channels.
                   default: false
+                consoleDeadLetters:
+                  type: boolean
+                  description: "Lets the Console list, retry and discard dead letters."
+                  default: false
+                consoleDeadLetterErrors:
+                  type: boolean
+                  description: "With consoleDeadLetters, lets the Console show their errors, which can quote a body."
+                  default: false
                 clientTlsSecretName:
                   type: string
                   description: "A Secret with tls.crt and tls.key: Brokers offer TLS on the NSQ port."
