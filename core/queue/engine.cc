@@ -248,6 +248,14 @@ bool Engine::Impl::held_too_long(const Consumer& consumer, MessageId message, No
   return timestamp_ns && consumer.lane->topic().expiry.expired(*timestamp_ns, now);
 }
 
+Code Engine::Impl::check_command(ConsumerId id, MessageId message, Now now) const {
+  if (shared.fault) return Code::storage;
+  const Consumer* consumer = shared.consumers.find(id);
+  if (consumer == nullptr || consumer->lane->removing) return Code::not_in_flight;
+  if (const Code code = access_of(*consumer, now); code != Code::ok) return code;
+  return held_too_long(*consumer, message, now) ? Code::not_in_flight : Code::ok;
+}
+
 Code Engine::finish(ConsumerId id, MessageId message, Now now) { return finish(id, std::span(&message, 1), now).code; }
 
 Engine::Finished Engine::finish(ConsumerId id, std::span<const MessageId> messages, Now now) {
@@ -281,11 +289,8 @@ Engine::Finished Engine::finish(ConsumerId id, std::span<const MessageId> messag
 }
 
 Code Engine::requeue(ConsumerId id, MessageId message, std::int64_t delay_ms, Now now, bool rejects, std::string_view error) {
-  if (impl_->shared.fault) return Code::storage;
+  if (const Code code = impl_->check_command(id, message, now); code != Code::ok) return code;
   Consumer* consumer = impl_->shared.consumers.find(id);
-  if (consumer == nullptr || consumer->lane->removing) return Code::not_in_flight;
-  if (const Code code = impl_->access_of(*consumer, now); code != Code::ok) return code;
-  if (impl_->held_too_long(*consumer, message, now)) return Code::not_in_flight;
   std::optional<storage::WalCommand> command;
   const std::int64_t delay = std::clamp<std::int64_t>(delay_ms, 0, impl_->options.max_defer_ms);
   const std::uint64_t dead_before = consumer->lane->channel().dead_count();
@@ -297,13 +302,10 @@ Code Engine::requeue(ConsumerId id, MessageId message, std::int64_t delay_ms, No
   return Code::ok;
 }
 
-Code Engine::touch(ConsumerId id, MessageId message, Now now) {
-  if (impl_->shared.fault) return Code::storage;
+Code Engine::touch(ConsumerId id, MessageId message, Now now, std::optional<std::int64_t> lease_ms) {
+  if (const Code code = impl_->check_command(id, message, now); code != Code::ok) return code;
   Consumer* consumer = impl_->shared.consumers.find(id);
-  if (consumer == nullptr || consumer->lane->removing) return Code::not_in_flight;
-  if (const Code code = impl_->access_of(*consumer, now); code != Code::ok) return code;
-  if (impl_->held_too_long(*consumer, message, now)) return Code::not_in_flight;
-  const Held held = consumer->lane->channel().touch(id, message, now, consumer->lease_ns(),
+  const Held held = consumer->lane->channel().touch(id, message, now, lease_ms ? *lease_ms * kMillisecond : consumer->lease_ns(),
                                                     impl_->options.max_message_timeout_ms * kMillisecond);
   if (held != Held::ok) return code_of(held);
   if (consumer->lane->topic().policy().ttl_discard) {

@@ -69,6 +69,7 @@ struct Engine::Impl {
     return shared.access.check(consumer.lane->topic().name(), consumer.lane->channel().name(), now.wall);
   }
   static bool held_too_long(const Consumer& consumer, MessageId message, Now now);
+  Code check_command(ConsumerId consumer, MessageId message, Now now) const;  // ok: its Channel decides
   bool has_worker_for(const Topic* topic);
   bool retire_worker(Instant used_until);
 

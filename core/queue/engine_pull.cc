@@ -11,15 +11,26 @@ ChannelLane* lane_of(const Shared& shared, ConsumerId id) {
 
 }  // namespace
 
-ConsumerId Engine::add_lease(ConsumerId watcher, std::int64_t lease_ms, Now now) {
+ConsumerId Engine::add_lease(ConsumerId watcher, std::int64_t lease_ms, std::uint32_t most, Now now) {
   ChannelLane* lane = lane_of(impl_->shared, watcher);
   if (lane == nullptr) return ConsumerId::none;
   RQ_CHECK(lane->pulls.watcher == watcher);
   Consumer& lease = lane->topic().dispatcher.attach(*lane, {.message_timeout_ms = lease_ms, .role = Role::lease});
-  lease.rdy = 1;
+  lease.rdy = most;
   lane->pulls.asked_at = now.mono;
   lane->mark();
   return lease.id;
+}
+
+Code Engine::give_back(ConsumerId consumer, MessageId id, std::int64_t delay_ms, Now now) {
+  if (const Code code = impl_->check_command(consumer, id, now); code != Code::ok) return code;
+  ChannelLane& lane = *lane_of(impl_->shared, consumer);
+  std::optional<storage::WalCommand> command;
+  const std::int64_t delay = std::clamp<std::int64_t>(delay_ms, 0, impl_->options.max_defer_ms);
+  if (lane.channel().give_back(consumer, id, delay, now, command) != Held::ok) return Code::not_in_flight;
+  lane.commit(command, {.consumer = consumer, .id = id, .requeue = true}, now);
+  lane.mark();
+  return Code::ok;
 }
 
 void Engine::set_watched(ConsumerId watcher, bool watched, Now now) {

@@ -65,7 +65,7 @@ class Engine {
   // The `error` is kept if this delivery makes a dead letter.
   Code requeue(ConsumerId consumer, MessageId id, std::int64_t delay_ms, Now now, bool rejects = false,
                std::string_view error = {});
-  Code touch(ConsumerId consumer, MessageId id, Now now);
+  Code touch(ConsumerId consumer, MessageId id, Now now, std::optional<std::int64_t> lease_ms = {});  // or else its own timeout
   // So many bytes of bodies delivered to this consumer left for its socket: their part of the byte budget is free again.
   void written(ConsumerId consumer, std::uint64_t body_bytes);
   // For a connection that leaves its Channel with messages still to write: their charge outlives unsubscribe(), until the
@@ -78,9 +78,11 @@ class Engine {
   ConsumerProgress progress_of(ConsumerId consumer) const;
 
   // --- workers that pull
-  // A consumer with RDY 1 in the watcher's Channel. Unlike subscribe(), it does not wait for the Topic's files. The result is
-  // none if a ConsumerClosed for the watcher is on its way.
-  ConsumerId add_lease(ConsumerId watcher, std::int64_t lease_ms, Now now);
+  static constexpr std::uint64_t kLeaseBytesMax = 256 << 10;  // of the bodies of one lease, unless it has only one
+  // A consumer in the watcher's Channel that gets up to `most` messages at once, and no more while it holds any. Unlike
+  // subscribe(), it does not wait for the Topic's files. The result is none if a ConsumerClosed for the watcher is on its way.
+  ConsumerId add_lease(ConsumerId watcher, std::int64_t lease_ms, std::uint32_t most, Now now);
+  Code give_back(ConsumerId consumer, MessageId id, std::int64_t delay_ms, Now now);  // as requeue(), but it uses no attempt
   // While a Channel is watched, a Supply follows this call and each later dispatch, unless the answer needs a read first.
   void set_watched(ConsumerId watcher, bool watched, Now now);
   std::uint64_t waiting_for(ConsumerId consumer, Now now);  // an estimate of the messages that its Channel could deliver

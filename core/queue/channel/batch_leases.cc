@@ -29,6 +29,12 @@ BatchLeases::Batches::iterator BatchLeases::around(MessageId id) {
   return after == batches_.begin() ? batches_.end() : std::prev(after);
 }
 
+std::optional<Instant> BatchLeases::deadline_of(MessageId id) {
+  const auto at = around(id);
+  if (at == batches_.end() || !at->second.index_of(id)) return std::nullopt;
+  return at->second.deadline();
+}
+
 bool BatchLeases::contains(Position position) const {
   const auto after = batches_.upper_bound(First{position, 0});
   if (after == batches_.begin()) return false;

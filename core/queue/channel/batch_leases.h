@@ -26,6 +26,7 @@ class BatchLeases {
   std::uint64_t held_by(ConsumerId owner) const;
   bool contains(Position position) const;
   Channel::Standing standing(Position position) const;  // the default one unless it is here
+  std::optional<Instant> deadline_of(MessageId id);
   std::optional<Position> lowest() const;
   MessageId highest_id() const { return batches_.empty() ? 0 : batches_.rbegin()->second.messages.back().id; }
   Instant earliest_deadline() const { return deadlines_.earliest(); }

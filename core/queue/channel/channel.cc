@@ -236,12 +236,6 @@ std::optional<std::int64_t> Channel::timestamp_in_flight(MessageId id) const {
   return entry->timestamp_ns;
 }
 
-std::optional<Instant> Channel::lease_end(MessageId id) const {
-  const Outstanding::Entry* entry = state_->entry_of(id);
-  if (entry == nullptr) return std::nullopt;
-  return entry->deadline();
-}
-
 bool Channel::finish_position(Position position, MessageId id, std::optional<storage::WalCommand>& out) {
   out.reset();
   State& s = *state_;

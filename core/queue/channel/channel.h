@@ -97,6 +97,8 @@ class Channel {
   // steady. If the consumer `rejects` it and the deliveries have a limit, this one was its last. Only the requeue is stored.
   Held requeue(ConsumerId owner, MessageId id, std::int64_t delay_ms, Now now, std::optional<storage::WalCommand>& out,
                bool rejects = false);
+  // As requeue(), but this delivery does not count as an attempt.
+  Held give_back(ConsumerId owner, MessageId id, std::int64_t delay_ms, Now now, std::optional<storage::WalCommand>& out);
   std::optional<storage::WalCommand> count_timeouts(std::uint64_t count);
   // New deadline min(now + timeout_ns, delivered + max_timeout_ns).
   Held touch(ConsumerId owner, MessageId id, Now now, std::int64_t timeout_ns, std::int64_t max_timeout_ns);

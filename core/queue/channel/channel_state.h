@@ -1,5 +1,6 @@
 // The state of a Channel and the small steps that its commands (channel.cc), its selection (channel_select.cc), its dead
-// messages (channel_dead.cc) and its audit (channel_audit.cc) share. Included by those files only.
+// messages (channel_dead.cc), its leases (channel_leases.cc) and its audit (channel_audit.cc) share. Included by those files
+// only.
 #pragma once
 
 #include <algorithm>

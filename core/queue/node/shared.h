@@ -70,7 +70,9 @@ struct Consumer {
   std::int64_t lease_ns() const { return options.message_timeout_ms * kMillisecond; }
   std::uint64_t free_rdy() const { return std::max(rdy + std::min(finishing, unsynced_max), outstanding) - outstanding; }
   bool waits_for_fsync() const { return outstanding == finishing && rdy > 0 && free_rdy() == 0; }
-  bool ready() const { return free_rdy() > 0 && writable && !fetching && !(full && held_bytes > 0); }
+  bool is_lease() const { return options.role == Role::lease; }
+  bool has_its_batch() const { return is_lease() && outstanding > 0; }
+  bool ready() const { return free_rdy() > 0 && writable && !fetching && !(full && held_bytes > 0) && !has_its_batch(); }
 };
 
 class ConsumerTable {

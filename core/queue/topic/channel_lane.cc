@@ -216,12 +216,12 @@ Consumer* ChannelLane::finishing(const Done& done) const {
 }
 
 // Right after a barrier the next one is held for as long as it holds nobody up: a FIN or REQ does so to its consumer only where
-// RDY does. A short hold even lasts until half of what the consumer has is on the way to the disk.
+// RDY does. A short hold even lasts until half of what the consumer has is on the way to the disk. An HTTP worker always waits.
 bool ChannelLane::holds_up(const Done& done) const {
   if (done.id == 0) return true;
   const Consumer* consumer = finishing(done);
   if (consumer == nullptr || !short_of_credit(*consumer)) return false;
-  return 2 * consumer->finishing >= consumer->outstanding || hold_ns() > kHoldNs;
+  return consumer->is_lease() || 2 * consumer->finishing >= consumer->outstanding || hold_ns() > kHoldNs;
 }
 
 bool ChannelLane::checkpoint_due(Now now) const {

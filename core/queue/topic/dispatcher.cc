@@ -199,7 +199,8 @@ void Dispatcher::detach(Consumer& consumer, bool abandons, Now now) {
     fetch->give_up();
   }
   shared_.give_back_bytes(consumer, consumer.held_bytes);
-  const std::uint64_t released = lane.channel().release_all(consumer.id);
+  // Releasing takes every consumer's batches apart, which would slow down their finishes.
+  const std::uint64_t released = consumer.outstanding > 0 ? lane.channel().release_all(consumer.id) : 0;
   // These are no `timeouts_since_finish`, because a consumer that has gone does not hang.
   if (abandons && released > 0 && !lane.ephemeral() && !lane.removing && !shared_.fault) {
     lane.lost_consumers.add(now.mono);

@@ -33,11 +33,11 @@ bool Dispatcher::fill(ChannelLane& lane, Consumer& consumer, std::uint64_t share
     return false;
   }
   const std::uint64_t most = std::min(consumer.free_rdy(), share);
-  const std::size_t want = std::min<std::uint64_t>(most, kBatchMessages);
+  const std::size_t want = consumer.is_lease() ? most : std::min<std::uint64_t>(most, kBatchMessages);
   const bool backlog = topic_.log()->deliverable() >= lane.channel().cursor() + kLongBatchMessages * lane.consumers.size();
   Batch batch;
   batch.messages_max = backlog ? std::min<std::uint64_t>(most, kLongBatchMessages) : want;
-  batch.bytes_max = shared_.room_of(consumer);
+  batch.bytes_max = std::min(shared_.room_of(consumer), consumer.is_lease() ? Engine::kLeaseBytesMax : UINT64_MAX);
   const std::size_t handed_before = shared_.events.deliveries.size();
   Taken taken = Taken::one;
   while (batch.messages < want && taken == Taken::one)
@@ -123,6 +123,13 @@ void Dispatcher::pass_on(ChannelLane& lane, Consumer& consumer, Batch& batch, co
   if (!batch.fetch && !body.empty() && shared_.holds.take(held, Shared::size_of(body.size()))) {
     consumer.held_bytes += held;
     return hand_over(consumer.id, reservation, std::move(body));
+  }
+  // A lease gets its messages together. Those that it has must not wait for the disk or the budget, so the batch ends here.
+  if (consumer.is_lease() && !batch.fetch && consumer.outstanding > 1) {
+    RQ_SOMETIMES(true, "delivery: a lease's batch ends with its cached messages");
+    lane.channel().cancel(reservation.message.id, reservation.token);
+    batch.bytes_max = 0;
+    return shared_.give_back_slot(consumer);
   }
   if (!batch.fetch) {
     batch.fetch = std::make_unique<Fetch>(shared_, topic_, lane, consumer.id);
