@@ -1,38 +1,11 @@
 // Workers that pull from one Broker.
-#include <gtest/gtest.h>
+#include <set>
 
-#include "sim/broker/harness.h"
+#include "core/pull/request.h"
+#include "tests/broker/pull_fixture.h"
 
 namespace rq::sim {
 namespace {
-
-class Pulling : public testing::Test {
- protected:
-  Pulling() { h.config().queue.http_consumers = true; }
-
-  void start() {
-    ASSERT_TRUE(h.start());
-    h.http("POST", "/topic/create?topic=t");
-    h.http("POST", "/channel/create?topic=t&channel=c");
-  }
-  HttpReply receive(const std::string& more = "&wait=0") { return h.http("POST", "/v1/receive?topic=t&channel=c" + more); }
-  HttpReply answer(const std::string& verb, const HttpReply& message, const std::string& more = "", std::string_view body = "") {
-    return h.http("POST", "/v1/" + verb + "?topic=t&channel=c&receipt=" + message.header("x-rustqueue-receipt") + more, body);
-  }
-  Client& begin(std::string_view method, std::string_view target, const std::string& token = "") {
-    Client& client = h.client();
-    client.connect(h.http_address(), "");
-    client.send(http_request(method, target, "", {{"X-RustQueue-Token", token}}));
-    h.run_for(20);
-    return client;
-  }
-  HttpReply reply_of(const Client& client) { return parse_reply(client.raw(), client.closed()).value_or(HttpReply{}); }
-  bool shows(std::string_view target, std::string_view text) {
-    return h.http("GET", target).body.find(text) != std::string::npos;
-  }
-
-  BrokerHarness h;
-};
 
 TEST_F(Pulling, AFinishSurvivesAPowerLossWhateverUnsyncedFinishesSays) {
   h.config().queue.unsynced_finishes = 64;
@@ -60,7 +33,7 @@ TEST_F(Pulling, AnExtendedLeaseOutlastsItsFirstEndButNotTheLimit) {
     EXPECT_EQ(receive().status, 204);
   }
   h.run_for(600);
-  EXPECT_EQ(answer("finish", message).status, 410);
+  EXPECT_EQ(result_of(answer("finish", message)), "limit");
   EXPECT_EQ(receive().header("x-rustqueue-attempts"), "2");
   EXPECT_TRUE(shows("/metrics", "rustqueue_http_stale_receipts_total 1\n"));
 }
@@ -78,6 +51,64 @@ TEST_F(Pulling, AReceiptEndsWithARestartACancelAndARewind) {
   EXPECT_EQ(h.http("POST", "/topic/cancel?topic=t&id=" + again.header("x-rustqueue-message-id")).status, 200);
   EXPECT_EQ(answer("requeue", again).status, 410);
   EXPECT_EQ(receive().status, 204);
+}
+
+TEST_F(Pulling, AnExtensionCanChangeTheLeaseFromThenOn) {
+  start();
+  h.publish("t", "job");
+  const HttpReply message = receive("&lease=1000");
+  EXPECT_EQ(answer("extend", message, "&lease=5000").body, "5000");
+  h.run_for(4'000);
+  EXPECT_EQ(answer("extend", message).body, "5000");
+  EXPECT_EQ(answer("extend", message, "&lease=900001").status, 400);
+  h.run_for(5'100);
+  EXPECT_EQ(result_of(answer("extend", message)), "expired");
+}
+
+TEST_F(Pulling, A410SaysWhyTheLeaseIsOver) {
+  start();
+  publish_many(2);
+  const HttpReply finished = receive(), cancelled = receive();
+  const std::string finish = "/v1/finish?topic=t&channel=c&receipt=" + finished.header("x-rustqueue-receipt");
+  Client &first = h.client(), &second = h.client();
+  for (Client* client : {&first, &second}) client->connect(h.http_address(), "");
+  h.run_for(20);
+  for (Client* client : {&first, &second}) client->send(http_request("POST", finish, "", {}));
+  h.run_for(100);
+  EXPECT_EQ((std::set{result_of(reply_of(first)), result_of(reply_of(second))}), (std::set<std::string>{"200", "answered"}));
+  EXPECT_EQ(result_of(answer("extend", finished)), "answered");
+  EXPECT_EQ(result_of(h.http("POST", "/v1/finish?topic=t&channel=other&receipt=" + finished.header("x-rustqueue-receipt"))),
+            "unknown");
+  h.http("POST", "/topic/cancel?topic=t&id=" + cancelled.header("x-rustqueue-message-id"));
+  EXPECT_EQ(result_of(answer("finish", cancelled)), "removed");
+}
+
+TEST_F(Pulling, AJobThatIsGivenBackKeepsItsOnlyAttempt) {
+  h.config().queue.max_delivery_attempts = 2;  // one delivery
+  start();
+  h.publish("t", "job");
+  EXPECT_EQ(answer("requeue", receive(), "&attempt=false").status, 200);
+  EXPECT_EQ(answer("requeue", receive(), "&attempt=false&defer=5000").status, 200);
+  h.power_loss();
+  ASSERT_TRUE(h.start());
+  EXPECT_EQ(receive().status, 204);
+  const HttpReply last = receive("&wait=6000");
+  EXPECT_EQ(last.header("x-rustqueue-attempts"), "1");
+  EXPECT_EQ(answer("requeue", last, "&attempt=no").status, 400);
+}
+
+TEST_F(Pulling, AReceiveWhoseCloseIsQueuedBehindItUsesNoAttempt) {
+  start();
+  publish_many(2);
+  answer("finish", receive());
+  Client& client = h.client();
+  client.connect(h.http_address(), "");
+  h.run_for(20);
+  h.process().stand_still(kSecond);
+  client.send(http_request("POST", "/v1/receive?topic=t&channel=c", "", {}));
+  client.shutdown_write();
+  h.run_for(2'000);
+  EXPECT_EQ(receive().header("x-rustqueue-attempts"), "1");
 }
 
 TEST_F(Pulling, ARejectionKeepsTheStartOfAHugeError) {
@@ -201,6 +232,11 @@ TEST_F(Pulling, AnOlderProxyIsRefused) {
   const HttpReply reply = h.http("POST", "/v1/receive?topic=t&channel=c", "", {{"Via", "1.1 rustqueue-proxy-1"}});
   EXPECT_EQ(reply.status, 503);
   EXPECT_NE(reply.body.find("older than 0.15.0"), std::string::npos);
+  const std::string receipt = pull::Receipt{1, 2, 3}.text();
+  for (const std::string& target : {std::string("receive?max=1"), "finish?receipts=" + receipt,
+                                    "extend?lease=1000&receipt=" + receipt, "requeue?attempt=true&receipt=" + receipt})
+    EXPECT_EQ(h.http("POST", "/v1/" + target + "&topic=t&channel=c", "", {{"Via", "1.1 rustqueue-proxy-1"}}).status, 400)
+        << target;
 }
 
 // The statuses of a receive and of a cancel of an unknown id, without a token and with the admin's.

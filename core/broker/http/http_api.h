@@ -98,9 +98,10 @@ class HttpApi {
   void answer_pulls(Now now);  // right after Pulls has made replies
 
  private:
-  // A large message on its way to a worker.
+  // A large response on its way to a worker. It keeps its lease's budget until it is sent.
   struct Sending {
-    queue::Delivery delivery;
+    queue::ConsumerId lease;
+    Slice body{};  // of a single message, which is sent in parts. A batch is sent as one.
     std::size_t offset = 0;
   };
   // One request, from its head to its answer; by slot of its connection.
@@ -186,8 +187,11 @@ class HttpApi {
   // http_pull.cc: workers that pull
   void act_pull(Exchange& exchange);
   std::optional<http::Response> refuse_pull(const Exchange& exchange, const pull::Request& request);
-  void send_message(Exchange* exchange, Pulls::Reply reply);
+  void send_messages(Exchange* exchange, const Pulls::Reply& reply);
+  void send_batch(Exchange& exchange, const Pulls::Reply& reply);
+  void send_alone(Exchange& exchange, const Pulls::Reply& reply);
   void send_part(Exchange& exchange);
+  void end_sending(Exchange& exchange);
   void on_gone(Exchange& exchange);
 
   // http_documents.cc: what the Broker says about itself

@@ -189,7 +189,7 @@ std::unique_ptr<http::Rendering> HttpApi::metrics(std::vector<queue::TopicStats>
   input.tcp_connections = figures.tcp_connections;
   input.http_connections = server_.connections();
   input.websocket_connections = figures.websocket_connections;
-  input.http_leases = env_.pulls.leases();
+  input.http_leases = env_.pulls.jobs();
   input.http_waiting_requests = env_.pulls.waiting();
   input.publish_bytes_in_flight = figures.publish_bytes_in_flight;
   input.disk_pressure = env_.gates.disk_pressure;

@@ -10,37 +10,72 @@
 #include "core/base/text.h"
 #include "core/broker/http/http_api.h"
 #include "core/broker/http/http_publish.h"
+#include "core/pull/batch.h"
 #include "core/pull/response.h"
 
 namespace rq::broker {
 namespace {
 
-constexpr std::size_t kMessagePartBytes = 64 * 1024;  // A larger message is sent in parts, and keeps its budget until the last.
+constexpr std::size_t kMessagePartBytes = 64 * 1024;  // A larger response keeps its budget until it is sent.
 constexpr std::size_t kWorkerTextBytesMax = 128;
+static_assert(pull::kBatchBytesMax == queue::Engine::kLeaseBytesMax);
+
+pull::Receipt receipt_for(const queue::Delivery& delivery, std::uint64_t start_id) {
+  return {delivery.id, start_id, static_cast<std::uint64_t>(delivery.consumer)};
+}
+
+// The headers that a batch and a single message share.
+void add_lease_headers(http::Response& head, const Pulls::Reply& reply) {
+  head.headers.add(pull::kLeaseHeader, std::to_string(std::ranges::min(reply.messages, {}, &Pulls::Message::lease_ms).lease_ms));
+  head.headers.add(pull::kWaitingHeader, std::to_string(reply.waiting));
+  if (reply.is_batch) head.headers.add(pull::kBrokerHeader, hex16(reply.messages.front().delivery.id).substr(0, 4));
+}
 
 http::Response message_head(const Pulls::Reply& reply, std::uint64_t start_id) {
-  const queue::Delivery& delivery = reply.delivery;
-  const pull::Receipt receipt{delivery.id, start_id, static_cast<std::uint64_t>(delivery.consumer)};
+  const queue::Delivery& delivery = reply.messages.front().delivery;
   http::Response head;
   head.content_type = "application/octet-stream";
   head.headers.add("X-Content-Type-Options", "nosniff");
   head.headers.add(pull::kIdHeader, hex16(delivery.id));
   head.headers.add(pull::kAttemptsHeader, std::to_string(delivery.attempts));
   head.headers.add(pull::kTimestampHeader, std::to_string(delivery.timestamp_ns));
-  head.headers.add(pull::kReceiptHeader, receipt.text());
-  head.headers.add(pull::kLeaseHeader, std::to_string(reply.lease_ms));
-  head.headers.add(pull::kWaitingHeader, std::to_string(reply.waiting));
+  head.headers.add(pull::kReceiptHeader, receipt_for(delivery, start_id).text());
+  add_lease_headers(head, reply);
   return head;
+}
+
+http::Response batch_response(const Pulls::Reply& reply, std::uint64_t start_id, bool lists_receipts) {
+  std::vector<pull::BatchMessage> messages;
+  std::vector<pull::Receipt> receipts;
+  messages.reserve(reply.messages.size());
+  for (const auto& [delivery, lease_ms] : reply.messages) {
+    messages.push_back({receipt_for(delivery, start_id), delivery.attempts, delivery.timestamp_ns / kMillisecond, lease_ms,
+                        text_of(delivery.body.bytes())});
+    if (lists_receipts) receipts.push_back(messages.back().receipt);
+  }
+  http::Response response = http::json_response(pull::batch_json(messages));
+  response.headers.add("X-Content-Type-Options", "nosniff");
+  add_lease_headers(response, reply);
+  if (lists_receipts) response.headers.add(pull::kReceiptsHeader, pull::receipts_text(receipts));
+  return response;
 }
 
 http::Response short_response(const Pulls::Reply& reply, Route route) {
   using Kind = Pulls::Reply::Kind;
-  if (reply.kind == Kind::done) return http::text_response("OK");
-  if (reply.kind == Kind::extended) return http::text_response(std::to_string(reply.lease_ms));
-  if (reply.kind == Kind::stale) return pull::lease_over();
+  if (reply.kind == Kind::results)
+    return reply.is_batch ? pull::receipts_response(reply.results) : pull::receipt_response(reply.results.front());
   if (reply.kind == Kind::refused) return outcome_response(reply.outcome);
   if (reply.kind == Kind::retry) return pull::unavailable(reply.outcome.detail);
   return route == Route::watch ? pull::watch_response(reply.waiting, reply.lacks_topic) : pull::no_message(reply.lacks_topic);
+}
+
+// An older proxy sends a request to any one Broker. A worker can do without a new parameter, so that gets a 400 instead of a 503.
+http::Response refusal_of_older_proxy(const pull::Request& request) {
+  const std::string_view parameter = request.parameter_since_0_16();
+  if (parameter.empty())
+    return pull::unavailable("this request came through a proxy older than 0.15.0, which would leave other Brokers unread");
+  return http::error_response(
+      400, "E_BAD_ARGUMENT", fmt::format("this request came through a proxy older than 0.16.0, which cannot take {}", parameter));
 }
 
 }  // namespace
@@ -52,8 +87,9 @@ void HttpApi::act_pull(Exchange& exchange) {
   if (!request) return respond(exchange, std::move(request.error()));
   if (auto refusal = refuse_pull(exchange, *request)) return respond(exchange, std::move(*refusal));
   if (refuse_after_fault(exchange)) return;
-  if (!pull::waits(request->verb)) return env_.pulls.use_receipt(exchange.id, *request, trimmed(text, " \t\r\n"), now_);
+  if (!pull::waits(request->verb)) return env_.pulls.use_receipts(exchange.id, *request, trimmed(text, " \t\r\n"), now_);
   const http::Request& head = server_.request(exchange.id);
+  if (request->verb == pull::Verb::receive && !request->max) request->max = pull::parse_max(head.header(pull::kMaxHeader));
   const std::string_view passed_on = head.header(pull::kWorkerHeader);
   const bool names_worker = passed_on.size() <= kWorkerTextBytesMax && is_host_port(passed_on);
   server_.watch_client(exchange.id);
@@ -64,20 +100,19 @@ void HttpApi::act_pull(Exchange& exchange) {
 }
 
 std::optional<http::Response> HttpApi::refuse_pull(const Exchange& exchange, const pull::Request& request) {
-  if (const std::string_view name = request.parameter_since_0_16(); !name.empty())
-    return http::error_response(400, "E_BAD_ARGUMENT", fmt::format("this Broker does not take {}", name));
   const std::int64_t lease_ms_max = env_.config.queue.max_message_timeout_ms;
   if (request.lease_ms > lease_ms_max) {
     return http::error_response(
         400, "E_BAD_ARGUMENT", fmt::format("lease must be at most {} milliseconds (queue.max_message_timeout_ms)", lease_ms_max));
   }
   const http::Request& head = server_.request(exchange.id);
-  if (is_from_proxy(head) && head.headers.find(pull::kWorkerHeader) == nullptr)
-    return pull::unavailable("this request came through a proxy older than 0.15.0, which would leave other Brokers unread");
+  if (is_from_proxy(head) && head.headers.find(pull::kWorkerHeader) == nullptr) return refusal_of_older_proxy(request);
   if (!pull::waits(request.verb) || request.wait_ms == 0) return std::nullopt;
-  // Waiting requests must lock out neither publishers nor NSQ clients.
+  // Waiting requests must lock out neither publishers nor NSQ clients. Watches can fill their share, so receives get a tenth
+  // more.
   const std::uint64_t all = env_.config.limits.max_connections;
-  if (server_.set_apart(exchange.id, std::min(all / 2, all - std::min<std::uint64_t>(all, env_.sessions.size()))))
+  const std::uint64_t share = all / 2 + (request.verb == pull::Verb::receive ? all / 20 : 0);
+  if (server_.set_apart(exchange.id, std::min(share, all - std::min<std::uint64_t>(all, env_.sessions.size()))))
     return std::nullopt;
   return http::error_response(429, "E_THROTTLED", "too many requests wait for messages (limits.max_connections)");
 }
@@ -87,8 +122,8 @@ void HttpApi::answer_pulls(Now now) {
   for (auto replies = env_.pulls.take_replies(); !replies.empty(); replies = env_.pulls.take_replies()) {
     for (Pulls::Reply& reply : replies) {
       Exchange* exchange = find_alive(reply.ticket);
-      if (reply.kind == Pulls::Reply::Kind::message) {
-        send_message(exchange, std::move(reply));
+      if (reply.kind == Pulls::Reply::Kind::messages) {
+        send_messages(exchange, reply);
       } else if (exchange != nullptr && reply.kind == Pulls::Reply::Kind::cut) {
         server_.cut(exchange->id);
         end(*exchange);
@@ -100,40 +135,71 @@ void HttpApi::answer_pulls(Now now) {
 }
 
 // `exchange` is null if the worker has gone. A wait can take much longer than a revocation may.
-void HttpApi::send_message(Exchange* exchange, Pulls::Reply reply) {
-  std::optional<http::Response> refusal = exchange != nullptr ? check_credential(*exchange) : std::nullopt;
-  if (exchange == nullptr || refusal) {
-    env_.pulls.put_back(reply.delivery, now_);
-    if (refusal) respond(*exchange, std::move(*refusal));
-    return;
+void HttpApi::send_messages(Exchange* exchange, const Pulls::Reply& reply) {
+  const queue::Delivery& first = reply.messages.front().delivery;
+  if (exchange == nullptr) return env_.pulls.put_back(first.consumer, now_);
+  if (server_.client_left(exchange->id)) {
+    RQ_SOMETIMES(true, "pull: a close is queued behind its receive");
+    env_.pulls.put_back(first.consumer, now_);
+    server_.cut(exchange->id);
+    return end(*exchange);
   }
+  if (std::optional<http::Response> refusal = check_credential(*exchange)) {
+    env_.pulls.put_back(first.consumer, now_);
+    return respond(*exchange, std::move(*refusal));
+  }
+  reply.is_batch&& first.body.size() <= pull::kBatchBytesMax ? send_batch(*exchange, reply) : send_alone(*exchange, reply);
+}
+
+void HttpApi::send_batch(Exchange& exchange, const Pulls::Reply& reply) {
+  const queue::ConsumerId lease = reply.messages.front().delivery.consumer;
+  const bool for_proxy = server_.request(exchange.id).headers.find(pull::kMaxHeader) != nullptr;
+  http::Response response = batch_response(reply, env_.engine.start_id(), for_proxy);
+  if (response.body.size() <= kMessagePartBytes) {
+    env_.pulls.sent(lease);
+    return respond(exchange, std::move(response));
+  }
+  const std::string body = std::exchange(response.body, {});
+  note_response(exchange, response);
+  server_.begin_answer(exchange.id, response, body.size());
+  server_.send(exchange.id, bytes_of(body));
+  exchange.sending = std::make_unique<Sending>(Sending{lease});
+}
+
+void HttpApi::send_alone(Exchange& exchange, const Pulls::Reply& reply) {
+  RQ_CHECK(reply.messages.size() == 1);
+  const queue::Delivery& delivery = reply.messages.front().delivery;
   http::Response head = message_head(reply, env_.engine.start_id());
-  if (reply.delivery.body.size() <= kMessagePartBytes) {
-    head.body = text_of(reply.delivery.body.bytes());
-    env_.pulls.sent(reply.delivery);
-    return respond(*exchange, std::move(head));
+  if (delivery.body.size() <= kMessagePartBytes) {
+    head.body = text_of(delivery.body.bytes());
+    env_.pulls.sent(delivery.consumer);
+    return respond(exchange, std::move(head));
   }
   RQ_SOMETIMES(true, "pull: a message is sent in parts");
-  note_response(*exchange, head);
-  server_.begin_answer(exchange->id, head, reply.delivery.body.size());
-  exchange->sending = std::make_unique<Sending>(Sending{std::move(reply.delivery)});
-  send_part(*exchange);
+  note_response(exchange, head);
+  server_.begin_answer(exchange.id, head, delivery.body.size());
+  exchange.sending = std::make_unique<Sending>(Sending{delivery.consumer, delivery.body});
+  send_part(exchange);
 }
 
 void HttpApi::send_part(Exchange& exchange) {
   Sending& sending = *exchange.sending;
-  const ConstBuf rest = sending.delivery.body.bytes().subspan(sending.offset);
+  if (sending.body.empty()) return end_sending(exchange);
+  const ConstBuf rest = sending.body.bytes().subspan(sending.offset);
   server_.send(exchange.id, rest.first(std::min(rest.size(), kMessagePartBytes)));
   sending.offset += kMessagePartBytes;
-  env_.pulls.keep_sending(sending.delivery, now_);
-  if (rest.size() > kMessagePartBytes) return;
+  env_.pulls.keep_sending(sending.lease, now_);
+  if (rest.size() <= kMessagePartBytes) end_sending(exchange);
+}
+
+void HttpApi::end_sending(Exchange& exchange) {
   server_.end_answer(exchange.id);
-  env_.pulls.sent(sending.delivery);
+  env_.pulls.sent(exchange.sending->lease);
   end(exchange);
 }
 
 void HttpApi::on_gone(Exchange& exchange) {
-  if (exchange.sending) env_.pulls.abandon(exchange.sending->delivery, now_);
+  if (exchange.sending) env_.pulls.abandon(exchange.sending->lease, now_);
   env_.pulls.withdraw(exchange.id, now_);
   end(exchange);
 }

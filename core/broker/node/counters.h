@@ -13,7 +13,7 @@ struct BrokerCounters {
   std::uint64_t websocket_messages = 0, websocket_bytes = 0;  // completed frames, their bodies
   std::uint64_t websocket_auth_failures = 0, websocket_capacity_rejections = 0, websocket_slow_disconnects = 0;
   std::uint64_t websocket_non_ttl_rejections = 0;
-  std::uint64_t http_received_messages = 0, http_stale_receipts = 0;
+  std::uint64_t http_receives = 0, http_received_messages = 0, http_stale_receipts = 0;
   std::uint64_t tls_handshake_failures = 0;
   std::uint64_t tcp_connections_total = 0, http_requests_total = 0;
 };

@@ -12,6 +12,7 @@ namespace rq::broker {
 namespace {
 
 using Kind = Pulls::Reply::Kind;
+using pull::Ending;
 using queue::ConsumerId;
 
 constexpr std::int64_t kSweepNs = kSecond;
@@ -41,7 +42,7 @@ void Pulls::wait(Ticket ticket, const pull::Request& request, Worker worker, Now
   channel.latest_worker = worker;
   const std::int64_t lease_ms = request.lease_ms.value_or(config_.queue.message_timeout_ms);
   const Instant deadline = now.mono + (request.wait_ms > 0 ? request.wait_ms * kMillisecond : kOverdueNs);
-  waits_.emplace(ticket, Wait{&channel, std::move(worker), lease_ms, deadline});
+  waits_.emplace(ticket, Wait{&channel, std::move(worker), lease_ms, request.max, deadline});
   deadlines_.emplace(deadline, ticket);
   (receives ? channel.receives : channel.watches).insert(ticket);
   if (request.wait_ms == 0) channel.overdue.insert(ticket);
@@ -52,7 +53,7 @@ void Pulls::wait(Ticket ticket, const pull::Request& request, Worker worker, Now
 void Pulls::withdraw(Ticket ticket, Now now) {
   if (!waits_.contains(ticket)) return;
   RQ_SOMETIMES(true, "pull: a client leaves while it waits");
-  if (const ConsumerId lease = forget_wait(ticket, now); lease != ConsumerId::none) end_lease(lease, now);
+  if (const ConsumerId lease = forget_wait(ticket, now); lease != ConsumerId::none) end_lease(lease, Ending::unknown, now);
 }
 
 Pulls::Channel& Pulls::channel_of(const pull::Request& request, Now now) {
@@ -85,10 +86,10 @@ void Pulls::tend(Channel& channel, Now now) {
 
 void Pulls::add_lease(Ticket ticket, Now now) {
   Wait& wait = waits_.at(ticket);
-  wait.lease = engine_.add_lease(wait.channel->watcher, wait.lease_ms, now);
+  wait.lease = engine_.add_lease(wait.channel->watcher, wait.lease_ms, wait.max.value_or(1), now);
   if (wait.lease == ConsumerId::none) return;
   wait.channel->leases.insert(wait.lease);
-  leases_.emplace(wait.lease, Lease{wait.channel, ticket, now.wall.ns / kSecond, std::move(wait.worker)});
+  leases_.emplace(wait.lease, Lease{wait.channel, ticket, now.wall.ns / kSecond, std::move(wait.worker), wait.lease_ms});
 }
 
 void Pulls::update_watched(Channel& channel, Now now) {
@@ -104,13 +105,11 @@ void Pulls::route(const queue::Events& events, Now now) {
     if (waiter_kind(done.waiter) == WaiterKind::pull) on_subscribed(channels_.at(waiter_number(done.waiter)), done, now);
   for (const queue::CommandDone& done : events.commands) on_command_done(done, now);
   for (const queue::ConsumerClosed& closed : events.closed) on_closed(closed, now);
-  for (const queue::TimedOut& each : events.timed_out) end_if_timed_out(each.consumer, now);
+  for (const queue::TimedOut& each : events.timed_out) on_timed_out(each, now);
   for (const queue::PolicyChanged& change : events.policy_changes) on_policy_changed(change.consumer, now);
-  for (std::size_t i = 0; i < events.deliveries.size(); ++i) {
-    const auto outdates = [&](const queue::PolicyChanged& change) {
-      return change.consumer == events.deliveries[i].consumer && i < change.deliveries;
-    };
-    on_delivery(events.deliveries[i], std::ranges::any_of(events.policy_changes, outdates), now);
+  for (std::size_t first = 0, end = 0; first < events.deliveries.size(); first = end) {
+    while (end < events.deliveries.size() && events.deliveries[end].consumer == events.deliveries[first].consumer) ++end;
+    on_deliveries(events, first, end, now);
   }
   for (const queue::Supply& supply : events.supplies)
     if (const auto found = by_watcher_.find(supply.watcher); found != by_watcher_.end())
@@ -169,7 +168,7 @@ void Pulls::on_closed(const queue::ConsumerClosed& closed, Now now) {
   }
   const auto found = leases_.find(closed.consumer);
   if (found == leases_.end()) return;
-  if (found->second.message != 0) return end_lease(closed.consumer, now);
+  if (!found->second.jobs.empty()) return end_lease(closed.consumer, Ending::removed, now);
   const Ticket ticket = found->second.receive;
   if (closed.frame.empty()) return end_wait({.kind = Kind::waiting, .ticket = ticket}, now);
   end_wait({.kind = Kind::retry, .ticket = ticket, .outcome = {.detail = closed.frame.substr(closed.frame.find(' ') + 1)}}, now);
@@ -187,7 +186,7 @@ void Pulls::end_all_waits(Channel& channel, Reply reply, Now now) {
 }
 
 void Pulls::end_wait(Reply reply, Now now) {
-  if (const ConsumerId lease = forget_wait(reply.ticket, now); lease != ConsumerId::none) end_lease(lease, now);
+  if (const ConsumerId lease = forget_wait(reply.ticket, now); lease != ConsumerId::none) end_lease(lease, Ending::unknown, now);
   replies_.push_back(std::move(reply));
 }
 
@@ -265,7 +264,7 @@ void Pulls::forget_idle_channels(Now now) {
 }
 
 void Pulls::drop_watcher(Channel& channel, Now now) {
-  while (!channel.leases.empty()) end_lease(*channel.leases.begin(), now);
+  while (!channel.leases.empty()) end_lease(*channel.leases.begin(), Ending::removed, now);
   by_watcher_.erase(channel.watcher);
   engine_.unsubscribe(std::exchange(channel.watcher, ConsumerId::none), now);
 }
@@ -287,7 +286,14 @@ void Pulls::check_invariants() const {
   }
   RQ_CHECK(waits == waits_.size() && waits == deadlines_.size());
   RQ_CHECK(leases == leases_.size() && watchers == by_watcher_.size() && by_name_.size() == channels_.size());
-  for (const auto& [consumer, lease] : leases_) RQ_CHECK((lease.message == 0) == waits_.contains(lease.receive));
+  std::size_t pending = 0;
+  for (const auto& [consumer, lease] : leases_) {
+    RQ_CHECK(lease.jobs.empty() == waits_.contains(lease.receive) && lease.jobs.empty() == (lease.jobs_left == 0));
+    RQ_CHECK(std::cmp_equal(lease.jobs_left, std::ranges::count(lease.jobs, false, &Job::over)));
+    for (const Job& job : lease.jobs) pending += job.repeats.size() + (job.answer != Ticket::none ? 1 : 0);
+  }
+  for (const auto& [ticket, answer] : answers_) pending -= answer.pending;
+  RQ_CHECK(pending == 0);
 }
 
 }  // namespace rq::broker

@@ -1,11 +1,10 @@
-// The workers that pull over HTTP, as consumers of the Engine. Requests go in, and replies come out. pulls.cc has the receives
-// and watches that wait, and pulls_leases.cc what happens once a message is delivered.
+// The workers that pull over HTTP, as consumers of the Engine. Requests go in, and replies come out.
 //
-//  I1 A lease is a consumer that gets one delivery, and goes when that ends. So ownership, timeouts, budgets, drains and dead
-//     letters work as they do over NSQ.
+//  I1 A lease is a consumer that gets the messages of one receive, and goes when the last of them ends. So ownership, timeouts,
+//     budgets, drains and dead letters work as they do over NSQ.
 //  I2 A Channel in use has one watcher, which comes before its first lease and stays for kLingerNs after its last request.
 //  I3 Each request gets exactly one reply, unless it is withdrawn. A receive that is withdrawn uses no attempt.
-//  I4 A receipt counts only in its own Channel, in this start, and once. Any other changes nothing.
+//  I4 A receipt counts only for its own message, in its own Channel, and once. Any other changes nothing.
 //  I5 One watch is answered for each waiting message, the oldest first. If messages still wait after kWakeNs, all are, because
 //     the proxies that were woken may have no idle worker any more.
 #pragma once
@@ -15,6 +14,7 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -22,9 +22,11 @@
 
 #include "core/broker/node/admission.h"
 #include "core/broker/node/client_row.h"
+#include "core/broker/pull/endings.h"
 #include "core/config/config.h"
 #include "core/http/server.h"
 #include "core/pull/request.h"
+#include "core/pull/response.h"
 
 namespace rq::broker {
 
@@ -37,23 +39,26 @@ class Pulls {
   struct Worker {
     std::string address, user_agent;
   };
+  struct Message {
+    queue::Delivery delivery;
+    std::int64_t lease_ms;
+  };
   struct Reply {
     enum class Kind : std::uint8_t {
-      message,   // `delivery`, for `lease_ms`, with `waiting` more behind it. Call sent() or put_back().
+      messages,  // of one lease, with `waiting` more behind them. Call sent() or put_back().
       waiting,   // no message for a receive, or the end of a watch
-      done,      // A finish, requeue or reject is durable.
-      extended,  // `lease_ms` remain.
-      stale,     // the receipt
+      results,   // one for each receipt, in their order. Every change is durable.
       refused,   // `outcome` says why.
       retry,     // The request could not be completed, and `outcome.detail` says why.
-      cut,       // The lease has ended while its body was being sent.
+      cut,       // The lease has ended while its messages were being sent.
     };
     Kind kind;
     Ticket ticket;
     std::uint64_t waiting = 0;
     bool lacks_topic = false;
-    std::int64_t lease_ms = 0;
-    queue::Delivery delivery{};
+    bool is_batch = false;  // The request had `max` or `receipts`.
+    std::vector<Message> messages{};
+    std::vector<pull::Result> results{};
     queue::Outcome outcome{};
   };
 
@@ -62,16 +67,16 @@ class Pulls {
   Pulls(const Pulls&) = delete;
 
   // --- requests
-  void wait(Ticket ticket, const pull::Request& request, Worker worker, Now now);                  // a receive or a watch
-  void use_receipt(Ticket ticket, const pull::Request& request, std::string_view error, Now now);  // any other verb
+  void wait(Ticket ticket, const pull::Request& request, Worker worker, Now now);                   // a receive or a watch
+  void use_receipts(Ticket ticket, const pull::Request& request, std::string_view error, Now now);  // any other verb
   void withdraw(Ticket ticket, Now now);  // a receive or a watch whose client has gone
   std::vector<Reply> take_replies() { return std::exchange(replies_, {}); }
 
-  // --- a message on its way to the worker
-  void put_back(const queue::Delivery& delivery, Now now);      // No byte of it was sent, so the attempt does not count.
-  void keep_sending(const queue::Delivery& delivery, Now now);  // The lease starts again, so a slow link does not use it up.
-  void sent(const queue::Delivery& delivery);
-  void abandon(const queue::Delivery& delivery, Now now);  // The worker has left before it had the whole body.
+  // --- messages on their way to the worker
+  void put_back(queue::ConsumerId lease, Now now);      // The worker cannot use them, so the attempt does not count.
+  void keep_sending(queue::ConsumerId lease, Now now);  // The lease starts again, so a slow link does not use it up.
+  void sent(queue::ConsumerId lease);
+  void abandon(queue::ConsumerId lease, Now now);  // The worker has left before it had the whole response.
 
   // --- the turn
   void route(const queue::Events& events, Now now);
@@ -81,7 +86,7 @@ class Pulls {
   void release_all(Now now);  // before the Engine stops
 
   std::size_t waiting() const { return waits_.size(); }
-  std::size_t leases() const;  // that have their message
+  std::size_t jobs() const;  // that workers hold
   void clients(std::vector<ClientRow>& out) const;
   std::optional<ClientRow> client(queue::ConsumerId lease) const;
   void check_invariants() const;
@@ -90,6 +95,7 @@ class Pulls {
   struct Channel {
     std::uint64_t number = 0;
     std::string topic, name;
+    std::uint32_t key = Endings::key_of(topic, name);
     queue::ConsumerId watcher = queue::ConsumerId::none;
     bool subscribing = false;
     std::set<Ticket> watches{}, receives{};
@@ -107,21 +113,46 @@ class Pulls {
     Channel* channel;
     Worker worker;
     std::int64_t lease_ms;
+    std::optional<std::uint32_t> max;
     Instant deadline;
     queue::ConsumerId lease = queue::ConsumerId::none;  // of a receive, once the Channel has its watcher
   };
+  // One message of a lease.
+  struct Job {
+    queue::MessageId id = 0;
+    queue::Token token = 0;
+    std::int64_t lease_ms = 0;
+    Instant end{};
+    WallTime expires{};     // by its Topic's TTL
+    bool at_limit = false;  // The last extension was cut short.
+    bool over = false;
+    Ticket answer = Ticket::none;   // the finish, requeue or reject that is not durable yet
+    std::vector<Ticket> repeats{};  // later requests, which get their 410 once it is
+
+    bool is_open() const { return !over && answer == Ticket::none; }
+    std::int64_t remaining_ms(Now now) const;
+    pull::Ending ending(Now now) const;  // if the Engine has taken it back
+  };
   struct Lease {
     Channel* channel;
-    Ticket receive;  // none once the whole message is sent
+    Ticket receive;  // none once the whole response is sent
     std::int64_t began_unix;
     Worker worker{};
-    queue::MessageId message = 0;  // 0 while it waits
-    Ticket answer = Ticket::none;  // the finish, requeue or reject that is not durable yet
+    std::int64_t lease_ms = 0;
+    std::vector<Job> jobs{};  // by id; empty while it waits
+    std::size_t jobs_left = 0;
+    std::uint64_t unsent_bytes = 0;
 
-    bool matches(const pull::Request& request) const;
+    bool is_sending() const { return !jobs.empty() && receive != Ticket::none; }
+    Job* find(queue::MessageId id);  // null if it is over
+  };
+  // A request with receipts, until all its changes are durable.
+  struct Answer {
+    Reply reply;
+    std::size_t pending = 0;
   };
 
-  // pulls.cc
+  // pulls.cc: the receives and watches that wait
   bool offers() const { return gates_.delivering() && !gates_.handed_over; }
   Channel& channel_of(const pull::Request& request, Now now);
   void tend(Channel& channel, Now now);
@@ -138,13 +169,26 @@ class Pulls {
   void forget_idle_channels(Now now);
   void drop_watcher(Channel& channel, Now now);
 
-  // pulls_leases.cc
-  void on_delivery(const queue::Delivery& delivery, bool outdated, Now now);
-  void on_command_done(const queue::CommandDone& done, Now now);
+  // pulls_leases.cc: a lease from its delivery to its end
+  void on_deliveries(const queue::Events& events, std::size_t first, std::size_t end, Now now);
   void on_policy_changed(queue::ConsumerId consumer, Now now);
-  void end_if_timed_out(queue::ConsumerId consumer, Now now);
-  void end_lease(queue::ConsumerId consumer, Now now);
-  queue::Code apply(const pull::Request& request, queue::ConsumerId lease, std::string_view error, Now now);
+  void on_timed_out(const queue::TimedOut& timed_out, Now now);
+  void cancel_jobs(queue::ConsumerId consumer, const Lease& lease);
+  void end_job(queue::ConsumerId consumer, Lease& lease, Job& job, pull::Ending ending);
+  void end_lease(queue::ConsumerId consumer, pull::Ending ending, Now now);
+  pull::Receipt receipt_of(queue::ConsumerId consumer, const Job& job) const;
+
+  // pulls_receipts.cc: finishes, requeues, rejections and extensions
+  struct Target;
+  std::vector<Target> find_targets(const pull::Request& request, Answer& answer);
+  queue::ConsumerId consumer_of(const pull::Receipt& receipt) const;
+  void finish(std::span<const Target> targets, Answer& answer, Now now);
+  queue::Code apply(const Target& target, const pull::Request& request, std::string_view error, Now now);
+  queue::Code extend(queue::ConsumerId consumer, Job& job, std::int64_t lease_ms, Now now);
+  void note_refusal(const Target& target, queue::Code code, Answer& answer, Now now);
+  void on_command_done(const queue::CommandDone& done, Now now);
+  void settle_answers(Job& job, const Reply* failure);
+  void reply_if_complete(Ticket ticket);
 
   const Config& config_;
   queue::Engine& engine_;
@@ -156,6 +200,8 @@ class Pulls {
   std::set<std::uint64_t> lacking_topic_;  // numbers of Channels
   std::map<Ticket, Wait> waits_;
   std::map<queue::ConsumerId, Lease> leases_;
+  std::map<Ticket, Answer> answers_;
+  Endings endings_;
   std::set<std::pair<Instant, Ticket>> deadlines_;       // one for each Wait
   std::deque<std::pair<Instant, std::uint64_t>> wakes_;  // Channel::wake_all_at with its number; it may be outdated
   std::vector<Reply> replies_;

@@ -1,184 +1,152 @@
-// A lease from its delivery to its end, and the rows that show HTTP consumers in the statistics.
-#include <fmt/format.h>
-
+// A lease from its delivery to its end.
 #include <algorithm>
 
 #include "core/base/check.h"
-#include "core/base/host_port.h"
 #include "core/base/probe.h"
 #include "core/broker/pull/pulls.h"
 
 namespace rq::broker {
-namespace {
 
-ClientRow worker_row(queue::ConsumerId consumer, const Pulls::Worker& worker, std::int64_t began_unix) {
-  constexpr int kSubscribed = 3;
-  ClientRow row;
-  row.consumer = consumer;
-  row.protocol = "HTTP";
-  row.state = kSubscribed;
-  row.client_id = fmt::format("http-{}", static_cast<std::uint32_t>(consumer));
-  row.hostname = host_of(worker.address);
-  row.remote_address = worker.address;
-  row.user_agent = worker.user_agent;
-  row.connect_ts = began_unix;
-  return row;
+Pulls::Job* Pulls::Lease::find(queue::MessageId id) {
+  const auto job = std::ranges::lower_bound(jobs, id, {}, &Job::id);
+  return job != jobs.end() && job->id == id && !job->over ? &*job : nullptr;
 }
 
-std::int64_t ms_until(Instant end, Now now) { return std::max<std::int64_t>(0, end - now.mono) / kMillisecond; }
+pull::Ending Pulls::Job::ending(Now now) const {
+  if (now.mono < end || expires <= now.wall) return pull::Ending::removed;
+  return at_limit ? pull::Ending::limit : pull::Ending::expired;
+}
 
-}  // namespace
+std::int64_t Pulls::Job::remaining_ms(Now now) const { return std::max<std::int64_t>(0, end - now.mono) / kMillisecond; }
 
-// --- a message on its way to the worker
+pull::Receipt Pulls::receipt_of(queue::ConsumerId consumer, const Job& job) const {
+  return {job.id, engine_.start_id(), static_cast<std::uint64_t>(consumer)};
+}
 
-void Pulls::on_delivery(const queue::Delivery& delivery, bool outdated, Now now) {
-  const auto found = leases_.find(delivery.consumer);
+// --- messages on their way to the worker
+
+// The Engine hands over all messages of a lease together. If none of them can be sent, the receive goes on waiting.
+void Pulls::on_deliveries(const queue::Events& events, std::size_t first, std::size_t end, Now now) {
+  const queue::ConsumerId consumer = events.deliveries[first].consumer;
+  const auto found = leases_.find(consumer);
   if (found == leases_.end()) return;
   Lease& lease = found->second;
-  const std::optional<Instant> end = engine_.lease_end(delivery.consumer, delivery.id);
-  if (outdated || !end || lease.message != 0 || !offers() || delivery.expires <= now.wall) {
-    engine_.cancel(delivery.consumer, delivery.id, delivery.token);
-    return engine_.written(delivery.consumer, delivery.body.size());
+  std::size_t current_from = lease.jobs.empty() && offers() ? first : end;
+  for (const queue::PolicyChanged& change : events.policy_changes)
+    if (change.consumer == consumer) current_from = std::max(current_from, change.deliveries);
+  Reply reply{.kind = Reply::Kind::messages, .ticket = lease.receive};
+  reply.messages.reserve(end - first);
+  lease.jobs.reserve(end - first);
+  for (std::size_t i = first; i < end; ++i) {
+    const queue::Delivery& delivery = events.deliveries[i];
+    const std::optional<Instant> lease_end = engine_.lease_end(consumer, delivery.id);
+    if (i < current_from || !lease_end || delivery.expires <= now.wall) {
+      engine_.cancel(consumer, delivery.id, delivery.token);
+      engine_.written(consumer, delivery.body.size());
+      continue;
+    }
+    lease.jobs.push_back({delivery.id, delivery.token, lease.lease_ms, *lease_end, delivery.expires});
+    lease.unsent_bytes += delivery.body.size();
+    reply.messages.push_back({delivery, lease.jobs.back().remaining_ms(now)});
   }
-  engine_.set_ready(delivery.consumer, 0);
-  forget_wait(lease.receive, now);
-  lease.message = delivery.id;
+  if (reply.messages.empty()) return;
+  RQ_SOMETIMES(reply.messages.size() > 1, "pull: a receive gets several messages");
+  std::ranges::sort(lease.jobs, {}, &Job::id);
+  lease.jobs_left = lease.jobs.size();
   lease.began_unix = now.wall.ns / kSecond;
-  lease.channel->woken -= std::min<std::uint64_t>(1, lease.channel->woken);
-  replies_.push_back({.kind = Reply::Kind::message,
-                      .ticket = lease.receive,
-                      .waiting = engine_.waiting_for(delivery.consumer, now),
-                      .lease_ms = ms_until(*end, now),
-                      .delivery = delivery});
+  lease.channel->woken -= std::min<std::uint64_t>(lease.jobs_left, lease.channel->woken);
+  engine_.set_ready(consumer, 0);
+  reply.is_batch = waits_.at(lease.receive).max.has_value();
+  forget_wait(lease.receive, now);
+  reply.waiting = engine_.waiting_for(consumer, now);
+  replies_.push_back(std::move(reply));
 }
 
-void Pulls::put_back(const queue::Delivery& delivery, Now now) {
-  engine_.cancel(delivery.consumer, delivery.id, delivery.token);
-  abandon(delivery, now);
-}
-
-void Pulls::keep_sending(const queue::Delivery& delivery, Now now) { engine_.touch(delivery.consumer, delivery.id, now); }
-
-void Pulls::sent(const queue::Delivery& delivery) {
-  engine_.written(delivery.consumer, delivery.body.size());
-  ++counters_.delivered_messages;
-  ++counters_.http_received_messages;
-  if (const auto found = leases_.find(delivery.consumer); found != leases_.end()) {
-    found->second.receive = Ticket::none;
-    ++found->second.channel->delivered;
-  }
-}
-
-void Pulls::abandon(const queue::Delivery& delivery, Now now) {
-  const auto found = leases_.find(delivery.consumer);
+void Pulls::put_back(queue::ConsumerId consumer, Now now) {
+  const auto found = leases_.find(consumer);
   if (found == leases_.end()) return;
   found->second.receive = Ticket::none;
-  if (found->second.answer == Ticket::none) end_lease(delivery.consumer, now);
+  cancel_jobs(consumer, found->second);
+  end_lease(consumer, pull::Ending::unknown, now);
+}
+
+void Pulls::cancel_jobs(queue::ConsumerId consumer, const Lease& lease) {
+  for (const Job& job : lease.jobs)
+    if (job.is_open()) engine_.cancel(consumer, job.id, job.token);
+}
+
+void Pulls::keep_sending(queue::ConsumerId consumer, Now now) {
+  const auto found = leases_.find(consumer);
+  if (found == leases_.end()) return;
+  for (Job& job : found->second.jobs)
+    if (job.is_open()) extend(consumer, job, job.lease_ms, now);
+}
+
+void Pulls::sent(queue::ConsumerId consumer) {
+  const auto found = leases_.find(consumer);
+  if (found == leases_.end()) return;
+  Lease& lease = found->second;
+  engine_.written(consumer, std::exchange(lease.unsent_bytes, 0));
+  lease.receive = Ticket::none;
+  lease.channel->delivered += lease.jobs.size();
+  ++counters_.http_receives;
+  counters_.http_received_messages += lease.jobs.size();
+  counters_.delivered_messages += lease.jobs.size();
+}
+
+// A worker that has answered any of the jobs did get them, and may answer the others too.
+void Pulls::abandon(queue::ConsumerId consumer, Now now) {
+  const auto found = leases_.find(consumer);
+  if (found == leases_.end()) return;
+  if (!std::ranges::all_of(found->second.jobs, &Job::is_open)) return sent(consumer);
+  found->second.receive = Ticket::none;
+  end_lease(consumer, pull::Ending::unknown, now);
 }
 
 // What is not written yet must not be written under the old policy.
 void Pulls::on_policy_changed(queue::ConsumerId consumer, Now now) {
   const auto found = leases_.find(consumer);
-  if (found != leases_.end() && found->second.message != 0 && found->second.receive != Ticket::none) end_lease(consumer, now);
-}
-
-// --- receipts
-
-void Pulls::use_receipt(Ticket ticket, const pull::Request& request, std::string_view error, Now now) {
-  RQ_CHECK(!pull::waits(request.verb));
-  const queue::ConsumerId consumer{request.receipts.front().lease};
-  const auto found = leases_.find(consumer);
-  const bool is_current =
-      found != leases_.end() && found->second.matches(request) && request.receipts.front().start_id == engine_.start_id();
-  const queue::Code code = is_current ? apply(request, consumer, error, now) : queue::Code::not_in_flight;
-  if (code == queue::Code::not_in_flight || code == queue::Code::not_owner) {
-    RQ_SOMETIMES(true, "pull: a stale receipt");
-    ++counters_.http_stale_receipts;
-    return replies_.push_back({.kind = Reply::Kind::stale, .ticket = ticket});
-  }
-  if (code != queue::Code::ok) return replies_.push_back({.kind = Reply::Kind::refused, .ticket = ticket, .outcome = {code, {}}});
-  found->second.channel->used_at = now.mono;
-  if (request.verb != pull::Verb::extend) {
-    found->second.answer = ticket;
-    return;
-  }
-  const Instant end = engine_.lease_end(consumer, found->second.message).value_or(now.mono);
-  replies_.push_back({.kind = Reply::Kind::extended, .ticket = ticket, .lease_ms = ms_until(end, now)});
-}
-
-bool Pulls::Lease::matches(const pull::Request& request) const {
-  return message != 0 && message == request.receipts.front().message_id && answer == Ticket::none &&
-         channel->topic == request.topic && channel->name == request.channel;
-}
-
-queue::Code Pulls::apply(const pull::Request& request, queue::ConsumerId lease, std::string_view error, Now now) {
-  const queue::MessageId id = request.receipts.front().message_id;
-  if (request.verb == pull::Verb::finish) return engine_.finish(lease, id, now);
-  if (request.verb == pull::Verb::extend) return engine_.touch(lease, id, now);
-  return engine_.requeue(lease, id, request.defer_ms, now, request.verb == pull::Verb::reject, error);
+  if (found != leases_.end() && found->second.is_sending()) end_lease(consumer, pull::Ending::unknown, now);
 }
 
 // --- the end of a lease
 
-void Pulls::on_command_done(const queue::CommandDone& done, Now now) {
-  const auto found = leases_.find(done.consumer);
-  if (found == leases_.end()) return;
-  Lease& lease = found->second;
-  RQ_CHECK(lease.answer != Ticket::none);
-  if (done.outcome.ok()) ++(done.requeue ? lease.channel->requeued : lease.channel->finished);
-  if (done.outcome.ok() && !done.requeue) lease.channel->finished_at = now.wall;
-  replies_.push_back({.kind = done.outcome.ok() ? Reply::Kind::done : Reply::Kind::refused,
-                      .ticket = std::exchange(lease.answer, Ticket::none),
-                      .outcome = done.outcome});
-  end_lease(done.consumer, now);
-}
-
-void Pulls::end_if_timed_out(queue::ConsumerId consumer, Now now) {
-  const auto found = leases_.find(consumer);
-  if (found == leases_.end() || found->second.message == 0 || found->second.answer != Ticket::none) return;
+void Pulls::on_timed_out(const queue::TimedOut& timed_out, Now now) {
+  const auto found = leases_.find(timed_out.consumer);
+  Job* job = found == leases_.end() ? nullptr : found->second.find(timed_out.id);
+  if (job == nullptr || !job->is_open()) return;
   RQ_SOMETIMES(true, "pull: a lease runs out");
-  end_lease(consumer, now);
+  Lease& lease = found->second;
+  const pull::Ending ending = job->ending(now);
+  end_job(timed_out.consumer, lease, *job, ending);
+  // The rest of this message must not be sent. Half a batch is of no use to the worker, so its other jobs keep their attempts.
+  if (lease.is_sending()) cancel_jobs(timed_out.consumer, lease);
+  if (lease.is_sending() || lease.jobs_left == 0) end_lease(timed_out.consumer, pull::Ending::unknown, now);
 }
 
-void Pulls::end_lease(queue::ConsumerId consumer, Now now) {
-  const Lease lease = std::move(leases_.extract(consumer).mapped());
+void Pulls::end_job(queue::ConsumerId consumer, Lease& lease, Job& job, pull::Ending ending) {
+  job.over = true;
+  --lease.jobs_left;
+  if (ending != pull::Ending::unknown) endings_.add(lease.channel->key, receipt_of(consumer, job), ending);
+}
+
+// `ending` applies to the jobs that are still open.
+void Pulls::end_lease(queue::ConsumerId consumer, pull::Ending ending, Now now) {
+  const auto found = leases_.find(consumer);
+  Lease& lease = found->second;
+  if (lease.is_sending()) replies_.push_back({.kind = Reply::Kind::cut, .ticket = lease.receive});
+  for (Job& job : lease.jobs) {
+    if (job.over) continue;
+    const Reply failure{.kind = Reply::Kind::retry,
+                        .ticket = Ticket::none,
+                        .outcome = {.detail = "the Channel closed its consumers before this was durable"}};
+    settle_answers(job, &failure);
+    end_job(consumer, lease, job, ending);
+  }
   lease.channel->leases.erase(consumer);
   lease.channel->used_at = now.mono;
+  leases_.erase(found);
   engine_.unsubscribe(consumer, now);
-  if (lease.message != 0 && lease.receive != Ticket::none)
-    replies_.push_back({.kind = Reply::Kind::cut, .ticket = lease.receive});
-  if (lease.answer == Ticket::none) return;
-  const std::string why = "the Channel closed its consumers before this was durable";
-  replies_.push_back({.kind = Reply::Kind::retry, .ticket = lease.answer, .outcome = {.detail = why}});
-}
-
-// --- statistics
-
-std::size_t Pulls::leases() const {
-  return static_cast<std::size_t>(std::ranges::count_if(leases_, [](const auto& each) { return each.second.message != 0; }));
-}
-
-void Pulls::clients(std::vector<ClientRow>& out) const {
-  for (const auto& [watcher, channel] : by_watcher_) {
-    ClientRow& row = out.emplace_back(worker_row(watcher, channel->latest_worker, channel->began_unix));
-    row.client_id = row.hostname = "http-workers";
-    row.ready_count = channel->watches.size();
-    row.message_count = channel->delivered;
-    row.finish_count = channel->finished;
-    row.requeue_count = channel->requeued;
-    row.progress.finished_at = channel->finished_at;
-  }
-  for (const auto& [consumer, lease] : leases_) out.push_back(*client(consumer));
-}
-
-std::optional<ClientRow> Pulls::client(queue::ConsumerId lease) const {
-  const auto found = leases_.find(lease);
-  if (found == leases_.end()) return std::nullopt;
-  ClientRow row = worker_row(lease, found->second.worker, found->second.began_unix);
-  row.ready_count = engine_.ready_of(lease);
-  row.in_flight_count = engine_.in_flight_of(lease);
-  row.message_count = found->second.message != 0 ? 1 : 0;
-  return row;
 }
 
 }  // namespace rq::broker

@@ -49,6 +49,7 @@ void put_runtime(MetricsText& out, const MetricsInput& input) {
   out.counter("rustqueue_http_requests_total", "HTTP requests.", n.http_requests_total);
   out.gauge("rustqueue_http_leases", "Messages that HTTP consumers hold.", input.http_leases);
   out.gauge("rustqueue_http_waiting_requests", "HTTP requests that wait for a message.", input.http_waiting_requests);
+  out.counter("rustqueue_http_receives_total", "Receives that returned at least one message.", n.http_receives);
   out.counter("rustqueue_http_received_messages_total", "Messages sent to HTTP consumers.", n.http_received_messages);
   out.counter("rustqueue_http_stale_receipts_total", "Receipts refused with E_LEASE_OVER.", n.http_stale_receipts);
   out.gauge("rustqueue_websocket_connections", "Open live feeds.", input.websocket_connections);
