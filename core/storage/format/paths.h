@@ -33,6 +33,7 @@ class DataPaths {
   std::string histories() const { return in_root("histories.json"); }
   std::string letter_origins() const { return in_root("dead-letters.origins"); }
   std::string letter_errors() const { return in_root("dead-letters.errors"); }
+  std::string leases() const { return in_root("http-workers.leases"); }
   std::string topics() const { return in_root("topics"); }
   std::string outbox() const { return in_root("dlq-outbox"); }
   std::string audit() const { return in_root("audit"); }

@@ -201,7 +201,7 @@ Progress Salvage::take_file() {
   const std::string aside = salvage_name(path, taken_);
   line(path,
        defect + ": " + (missing ? "" : "set aside as " + paths_.relative(aside) + "; ") + kLost[static_cast<std::size_t>(kind)]);
-  script_ = std::make_unique<Script>(host_, this, &Salvage::on_script);
+  begin_script();
   if (!missing) script_->rename(path, aside);
   script_->sync_dir(parent_of(path));
   if (kind == RootFile::format) {
@@ -252,12 +252,18 @@ Progress Salvage::take_topic() {
 }
 
 Progress Salvage::start_script() {
-  script_ = std::make_unique<Script>(host_, this, &Salvage::on_script);
+  begin_script();
   topic_->add_steps(*script_);
   after_script_ = State::topic;
   state_ = State::script;
   script_->start();
   return Progress::wait;
+}
+
+// The leases that the last stop has saved were made for the undamaged directory.
+void Salvage::begin_script() {
+  script_ = std::make_unique<Script>(host_, this, &Salvage::on_script);
+  script_->unlink(paths_.leases());
 }
 
 void Salvage::on_script(void* self, Script& script) {

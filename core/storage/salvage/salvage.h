@@ -77,6 +77,7 @@ class Salvage {
   Progress next_topic();
   Progress take_topic();
   Progress start_script();
+  void begin_script();
   static void on_script(void* self, Script& script);
   Progress start_verify();
   void line(const std::string& file, const std::string& what) { report_ += paths_.relative(file) + ": " + what + "\n"; }

@@ -31,7 +31,7 @@ void Salvage::on_replayed(void* self) {
 
 Progress Salvage::renew_journal() {
   const std::string path = paths_.journal();
-  script_ = std::make_unique<Script>(host_, this, &Salvage::on_script);
+  begin_script();
   const bool has_entries = !runs_.empty() || !journal_->misfits().empty();
   for (const Fault& misfit : journal_->misfits()) line(misfit.file, misfit.what + "; these bytes are lost");
   repaired_ += journal_->misfits().size();
