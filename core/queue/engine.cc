@@ -16,6 +16,7 @@ void Events::clear() {
   commands.clear();
   timed_out.clear();
   supplies.clear();
+  restored.clear();
   closed.clear();
   policy_changes.clear();
   admin.clear();

@@ -18,6 +18,7 @@
 #include "core/queue/jobs/management.h"
 #include "core/queue/jobs/other_owners.h"
 #include "core/queue/jobs/peeks.h"
+#include "core/queue/jobs/saved_leases.h"
 #include "core/queue/jobs/scrub.h"
 #include "core/queue/jobs/snapshots.h"
 #include "core/queue/jobs/transfers.h"
@@ -45,6 +46,7 @@ struct Engine::Impl {
   Finds finds{shared, topics, origins};
   DeadLetters dead_letters{shared, topics, origins};
   HistoryFile histories{shared, topics};
+  SavedLeases leases{shared, topics};
   Peeks peeks{shared, topics, origins, errors};
   Transfers transfers{shared, topics, origins};
   Cancels cancels{shared, topics, origins, transfers};
@@ -54,8 +56,9 @@ struct Engine::Impl {
   Management management{shared, topics, statistics};
   Administration administration{shared, topics};
   // Only Engine::advance names them again, since their order in a turn matters.
-  const std::array<Job*, 15> jobs{&origins,   &errors,     &cancels, &finds,     &histories,  &sweep,      &dead_letters,  &peeks,
-                                  &transfers, &compaction, &scrub,   &summaries, &statistics, &management, &administration};
+  const std::array<Job*, 16> jobs{&origins,      &errors,     &cancels,        &finds,      &histories, &sweep,
+                                  &dead_letters, &peeks,      &transfers,      &compaction, &scrub,     &summaries,
+                                  &statistics,   &management, &administration, &leases};
 
   // --- calls
   bool well_formed(std::string_view topic, const Operation& operation);  // Otherwise it has been refused.

@@ -52,6 +52,20 @@ std::optional<Instant> Engine::lease_end(ConsumerId consumer, MessageId id) cons
   return lane == nullptr ? std::nullopt : lane->channel().lease_end(id);
 }
 
+void Engine::prolong(ConsumerId consumer, MessageId id, std::int64_t ns, Now now) {
+  ChannelLane* lane = lane_of(impl_->shared, consumer);
+  if (lane == nullptr || lane->channel().holder(id) != consumer) return;
+  lane->channel().prolong(id, ns);
+  if (lane->topic().policy().ttl_discard)
+    lane->channel().cap_lease(id, lane->topic().expiry.lease_limit(*lane->channel().timestamp_in_flight(id), now));
+}
+
+std::optional<storage::SavedJob> Engine::describe_job(ConsumerId consumer, MessageId id, Now now) const {
+  ChannelLane* lane = lane_of(impl_->shared, consumer);
+  if (lane == nullptr || lane->channel().holder(id) != consumer) return std::nullopt;
+  return lane->channel().describe(id, now);
+}
+
 std::uint64_t Engine::topics_created() const { return impl_->shared.topics_created; }
 
 }  // namespace rq::queue

@@ -1,5 +1,5 @@
-// The clean stop (Engine::stop): one barrier over everything, an empty journal, checkpoints, manifests, and last the marker that
-// tells the next start that the ends of the logs need no second look.
+// The clean stop (Engine::stop): one barrier over everything, an empty journal, checkpoints, manifests, leases, and last the
+// marker that tells the next start that the ends of the logs need no second look.
 #include "core/queue/engine_impl.h"
 #include "core/storage/format/format_files.h"
 
@@ -9,7 +9,7 @@ namespace {
 constexpr std::size_t kFlushesAtOnce = 256, kFlushesOnAFullVolume = 8;
 }  // namespace
 
-void Engine::stop() {
+void Engine::stop(std::vector<storage::SavedLease> leases) {
   Impl& impl = *impl_;
   if (impl.shared.state == EngineState::stopping || impl.shared.state == EngineState::stopped ||
       impl.shared.state == EngineState::faulted)
@@ -28,6 +28,7 @@ void Engine::stop() {
   }
   impl.shared.state = EngineState::stopping;
   impl.shared.reserve.set_patient(false);  // a stop does not wait for somebody to make room
+  impl.leases.keep(std::move(leases));
   end_scrub();
   set_frozen(true);
   for (const auto& [name, topic] : impl.topics) {
@@ -63,6 +64,7 @@ void Engine::Impl::advance_stop() {
   if (!to_flush.empty() || !flushes.empty() || !shared.committer.all_idle() || !shared.meta->idle() || !shared.reads.idle() ||
       !shared.reserve.idle())
     return;
+  if (!leases.save()) return;
   farewell = std::make_unique<storage::Script>(host, this, &Impl::on_flushed, &shared.retries);
   farewell->rewrite(lock, 0, storage::lock_content(options.pid, true));
   farewell->start();

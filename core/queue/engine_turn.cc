@@ -182,7 +182,7 @@ void Engine::Impl::settle_opening(Now now) {
     }
     return true;
   });
-  if (!unsettled.empty()) return;
+  if (!unsettled.empty() || !leases.restore(now)) return;
   const auto delay = static_cast<std::int64_t>(std::min<std::uint64_t>(options.maintenance_startup_delay_seconds, 1ull << 33));
   collection.schedule(now.mono + delay * kSecond);
   scrub.schedule(collection.next_at());
@@ -212,6 +212,7 @@ void Engine::Impl::recovered() {
   histories.load();
   origins.load();
   errors.load();
+  leases.load(opener->was_clean());
   shared.metadata.shrink();  // seals tails until the rest fits
   shared.access.set_ready(!options.console_management);
   management.open(std::move(image.fences), std::move(image.operations));

@@ -37,8 +37,8 @@ class Engine {
   std::uint64_t recovered_topics() const, recoverable_topics() const;
   bool has_new_directory() const;  // open() has found nothing to recover.
   // Releases what is in flight, syncs logs, writes checkpoints and manifests, leaves the clean marker. state() becomes stopped,
-  // or faulted. Call when no consumer is left; further calls are answered with Code::exiting.
-  void stop();
+  // or faulted. Call when no consumer is left; further calls are answered with Code::exiting. The next start restores `leases`.
+  void stop(std::vector<storage::SavedLease> leases = {});
 
   // --- publish. Bodies are not empty and within limits (checked here again). Refused at once with a code other than ok: then no
   // event follows. Otherwise exactly one PublishDone. defer_ms within 0..defer_ms_max().
@@ -87,7 +87,9 @@ class Engine {
   void set_watched(ConsumerId watcher, bool watched, Now now);
   std::uint64_t waiting_for(ConsumerId consumer, Now now);  // an estimate of the messages that its Channel could deliver
   std::optional<Instant> lease_end(ConsumerId consumer, MessageId id) const;  // of a message in flight
-  std::uint64_t topics_created() const;                                       // since the start
+  void prolong(ConsumerId consumer, MessageId id, std::int64_t ns, Now now);  // It moves the lease's end and its limit.
+  std::optional<storage::SavedJob> describe_job(ConsumerId consumer, MessageId id, Now now) const;  // without its lease_ms
+  std::uint64_t topics_created() const;                                                             // since the start
 
   // The sums of a statistics snapshot, at once. Nothing if there are more Topics and Channels than one turn may look at.
   std::optional<wire::BacklogTotals> backlog_totals(Now now);

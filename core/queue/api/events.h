@@ -11,6 +11,7 @@
 #include "core/queue/api/letter_causes.h"
 #include "core/queue/api/requests.h"
 #include "core/queue/api/stats.h"
+#include "core/storage/format/lease_records.h"
 #include "core/wire/cancellation.h"
 
 namespace rq::queue {
@@ -105,6 +106,11 @@ struct TimedOut {
 struct Supply {
   ConsumerId watcher;
   std::uint64_t waiting;  // an estimate
+};
+// A lease that the last stop has saved is in flight again. `saved` has only the jobs for which that worked.
+struct RestoredLease {
+  ConsumerId watcher = ConsumerId::none, consumer = ConsumerId::none;
+  storage::SavedLease saved{};
 };
 // The Channel or Topic is gone, or delivery failed: close the connection. `frame` is empty for a silent close.
 struct ConsumerClosed {
@@ -202,6 +208,7 @@ struct Events {
   std::vector<CommandDone> commands;
   std::vector<TimedOut> timed_out;
   std::vector<Supply> supplies;
+  std::vector<RestoredLease> restored;
   std::vector<ConsumerClosed> closed;
   std::vector<PolicyChanged> policy_changes;
   std::vector<AdminDone> admin;
@@ -215,7 +222,7 @@ struct Events {
   bool empty() const {
     return published.empty() && subscribed.empty() && deliveries.empty() && commands.empty() && timed_out.empty() &&
            closed.empty() && policy_changes.empty() && admin.empty() && stats.empty() && managed.empty() && scrubbed.empty() &&
-           found.empty() && peeked.empty() && transferred.empty() && cancelled.empty() && supplies.empty();
+           found.empty() && peeked.empty() && transferred.empty() && cancelled.empty() && supplies.empty() && restored.empty();
   }
   void clear();
 };

@@ -22,6 +22,7 @@
 #include "core/queue/channel/view.h"
 #include "core/storage/format/checkpoint.h"
 #include "core/storage/format/image.h"
+#include "core/storage/format/lease_records.h"
 #include "core/storage/format/wal.h"  // storage::WalCommand
 #include "core/storage/log/message_log.h"
 
@@ -108,6 +109,12 @@ class Channel {
   std::optional<Instant> lease_end(MessageId id) const;                 // of a message in flight
   // Finish by position for the Broker's own finishes (sampling). False if already finished.
   bool finish_position(Position position, MessageId id, std::optional<storage::WalCommand>& out);
+
+  // --- leases that survive a restart. The first two are for a message in flight.
+  void prolong(MessageId id, std::int64_t ns);  // It moves the deadline, and the limit of touch().
+  storage::SavedJob describe(MessageId id, Now now) const;
+  bool can_resume(Position position, std::uint16_t attempts) const;  // It is as a stop has left it, also after its last attempt.
+  void resume(const MessageMeta& message, ConsumerId owner, Instant delivered, Instant deadline);  // It uses no attempt.
 
   // --- dead messages, which are not offered, and wait for their move to the dead letters. A message is dead once its last
   // allowed delivery has ended without a FIN.
