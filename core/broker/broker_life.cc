@@ -125,8 +125,7 @@ void Broker::Impl::step_stop(Now at) {
   phase = Phase::flushing;
   grace_at = cut_at = Instant::never();
   released = engine.metrics().in_flight_messages;
-  pulls.release_all(at);
-  engine.stop();
+  engine.stop(pulls.release_all(at));
 }
 
 std::vector<std::pair<const char*, const io::Listener*>> Broker::Impl::listeners() const {

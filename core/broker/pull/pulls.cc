@@ -32,7 +32,7 @@ queue::Outcome offers_nothing() {
 void Pulls::wait(Ticket ticket, const pull::Request& request, Worker worker, Now now) {
   RQ_CHECK(pull::waits(request.verb));
   if (!offers()) return replies_.push_back(refusal(ticket, offers_nothing()));
-  Channel& channel = channel_of(request, now);
+  Channel& channel = channel_of(request.topic, request.channel, now);
   const bool receives = request.verb == pull::Verb::receive;
   const std::size_t taken = channel.watcher == ConsumerId::none ? channel.receives.size() : channel.leases.size();
   if (receives && taken >= config_.limits.max_rdy_count) {
@@ -56,11 +56,11 @@ void Pulls::withdraw(Ticket ticket, Now now) {
   if (const ConsumerId lease = forget_wait(ticket, now); lease != ConsumerId::none) end_lease(lease, Ending::unknown, now);
 }
 
-Pulls::Channel& Pulls::channel_of(const pull::Request& request, Now now) {
-  auto found = by_name_.find({request.topic, request.channel});
+Pulls::Channel& Pulls::channel_of(const std::string& topic, const std::string& name, Now now) {
+  auto found = by_name_.find({topic, name});
   if (found == by_name_.end()) {
     const std::uint64_t number = ++last_number_;
-    Channel& added = channels_.emplace(number, Channel{number, request.topic, request.channel}).first->second;
+    Channel& added = channels_.emplace(number, Channel{number, topic, name}).first->second;
     added.began_unix = now.wall.ns / kSecond;
     found = by_name_.emplace(std::pair<std::string_view, std::string_view>(added.topic, added.name), &added).first;
   }
@@ -89,7 +89,8 @@ void Pulls::add_lease(Ticket ticket, Now now) {
   wait.lease = engine_.add_lease(wait.channel->watcher, wait.lease_ms, wait.max.value_or(1), now);
   if (wait.lease == ConsumerId::none) return;
   wait.channel->leases.insert(wait.lease);
-  leases_.emplace(wait.lease, Lease{wait.channel, ticket, now.wall.ns / kSecond, std::move(wait.worker), wait.lease_ms});
+  const LeaseName name{engine_.start_id(), static_cast<std::uint64_t>(wait.lease)};
+  leases_.emplace(wait.lease, Lease{wait.channel, ticket, name, now.wall.ns / kSecond, std::move(wait.worker), wait.lease_ms});
 }
 
 void Pulls::update_watched(Channel& channel, Now now) {
@@ -100,6 +101,7 @@ void Pulls::update_watched(Channel& channel, Now now) {
 
 // Whatever ends a lease comes before the deliveries, so that no reply is outdated by the time it is taken.
 void Pulls::route(const queue::Events& events, Now now) {
+  for (const queue::RestoredLease& restored : events.restored) on_restored(restored, now);
   if (channels_.empty()) return;
   for (const queue::SubscribeDone& done : events.subscribed)
     if (waiter_kind(done.waiter) == WaiterKind::pull) on_subscribed(channels_.at(waiter_number(done.waiter)), done, now);
@@ -269,11 +271,6 @@ void Pulls::drop_watcher(Channel& channel, Now now) {
   engine_.unsubscribe(std::exchange(channel.watcher, ConsumerId::none), now);
 }
 
-void Pulls::release_all(Now now) {
-  RQ_CHECK(waits_.empty());
-  for (auto& [number, channel] : channels_) drop_watcher(channel, now);
-}
-
 void Pulls::check_invariants() const {
   std::size_t waits = 0, leases = 0, watchers = 0;
   for (const auto& [number, channel] : channels_) {
@@ -294,6 +291,7 @@ void Pulls::check_invariants() const {
   }
   for (const auto& [ticket, answer] : answers_) pending -= answer.pending;
   RQ_CHECK(pending == 0);
+  for (const auto& [name, consumer] : restored_) RQ_CHECK(leases_.contains(consumer));
 }
 
 }  // namespace rq::broker

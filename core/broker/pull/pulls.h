@@ -7,6 +7,7 @@
 //  I4 A receipt counts only for its own message, in its own Channel, and once. Any other changes nothing.
 //  I5 One watch is answered for each waiting message, the oldest first. If messages still wait after kWakeNs, all are, because
 //     the proxies that were woken may have no idle worker any more.
+//  I6 A lease keeps its receipts through any number of clean stops.
 #pragma once
 
 #include <cstdint>
@@ -83,7 +84,11 @@ class Pulls {
   void expire(Now now);
   void settle(Now now);  // It notices new Topics, and a freeze or a stop.
   Instant next_deadline() const;
-  void release_all(Now now);  // before the Engine stops
+
+  // --- the stop
+  void begin_stop(std::int64_t grace_ns, Now now);
+  std::optional<Instant> newest_delivery();               // of the leases that are still open since begin_stop()
+  std::vector<storage::SavedLease> release_all(Now now);  // for Engine::stop()
 
   std::size_t waiting() const { return waits_.size(); }
   std::size_t jobs() const;  // that workers hold
@@ -123,8 +128,8 @@ class Pulls {
     queue::Token token = 0;
     std::int64_t lease_ms = 0;
     Instant end{};
-    WallTime expires{};     // by its Topic's TTL
-    bool at_limit = false;  // The last extension was cut short.
+    WallTime expires{INT64_MAX};  // by its Topic's TTL
+    bool at_limit = false;        // The last extension was cut short.
     bool over = false;
     Ticket answer = Ticket::none;   // the finish, requeue or reject that is not durable yet
     std::vector<Ticket> repeats{};  // later requests, which get their 410 once it is
@@ -133,12 +138,19 @@ class Pulls {
     std::int64_t remaining_ms(Now now) const;
     pull::Ending ending(Now now) const;  // if the Engine has taken it back
   };
+  // The part of a receipt that all jobs of a lease share. The number is the lease's consumer in the start that made it.
+  struct LeaseName {
+    std::uint64_t start_id = 0, number = 0;
+    auto operator<=>(const LeaseName&) const = default;
+  };
   struct Lease {
     Channel* channel;
     Ticket receive;  // none once the whole response is sent
+    LeaseName name;
     std::int64_t began_unix;
     Worker worker{};
     std::int64_t lease_ms = 0;
+    Instant delivered_at{};
     std::vector<Job> jobs{};  // by id; empty while it waits
     std::size_t jobs_left = 0;
     std::uint64_t unsent_bytes = 0;
@@ -154,7 +166,7 @@ class Pulls {
 
   // pulls.cc: the receives and watches that wait
   bool offers() const { return gates_.delivering() && !gates_.handed_over; }
-  Channel& channel_of(const pull::Request& request, Now now);
+  Channel& channel_of(const std::string& topic, const std::string& name, Now now);
   void tend(Channel& channel, Now now);
   void add_lease(Ticket ticket, Now now);
   void update_watched(Channel& channel, Now now);
@@ -174,9 +186,8 @@ class Pulls {
   void on_policy_changed(queue::ConsumerId consumer, Now now);
   void on_timed_out(const queue::TimedOut& timed_out, Now now);
   void cancel_jobs(queue::ConsumerId consumer, const Lease& lease);
-  void end_job(queue::ConsumerId consumer, Lease& lease, Job& job, pull::Ending ending);
+  void end_job(Lease& lease, Job& job, pull::Ending ending);
   void end_lease(queue::ConsumerId consumer, pull::Ending ending, Now now);
-  pull::Receipt receipt_of(queue::ConsumerId consumer, const Job& job) const;
 
   // pulls_receipts.cc: finishes, requeues, rejections and extensions
   struct Target;
@@ -190,6 +201,10 @@ class Pulls {
   void settle_answers(Job& job, const Reply* failure);
   void reply_if_complete(Ticket ticket);
 
+  // pulls_restart.cc
+  storage::SavedLease record_of(queue::ConsumerId consumer, const Lease& lease, Now now) const;
+  void on_restored(const queue::RestoredLease& restored, Now now);
+
   const Config& config_;
   queue::Engine& engine_;
   const Gates& gates_;
@@ -200,6 +215,7 @@ class Pulls {
   std::set<std::uint64_t> lacking_topic_;  // numbers of Channels
   std::map<Ticket, Wait> waits_;
   std::map<queue::ConsumerId, Lease> leases_;
+  std::map<LeaseName, queue::ConsumerId> restored_;  // the leases of earlier starts
   std::map<Ticket, Answer> answers_;
   Endings endings_;
   std::set<std::pair<Instant, Ticket>> deadlines_;       // one for each Wait
@@ -207,6 +223,8 @@ class Pulls {
   std::vector<Reply> replies_;
   std::uint64_t last_number_ = 0, topics_created_ = 0;
   Instant sweep_at_{};
+  std::optional<Instant> stop_ends_at_;
+  std::vector<std::pair<Instant, queue::ConsumerId>> by_delivery_;  // the leases at the start of the stop
 };
 
 }  // namespace rq::broker

@@ -19,10 +19,6 @@ pull::Ending Pulls::Job::ending(Now now) const {
 
 std::int64_t Pulls::Job::remaining_ms(Now now) const { return std::max<std::int64_t>(0, end - now.mono) / kMillisecond; }
 
-pull::Receipt Pulls::receipt_of(queue::ConsumerId consumer, const Job& job) const {
-  return {job.id, engine_.start_id(), static_cast<std::uint64_t>(consumer)};
-}
-
 // --- messages on their way to the worker
 
 // The Engine hands over all messages of a lease together. If none of them can be sent, the receive goes on waiting.
@@ -53,6 +49,7 @@ void Pulls::on_deliveries(const queue::Events& events, std::size_t first, std::s
   RQ_SOMETIMES(reply.messages.size() > 1, "pull: a receive gets several messages");
   std::ranges::sort(lease.jobs, {}, &Job::id);
   lease.jobs_left = lease.jobs.size();
+  lease.delivered_at = now.mono;
   lease.began_unix = now.wall.ns / kSecond;
   lease.channel->woken -= std::min<std::uint64_t>(lease.jobs_left, lease.channel->woken);
   engine_.set_ready(consumer, 0);
@@ -118,16 +115,16 @@ void Pulls::on_timed_out(const queue::TimedOut& timed_out, Now now) {
   RQ_SOMETIMES(true, "pull: a lease runs out");
   Lease& lease = found->second;
   const pull::Ending ending = job->ending(now);
-  end_job(timed_out.consumer, lease, *job, ending);
+  end_job(lease, *job, ending);
   // The rest of this message must not be sent. Half a batch is of no use to the worker, so its other jobs keep their attempts.
   if (lease.is_sending()) cancel_jobs(timed_out.consumer, lease);
   if (lease.is_sending() || lease.jobs_left == 0) end_lease(timed_out.consumer, pull::Ending::unknown, now);
 }
 
-void Pulls::end_job(queue::ConsumerId consumer, Lease& lease, Job& job, pull::Ending ending) {
+void Pulls::end_job(Lease& lease, Job& job, pull::Ending ending) {
   job.over = true;
   --lease.jobs_left;
-  if (ending != pull::Ending::unknown) endings_.add(lease.channel->key, receipt_of(consumer, job), ending);
+  if (ending != pull::Ending::unknown) endings_.add(lease.channel->key, {job.id, lease.name.start_id, lease.name.number}, ending);
 }
 
 // `ending` applies to the jobs that are still open.
@@ -141,10 +138,11 @@ void Pulls::end_lease(queue::ConsumerId consumer, pull::Ending ending, Now now) 
                         .ticket = Ticket::none,
                         .outcome = {.detail = "the Channel closed its consumers before this was durable"}};
     settle_answers(job, &failure);
-    end_job(consumer, lease, job, ending);
+    end_job(lease, job, ending);
   }
   lease.channel->leases.erase(consumer);
   lease.channel->used_at = now.mono;
+  restored_.erase(lease.name);
   leases_.erase(found);
   engine_.unsubscribe(consumer, now);
 }

@@ -65,7 +65,9 @@ std::vector<Pulls::Target> Pulls::find_targets(const pull::Request& request, Ans
 }
 
 queue::ConsumerId Pulls::consumer_of(const pull::Receipt& receipt) const {
-  return receipt.start_id == engine_.start_id() ? queue::ConsumerId{receipt.lease} : queue::ConsumerId::none;
+  if (receipt.start_id == engine_.start_id()) return queue::ConsumerId{receipt.lease};
+  const auto found = restored_.find({receipt.start_id, receipt.lease});
+  return found == restored_.end() ? queue::ConsumerId::none : found->second;
 }
 
 // The Engine gets all jobs of a lease in one call, because it stores neighbouring finishes as one command.
@@ -91,7 +93,9 @@ queue::Code Pulls::apply(const Target& target, const pull::Request& request, std
 }
 
 queue::Code Pulls::extend(queue::ConsumerId consumer, Job& job, std::int64_t lease_ms, Now now) {
-  const queue::Code code = engine_.touch(consumer, job.id, now, lease_ms);
+  // An extension must not take back what begin_stop() has added.
+  const std::int64_t stop_ms = std::max<std::int64_t>(0, stop_ends_at_.value_or(now.mono) - now.mono) / kMillisecond;
+  const queue::Code code = engine_.touch(consumer, job.id, now, lease_ms + stop_ms);
   if (code != queue::Code::ok) return code;
   job.lease_ms = lease_ms;
   job.end = engine_.lease_end(consumer, job.id).value_or(now.mono);
@@ -123,7 +127,7 @@ void Pulls::on_command_done(const queue::CommandDone& done, Now now) {
     Job* job = lease.find(id);
     RQ_CHECK(job != nullptr && !job->is_open());
     settle_answers(*job, ok ? nullptr : &failure);
-    end_job(done.consumer, lease, *job, ok ? pull::Ending::answered : pull::Ending::unknown);
+    end_job(lease, *job, ok ? pull::Ending::answered : pull::Ending::unknown);
   }
   if (lease.jobs_left == 0) end_lease(done.consumer, pull::Ending::unknown, now);
 }
