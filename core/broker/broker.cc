@@ -246,6 +246,7 @@ Instant Broker::next_deadline() const {
   earliest = std::min(earliest, m.users_file.next_deadline());
   earliest = std::min(earliest, m.listener.next_deadline());
   earliest = std::min(earliest, m.fault_exit_at);
+  earliest = std::min(earliest, m.receipts_until);
   return std::min(earliest, std::min(m.cut_at, m.grace_at));
 }
 

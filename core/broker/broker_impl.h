@@ -78,6 +78,8 @@ struct Broker::Impl {
   void begin_stop(Now now);
   std::vector<std::pair<const char*, const io::Listener*>> listeners() const;  // those in use, with their protocols
   void step_stop(Now now);
+  Instant receipts_awaited_until();
+  void close_http_port();
   std::int64_t grace_ns() const { return static_cast<std::int64_t>(config.shutdown.grace_seconds) * kSecond; }
   void check_fault(Now now);
   void look_at_volume(Now now);
@@ -135,6 +137,8 @@ struct Broker::Impl {
   Instant tell_discards_at{};
   bool stop_requested = false;
   Instant cut_at = Instant::never(), grace_at = Instant::never(), fault_exit_at = Instant::never();
+  Instant stop_began_at{};
+  Instant receipts_until = Instant::never();  // when the stop next asks whether it still waits for HTTP workers
   queue::Events routing;
   Now now;  // of the latest turn
 };

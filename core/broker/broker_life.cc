@@ -15,6 +15,8 @@ namespace {
 using MigrationState = migration::Migration::State;
 constexpr std::int64_t kFaultExitNs = 200 * kMillisecond;  // I2: well before 250 ms, and long enough to answer who waits
 constexpr std::int64_t kCutBeforeGraceNs = 250 * kMillisecond;
+// Outside Kubernetes a Broker may be the only one, so nobody can publish while it stops. `docker stop` also kills it after 10 s.
+constexpr std::int64_t kLeaseWaitNs = 5 * kSecond;
 
 const io::Listener* first_failed(const std::vector<std::pair<const char*, const io::Listener*>>& listeners) {
   for (const auto& [protocol, listener] : listeners)
@@ -101,21 +103,43 @@ void Broker::Impl::begin_stop(Now at) {
   lookups.end();
   owners.end();
   statsd.end();
-  http_server.set_farewell(http::error_response(503, "E_DRAINING", "closing"));
-  http_server.stop_accepting();
+  stop_began_at = at.mono;
+  pulls.begin_stop(grace_ns(), at);
+  http_server.set_farewell(HttpApi::closing());
+  pulls.newest_delivery() ? api.take_only_receipts(true) : close_http_port();
   engine.end_scrub();
   gates_changed();
   grace_at = at.mono + grace_ns();
   cut_at = at.mono + std::max<std::int64_t>(0, grace_ns() - kCutBeforeGraceNs);
 }
 
+void Broker::Impl::close_http_port() {
+  api.take_only_receipts(false);
+  receipts_until = Instant::never();
+  http_server.stop_accepting();
+}
+
+// A job that is already older than the grace period is unlikely to end within it. Its lease is saved instead.
+Instant Broker::Impl::receipts_awaited_until() {
+  const std::optional<Instant> newest = pulls.newest_delivery();
+  if (!newest) return stop_began_at;
+  return std::min(*newest + grace_ns(), config.in_pod ? Instant::never() : stop_began_at + kLeaseWaitNs);
+}
+
+// The HTTP port takes receipts for as long as the stop waits for anybody.
 void Broker::Impl::step_stop(Now at) {
+  const bool others_done = sessions.size() == 0 && feeds.size() == 0 && node_budget.used() == 0;
+  if (api.takes_only_receipts()) {
+    const Instant until = receipts_awaited_until();
+    receipts_until = until > at.mono ? until : Instant::never();
+    if (!pulls.newest_delivery() || (others_done && until <= at.mono) || at.mono >= cut_at) close_http_port();
+  }
   if (at.mono >= cut_at) {
     cut_at = Instant::never();
     sessions.for_each([](Session& session) { session.cut(); });
     feeds.cut_all();
   }
-  const bool finished = sessions.size() == 0 && feeds.size() == 0 && node_budget.used() == 0 && http_server.connections() == 0;
+  const bool finished = others_done && !api.takes_only_receipts() && http_server.connections() == 0;
   if (!finished && at.mono < grace_at) return;
   if (!finished) {
     host.log.log(io::Level::warn, "grace_expired",

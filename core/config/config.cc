@@ -237,7 +237,8 @@ Failure apply_environment(Config& config, const Environment& environment) {
     config.given_keys.push_back(key.name);
   }
   const auto pod = environment.find("POD_NAME");
-  if (pod == environment.end() || environment.contains("RUSTQUEUE_NODE_ID")) return std::nullopt;
+  config.in_pod = pod != environment.end();
+  if (!config.in_pod || environment.contains("RUSTQUEUE_NODE_ID")) return std::nullopt;
   return apply_pod_name(config, pod->second);
 }
 

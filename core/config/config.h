@@ -214,6 +214,7 @@ struct Config {
   bool gives(std::string_view key) const;
 
   bool throwaway = false;  // `rustqueued --dev` (throwaway.h)
+  bool in_pod = false;     // POD_NAME is set, so the Broker runs on Kubernetes.
 
   // No key sets these either. They hold when the Broker was started with the command line of nsqd.
   bool logs_listeners = false;

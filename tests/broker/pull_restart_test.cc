@@ -142,6 +142,52 @@ TEST_F(PullRestarts, AFileThatCannotBeWrittenOnlyWarns) {
   expect_redelivery_only(message);
 }
 
+TEST_F(PullRestarts, AStoppingBrokerTakesOnlyReceiptsAndEndsWithTheLastOne) {
+  start();
+  publish_many(2);
+  const HttpReply message = receive("&lease=1000");
+  h.broker().request_stop();
+  h.process().poke();
+  h.run_for(2'000);
+  for (const HttpReply& refused : {receive(), h.http("POST", "/pub?topic=t", "job"), h.http("GET", "/v1/health")})
+    EXPECT_NE(refused.body.find("E_DRAINING"), std::string::npos) << refused.body;
+  EXPECT_EQ(answer("extend", message).status, 200);
+  h.run_for(2'000);
+  EXPECT_EQ(answer("finish", message).status, 200);
+  h.run_for(200);
+  EXPECT_EQ(h.last_exit(), 0);
+}
+
+TEST_F(PullRestarts, AStopWaitsFiveSecondsForAJobOrInAPodUntilItIsAsOldAsTheGracePeriod) {
+  start();
+  EXPECT_LT(stop_ms(), 200);
+  ASSERT_TRUE(h.start());
+  h.publish("t", "job");
+  const HttpReply message = receive();
+  EXPECT_NEAR(stop_ms(), 5'000, 200);
+  h.config().in_pod = true;
+  ASSERT_TRUE(h.start());
+  h.run_for(10'000);
+  EXPECT_NEAR(stop_ms(), 15'000, 400);
+  ASSERT_TRUE(h.start());
+  EXPECT_LT(stop_ms(), 200);
+  ASSERT_TRUE(h.start());
+  EXPECT_EQ(answer("finish", message).status, 200);
+}
+
+TEST_F(PullRestarts, AShortLeaseOutlastsAStopThatWaitsForAnNsqConsumer) {
+  start();
+  publish_many(2);
+  const HttpReply message = receive("&lease=1000");
+  h.consumer("t", "c");
+  h.run_for(100);
+  const std::int64_t took_ms = stop_ms();
+  EXPECT_GT(took_ms, 29'000);
+  EXPECT_LT(took_ms, 30'200);
+  ASSERT_TRUE(h.start());
+  EXPECT_EQ(answer("finish", message).status, 200);
+}
+
 TEST(LeaseFile, HasTheDocumentedLayout) {
   const storage::LeaseFile file{7, {{"t", "c", "a:1", "", 2, 3, 4, 5, {{6, 8, 9, 10, -1, 11}}}}};
   const std::string bytes = storage::encode_leases(file);

@@ -38,6 +38,12 @@ http::Response tls_required(std::uint16_t https_port) {
   return response;
 }
 
+// A proxy may check a new connection with /info before it sends a receipt.
+bool serves_while_stopping(Route route) {
+  const std::optional<pull::Verb> verb = pull_verb(route);
+  return verb ? !pull::waits(*verb) : route == Route::info;
+}
+
 http::Response too_long(Route route) {
   if (is_json(route)) return json_body_too_long();
   if (route == Route::config_put) return http::error_response(413, "INVALID_VALUE");
@@ -157,6 +163,7 @@ void HttpApi::on_head(http::ExchangeId id) {
     exchange.refusal = std::move(result.answer);
     return;
   }
+  if (only_receipts_ && !serves_while_stopping(exchange.routed->route)) return respond_closing(exchange, closing());
   if (env_.broker.starting() && !serves_while_opening(exchange.routed->route)) {
     RQ_SOMETIMES(true, "http.request_while_opening");
     return server_.hold(id, kOpeningWaitNs);

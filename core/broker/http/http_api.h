@@ -79,6 +79,11 @@ class HttpApi {
   http::Server& server() { return server_; }
   const http::Server& server() const { return server_; }
 
+  // While the Broker stops, workers can still answer their jobs. Every other request gets closing().
+  void take_only_receipts(bool on) { only_receipts_ = on; }
+  bool takes_only_receipts() const { return only_receipts_; }
+  static http::Response closing() { return http::error_response(503, "E_DRAINING", "closing"); }
+
   void expire(Now now);
   void settle(Now now);
   Instant next_deadline() const;
@@ -212,6 +217,7 @@ class HttpApi {
   boost::unordered_flat_map<std::uint64_t, Waiter> waiters_;  // by number
   std::uint64_t waiter_ = 0;                                  // number of the latest one
   Now now_{};
+  bool only_receipts_ = false;
   Instant delay_warning_at_{};  // An ignored delay is logged at most once a minute.
 };
 
