@@ -227,6 +227,13 @@ TEST_F(Pulling, ItsRowsNameTheWorkerAndGoWhenItHasStopped) {
   EXPECT_TRUE(shows("/stats?format=json", R"("client_count":0)"));
 }
 
+TEST_F(Pulling, AUserAgentThatIsNoUtf8LeavesTheStatisticsValid) {
+  start();
+  h.publish("t", "job");
+  h.http("POST", "/v1/receive?topic=t&channel=c", "", {{"User-Agent", "caf\xe9"}});
+  EXPECT_NO_THROW(boost::json::parse(h.http("GET", "/stats?format=json").body));
+}
+
 TEST_F(Pulling, AnOlderProxyIsRefused) {
   start();
   const HttpReply reply = h.http("POST", "/v1/receive?topic=t&channel=c", "", {{"Via", "1.1 rustqueue-proxy-1"}});

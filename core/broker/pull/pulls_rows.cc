@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include "core/base/host_port.h"
+#include "core/base/utf8.h"
 #include "core/broker/pull/pulls.h"
 
 namespace rq::broker {
@@ -16,7 +17,7 @@ ClientRow worker_row(queue::ConsumerId consumer, const Pulls::Worker& worker, st
   row.client_id = fmt::format("http-{}", static_cast<std::uint32_t>(consumer));
   row.hostname = host_of(worker.address);
   row.remote_address = worker.address;
-  row.user_agent = worker.user_agent;
+  row.user_agent = escaped_controls(worker.user_agent);  // A header can hold any bytes, and JSON needs UTF-8.
   row.connect_ts = began_unix;
   return row;
 }
