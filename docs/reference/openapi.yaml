@@ -72,8 +72,10 @@ paths:
     post:
       operationId: receiveMessage
       tags: [workers]
-      summary: Receive one message
-      description: It waits for a message, and leases it to the caller.
+      summary: Receive messages
+      description: >-
+        Waits for a message, and leases it to the caller. Give your client a timeout of 60 s. A single message's receipt is in a
+        header, so a generated client must use the variant of this call that returns the headers.
       x-tokens: [admin]
       security: [{bearer: []}, {header: []}, {}]
       parameters:
@@ -81,27 +83,37 @@ paths:
         - $ref: "#/components/parameters/Channel"
         - name: wait
           in: query
-          description: How long to wait for a message, in milliseconds. The proxy waits at least a second.
+          description: How long to wait for a message, in milliseconds.
           schema: {type: integer, format: int64, minimum: 0, maximum: 20000, default: 20000}
         - name: lease
           in: query
           description: How long the caller may keep it, in milliseconds. The default is `queue.message_timeout_ms`.
           schema: {type: integer, format: int64, minimum: 1000}
+        - name: max
+          in: query
+          description: Return up to this many messages as JSON. It never waits to fill the batch.
+          schema: {type: integer, minimum: 1, maximum: 100}
       responses:
         "200":
-          description: The message.
+          description: >-
+            A batch as JSON, or a single message as it is. With `max`, a message is sent singly if it is above 256 KiB, or comes
+            from a Broker older than 0.16.0.
           headers:
             X-RustQueue-Receipt:
-              description: It names this delivery in the other routes.
-              schema: {$ref: "#/components/schemas/Receipt"}
+              description: Names the delivery of a single message in the other routes.
+              schema: {type: string, pattern: "^[0-9a-f-]+$", nullable: true}
             X-RustQueue-Message-Id:
-              schema: {$ref: "#/components/schemas/MessageId"}
+              description: The ID of a single message.
+              schema: {type: string, pattern: "^[0-9a-f]{16}$", nullable: true}
             X-RustQueue-Attempts:
-              description: 1 for the first delivery.
-              schema: {$ref: "#/components/schemas/Digits"}
+              description: 1 for the first delivery of a single message.
+              schema: {type: string, pattern: "^[0-9]+$", nullable: true}
             X-RustQueue-Timestamp:
-              description: When it was published, in Unix nanoseconds.
-              schema: {$ref: "#/components/schemas/Digits"}
+              description: When a single message was published, in Unix nanoseconds.
+              schema: {type: string, pattern: "^[0-9]+$", nullable: true}
+            X-RustQueue-Broker:
+              description: With `max`, receipts that came with the same value can share a request.
+              schema: {type: string, nullable: true}
             X-RustQueue-Lease:
               description: The milliseconds until the lease ends.
               schema: {$ref: "#/components/schemas/Digits"}
@@ -110,6 +122,7 @@ paths:
               schema: {$ref: "#/components/schemas/Digits"}
           content:
             application/octet-stream: {schema: {type: string, format: binary}}
+            application/json: {schema: {$ref: "#/components/schemas/ReceivedBatch"}}
         "204":
           description: No message came in time.
           headers:
@@ -129,6 +142,7 @@ paths:
         - $ref: "#/components/parameters/Topic"
         - $ref: "#/components/parameters/Channel"
         - $ref: "#/components/parameters/Receipt"
+        - $ref: "#/components/parameters/Receipts"
       responses:
         "200": {$ref: "#/components/responses/Answered"}
         default: {$ref: "#/components/responses/Refused"}
@@ -144,10 +158,15 @@ paths:
         - $ref: "#/components/parameters/Topic"
         - $ref: "#/components/parameters/Channel"
         - $ref: "#/components/parameters/Receipt"
+        - $ref: "#/components/parameters/Receipts"
         - name: defer
           in: query
           description: The delay in milliseconds, which is cut to `queue.max_defer_ms`.
           schema: {type: integer, format: int64, minimum: 0}
+        - name: attempt
+          in: query
+          description: With false, this delivery doesn't count as an attempt, so the message never becomes a dead letter.
+          schema: {type: boolean}
       requestBody:
         description: The error text, whose start a dead letter keeps.
         content:
@@ -167,6 +186,7 @@ paths:
         - $ref: "#/components/parameters/Topic"
         - $ref: "#/components/parameters/Channel"
         - $ref: "#/components/parameters/Receipt"
+        - $ref: "#/components/parameters/Receipts"
       requestBody:
         description: The error text, whose start a dead letter keeps.
         content:
@@ -186,11 +206,17 @@ paths:
         - $ref: "#/components/parameters/Topic"
         - $ref: "#/components/parameters/Channel"
         - $ref: "#/components/parameters/Receipt"
+        - $ref: "#/components/parameters/Receipts"
+        - name: lease
+          in: query
+          description: The lease's length from now on, in milliseconds. The default is its current length.
+          schema: {type: integer, format: int64, minimum: 1000}
       responses:
         "200":
-          description: The milliseconds that remain.
+          description: The milliseconds that remain, or with `receipts` a JSON object.
           content:
             text/plain: {schema: {$ref: "#/components/schemas/Digits"}}
+            application/json: {schema: {$ref: "#/components/schemas/ReceiptResults"}}
         default: {$ref: "#/components/responses/Refused"}
   /topic/create:
     post:
@@ -845,9 +871,13 @@ components:
     Receipt:
       name: receipt
       in: query
-      required: true
-      description: The header `X-RustQueue-Receipt` that came with the message.
+      description: The receipt that came with the message. Give either this or `receipts`.
       schema: {$ref: "#/components/schemas/Receipt"}
+    Receipts:
+      name: receipts
+      in: query
+      description: Up to 100 different receipts of one Broker, separated by commas.
+      schema: {type: string, pattern: "^[0-9a-f-]+(,[0-9a-f-]+)*$"}
     OnlyTopic:
       name: topic
       in: query
@@ -932,9 +962,10 @@ components:
     Done:
       description: The change is durable. The body is empty.
     Answered:
-      description: The outcome is durable. The body is `OK`.
+      description: The outcome is durable. The body is `OK`, or with `receipts` a JSON object.
       content:
         text/plain: {schema: {type: string}}
+        application/json: {schema: {$ref: "#/components/schemas/ReceiptResults"}}
     Published:
       description: The messages are durable. The body is `OK`, or with `ids=true` a JSON object.
       headers:
@@ -961,6 +992,39 @@ components:
         message: {type: string, description: "A stable code, such as `E_THROTTLED`."}
         detail: {type: string, description: An explanation for people.}
         https_port: {type: integer, format: int64, description: "With `TLS_REQUIRED`, the port to use."}
+        reason: {$ref: "#/components/schemas/LeaseEnding"}
+    LeaseEnding:
+      type: string
+      description: With `E_LEASE_OVER`, why the receipt no longer counts.
+      enum: [answered, expired, limit, removed, unknown]
+    ReceivedBatch:
+      type: object
+      required: [messages]
+      properties:
+        messages: {type: array, items: {$ref: "#/components/schemas/ReceivedMessage"}}
+    ReceivedMessage:
+      type: object
+      required: [id, receipt, attempts, timestamp_ms, lease_ms]
+      properties:
+        id: {$ref: "#/components/schemas/MessageId"}
+        receipt: {$ref: "#/components/schemas/Receipt"}
+        attempts: {type: integer}
+        timestamp_ms: {type: integer, format: int64}
+        lease_ms: {type: integer, format: int64}
+        body: {type: string, description: UTF-8 whose only control characters are tabs and line ends.}
+        body_base64: {type: string, description: Any other body.}
+    ReceiptResults:
+      type: object
+      required: [results]
+      properties:
+        results: {type: array, items: {$ref: "#/components/schemas/ReceiptResult"}}
+    ReceiptResult:
+      type: object
+      required: [status]
+      properties:
+        status: {type: integer, enum: [200, 410]}
+        reason: {$ref: "#/components/schemas/LeaseEnding"}
+        lease_ms: {type: integer, format: int64, description: What remains after an extension.}
     PublishedIds:
       type: object
       required: [count]

@@ -88,6 +88,17 @@ def use_a_worker(call):
     assert call("finishMessage", want=410, **held)["message"] == "E_LEASE_OVER"
     call("requeueMessage", b"not now", defer=600_000, **receive())
     call("rejectMessage", b"never", **receive())
+
+    def receive_batch():
+        call("publishBatch", b"text\n\xff", topic="jobs")
+        messages = call("receiveMessage", max=2, **jobs)["messages"]
+        assert (messages[0]["body"], messages[1]["body_base64"]) == ("text", "/w==")
+        return dict(jobs, receipts=",".join(message["receipt"] for message in messages))
+    held = receive_batch()
+    assert call("extendLease", lease=2000, **held)["results"] == [{"status": 200, "lease_ms": 2000}] * 2
+    call("finishMessage", **held)
+    assert call("rejectMessage", **held)["results"] == [{"status": 410, "reason": "answered"}] * 2
+    call("requeueMessage", attempt=False, defer=600_000, **receive_batch())
     receive()
 
 
