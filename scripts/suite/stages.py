@@ -118,7 +118,7 @@ SUITE = (
 # packages and a few of the objects of `build`. The figure of `k8s-tools` is that of its first run, with micromamba.
 CPU_SECONDS = {
     "build": 1284, "release": 756, "ui": 386, "built": 355, "unit": 393, "kubernetes": 322, "compat": 262, "plants": 204,
-    "fresh": 181, "sim": 189, "k8s-tools": 147, "cluster": 132, "check": 85, "kill": 81, "chart": 77, "bench": 68, "volume": 62,
+    "fresh": 140, "sim": 189, "k8s-tools": 147, "cluster": 132, "check": 85, "kill": 81, "chart": 77, "bench": 68, "volume": 62,
     "corpus": 58, "oncall": 50, "image": 38, "fixtures": 34, "applications": 31, "docs": 29, "scaling": 23, "alerts": 23,
     "roundtrip": 21, "search": 17, "runner": 16, "observe": 14, "client": 10, "migration": 10, "disks": 50, "dashboard": 9,
     "pull": 40, "verify": 7, "openapi": 4, "gaps": 4,
@@ -166,8 +166,9 @@ GATE = (
     Stage("screenshots", Load.WAITS, ("scripts/ui screenshots --into build/screenshots",), after=("k8s-tools",),
           prepare=API_SERVER, needs="browser api-server"),
     Stage("workflows", Load.WAITS, ("cd tests/workflows && go run github.com/rhysd/actionlint/cmd/actionlint",), needs="go"),
-    Stage("sim-long", Load.COMPUTES, (f"{DEV}/rustqueue-sim {fresh_seeds(2000)}",), prepare="build dev rustqueue-sim"),
-    Stage("sanitized", Load.COMPUTES, ("SIM_PRESET=asan SIM_WALK=500 scripts/sim --fresh",)),
+    Stage("sim-long", Load.COMPUTES, (f"{DEV}/rustqueue-sim {fresh_seeds(2000)}", f"{DEV}/rustqueue-sim --drills {fresh_seeds(6000)}"),
+          prepare="build dev rustqueue-sim"),
+    Stage("sanitized", Load.COMPUTES, ("SIM_PRESET=asan SIM_WALK=500 SIM_DRILLS=6000 scripts/sim --fresh",)),
     Stage("hashes", Load.COMPUTES, ("scripts/hashes",), needs="llvm"),
     # It needs only the headers that CMake generates.
     Stage("headers", Load.COMPUTES, ("python3 -m tests.lint.headers build/dev",), prepare="build dev build.ninja"),
