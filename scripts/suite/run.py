@@ -176,7 +176,7 @@ def phases_of(names: Sequence[str], acceptance: bool, kodo: bool = False, kodo_s
     if list(names) == ["gate"]:
         profile = (stages.KODO,) * kodo + (stages.KODO_REPLAY,) * (kodo and kodo_source) + (stages.KODO_K8S,) * (kodo and acceptance)
         return [stages.SUITE, (stages.K8S_ACCEPTANCE if acceptance else ()) + profile + stages.GATE]
-    optional = (*stages.K8S_ACCEPTANCE, stages.KODO, stages.KODO_REPLAY, stages.KODO_K8S)
+    optional = (stages.UNIT_QUICK, *stages.K8S_ACCEPTANCE, stages.KODO, stages.KODO_REPLAY, stages.KODO_K8S)
     known = {stage.name: stage for stage in stages.SUITE + optional + stages.GATE}
     suite = tuple(stage.name for stage in stages.SUITE)
     rest = ("build", *(name for name in suite if name not in (*stages.DEFAULT, "check")))

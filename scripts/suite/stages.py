@@ -126,7 +126,9 @@ CPU_SECONDS = {
 
 # What plain scripts/test runs. These stages need no more than scripts/setup gives an ordinary user on any Linux.
 DEFAULT = ("build", "unit", "client", "kill", "fixtures", "roundtrip", "verify", "disks", "sim")
-QUICK = ("check", "build", "unit", "fixtures", "verify")
+# It has its own name, so that a resumed gate never takes it for the whole stage `unit`.
+UNIT_QUICK = Stage("unit-quick", Load.WAITS, (f"scripts/suite/unit {seeds.PROPERTIES} quick",), prepare="build dev")
+QUICK = ("check", "build", UNIT_QUICK.name, "fixtures", "verify")
 
 GATE = (
     Stage("install", Load.WAITS, ("scripts/release/rehearse",), after=("ui",), needs="chroots images node go"),

@@ -66,7 +66,12 @@ class Runner(unittest.TestCase):
         names = [stage.name for stage in (*suite, *rest)]
         self.assertEqual(len(names), len(set(names)))
         self.assertEqual(set(rest).difference(phases_of(["gate"], acceptance=False)[1]), set(stages.K8S_ACCEPTANCE))
-        self.assertLessEqual({name for stage in (*suite, *rest) for name in stage.after} | set(stages.QUICK), set(names))
+        self.assertLessEqual({name for stage in (*suite, *rest) for name in stage.after}, set(names))
+
+    def test_only_quick_leaves_out_the_slow_unit_tests(self):
+        def units(*words):
+            return [stage.name for phase in phases_of(words, acceptance=False) for stage in phase if stage.name.startswith("unit")]
+        self.assertEqual([units("quick"), units(), units("all"), units("gate")], [["unit-quick"], ["unit"], ["unit"], ["unit"]])
 
     def test_the_Kodo_stages_run_when_what_they_need_is_there(self):
         def chosen(*flags):
