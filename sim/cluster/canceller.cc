@@ -7,7 +7,7 @@
 
 namespace rq::sim::cluster {
 namespace {
-constexpr std::int64_t kAnswerNs = 70 * kSecond;  // longer than the proxy waits for a Broker
+constexpr std::int64_t kCancelResponseNs = 70 * kSecond;  // longer than the proxy waits for a Broker
 constexpr std::uint64_t kDelayMsMax = 25'000;
 }  // namespace
 
@@ -32,7 +32,7 @@ void Canceller::go_on() {
 void Canceller::ask(const std::string& target, const std::string& body, Caller::Then then) {
   asking_ = true;
   caller_.ask(proxy_name(random_.below(static_cast<std::uint64_t>(stage_.plan.proxies))) + ":4151",
-              http_request("POST", target, body, {{"Authorization", "Bearer " + stage_.credentials.token}}), kAnswerNs,
+              http_request("POST", target, body, {{"Authorization", "Bearer " + stage_.credentials.token}}), kCancelResponseNs,
               [this, target, then = std::move(then)](const HttpReply& reply) {
                 stage_.world.note(fmt::format("{} {} {}", target, reply.status, reply.body));
                 asking_ = false;

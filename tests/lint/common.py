@@ -1,5 +1,5 @@
 """What the lint scripts share: the sources of the project."""
-import pathlib, re, subprocess
+import pathlib, re, shutil, subprocess
 
 from tests.support import ROOT
 
@@ -24,6 +24,14 @@ def cpp(*tops):
 
 def text(name):
     return (ROOT / name).read_text(errors="replace")
+
+
+def findings(command, folder=ROOT):
+    """What a linter prints when it objects."""
+    if shutil.which(command[0]) is None:
+        return ["no %s: `scripts/setup all` installs it" % command[0]]
+    done = subprocess.run(command, cwd=folder, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+    return [] if done.returncode == 0 else done.stdout.strip().splitlines() or ["exit status %d" % done.returncode]
 
 
 def without_comments(source):

@@ -3,67 +3,33 @@
     python3 -m tests.lint.new_files             what takes a second or two: shellcheck, ruff, and mypy for tests/support and for Python outside tests/
     python3 -m tests.lint.new_files BUILD_DIR   the rest: clang-tidy with that build's compile_commands.json, and go vet
 
-A released file that was only moved to another folder is still one.
+The list has each file under its present path. Whoever moves such a file changes its line, and nobody adds one.
 """
-import collections, concurrent.futures, hashlib, json, os, pathlib, re, shlex, shutil, subprocess, sys, time
+import collections, concurrent.futures, json, os, pathlib, re, sys
 
-from tests.lint.common import cpp, text, tracked
+from tests.lint.common import cpp, findings, text, tracked
+from tests.lint.units import INCLUDE, Passed, flags_of, unit_of, write_unit
 from tests.support import ROOT, modules
 from tests.support.report import Report
 
 HERE = pathlib.Path(__file__).resolve().parent
-INCLUDE = re.compile(r'^\s*#\s*include\s*"([^"]+)"', re.M)
-# The folders of each group use different namespaces, so clang-tidy can read them as one translation unit.
-GROUPS = {
-    "sim": ("bystanders", "cluster", "console", "drills", "gaps", "operator", "originals", "worker"),
-    "tests": ("admin", "console", "ctl", "discovery", "flags", "gateway", "ledger", "load", "migration", "nsq", "operator", "proxy",
-              "queue", "storage", "wire"),
-}
+RELEASED = set(text("tests/lint/released_files.txt").split())
 
 
 def new_files():
-    now, released = tracked(), set(text("tests/lint/released_files.txt").split())
-    moved = {pathlib.PurePath(n).name for n in released.difference(now)}
-    return [n for n in now if n not in released and pathlib.PurePath(n).name not in moved and not n.startswith(("tests/fixtures/v7/", "fuzz/corpus/"))]
-
-
-def findings(command, folder=ROOT):
-    """What a linter prints when it is not content."""
-    if shutil.which(command[0]) is None:
-        return ["no %s: `scripts/setup all` installs it" % command[0]]
-    done = subprocess.run(command, cwd=folder, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
-    return [] if done.returncode == 0 else done.stdout.strip().splitlines() or ["exit status %d" % done.returncode]
+    return [n for n in tracked() if n not in RELEASED and not n.startswith(("tests/fixtures/v7/", "fuzz/corpus/"))]
 
 
 def is_shell(name):
     return name.endswith(".sh") or not pathlib.PurePath(name).suffix and re.match(r"#!.*\b(ba)?sh\b", text(name)) is not None
 
 
-def unit_of(name):
-    """The translation unit in which clang-tidy reads a file. The names in anonymous namespaces must be unique within it."""
-    top, folder = name.split("/")[0], os.path.dirname(name)
-    if top == "fuzz" or folder == "tests/bench":     # Each of these files has an entry point of its own.
-        return name
-    if top == "core":     # Each of its folders has a namespace of its own.
-        return top
-    return top if name.split("/")[1] in GROUPS.get(top, ()) else folder
-
-
 class Tidy:
-    """clang-tidy, .clang-tidy being its list of checks. What it found nothing in is remembered by content, headers included, beside the compiler's
-    cache: another clone finds it there."""
+    """clang-tidy, .clang-tidy being its list of checks."""
 
     def __init__(self, build, new):
-        self.new, self.clean = new, pathlib.Path(os.environ.get("CCACHE_DIR") or build / "ccache").parent / "rustqueue-clang-tidy"
-        self.clean.mkdir(parents=True, exist_ok=True)
-        for stamp in self.clean.iterdir():
-            if stamp.stat().st_mtime < time.time() - 30 * 86400:
-                stamp.unlink(missing_ok=True)
-        self.folder = build / "tidy"
-        self.folder.mkdir(exist_ok=True)
-        # Every folder, definition and standard of the build. The other flags are g++'s own, above all its precompiled headers.
-        words = (word for entry in json.loads((build / "compile_commands.json").read_text()) for word in shlex.split(entry["command"]))
-        self.flags = sorted({word for word in words if word.startswith(("-I", "-D", "-std="))})
+        self.new, self.folder, self.flags = new, build / "tidy", flags_of(build)
+        self.passed = Passed(build, "clang-tidy", [*self.flags, text(".clang-tidy")])
         self.filter = json.dumps([{"name": str(ROOT / n)} for n in new])
 
     def units(self):
@@ -77,28 +43,11 @@ class Tidy:
         # The largest start first.
         return sorted(units.items(), key=lambda unit: -len(unit[1]))
 
-    def key(self, names):
-        seen, open_ = set(), list(names)
-        while open_:
-            at = open_.pop()
-            if at not in seen and (ROOT / at).is_file():
-                seen.add(at)
-                open_ += INCLUDE.findall(text(at))
-        content = [" ".join(self.flags), *(n + "\n" + text(n) for n in [".clang-tidy", *sorted(seen)])]
-        return hashlib.sha256("\0".join(content).replace(str(ROOT), "").encode()).hexdigest()[:32]
-
     def look(self, unit):
         name, members = unit
-        stamp = self.clean / self.key(members)
-        if stamp.exists():
-            stamp.touch()
-            return []
-        source = self.folder / (name.replace("/", "-") + ".cxx")
-        source.write_text("".join('#include "%s"\n' % member for member in members))
-        found = findings(["clang-tidy-22", "--quiet", "--config-file=.clang-tidy", "--header-filter=.*", "--line-filter=" + self.filter, str(source), "--",
-                          "-xc++", *self.flags, "-w"])
-        if not found:
-            stamp.touch()
+        found = self.passed.findings(members, lambda: findings([
+            "clang-tidy-22", "--quiet", "--config-file=.clang-tidy", "--header-filter=.*", "--line-filter=" + self.filter,
+            str(write_unit(self.folder, name, members)), "--", "-xc++", *self.flags, "-w"]))
         return [f.replace(str(ROOT) + "/", "") for f in found if re.search(r": (warning|error): |^no ", f)] or ["%s: %s" % (name, f) for f in found]
 
 
@@ -115,6 +64,7 @@ report = Report()
 if len(sys.argv) == 1:
     shell, python = [n for n in new if is_shell(n)], [n for n in new if n.endswith(".py")]
     typed = [n for n in python if not n.startswith("tests/")]
+    report.check("released_files.txt names only files that exist", sorted(RELEASED.difference(tracked())))
     if report.has("shellcheck"):
         report.check("shellcheck: %d new scripts" % len(shell), findings(["shellcheck", "-x", "-P", "scripts", "-f", "gcc", *shell]) if shell else [])
     if python:
