@@ -58,6 +58,7 @@ jobs:
         with:
           path: |
             ~/.cache/ccache
+            ~/.cache/rustqueue-clang-14
             ~/.cache/rustqueue-clang-tidy
           key: compiler/${{ matrix.name }}/${{ github.sha }}
           restore-keys: compiler/${{ matrix.name }}/

@@ -40,7 +40,7 @@ FORBIDDEN = [
     (r"\b(co_await|co_return|co_yield|thread_local)\b", "not in core/"),
     (r"(?<![\w:.>])(getenv|rand|srand|clock_gettime|gettimeofday|fopen|printf|fprintf|usleep)\s*\(", "a call into the outside"),
     (r"\busing\s+namespace\s+std\b", "using namespace std"),
-    # The fuzzers need clang 14, and CI does not build them.
+    # The fuzzers need clang 14. This names the cause without a compiler.
     (r"std::(views::\w+|ranges::(subrange|unique|remove|remove_if|equal_range|partition|stable_partition|rotate|search|find_end))\b",
      "clang 14 cannot compile a view or a subrange"),
     (r"reinterpret_cast<\s*(std::)?uintptr_t", "a pointer as a number"),
