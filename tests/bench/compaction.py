@@ -65,7 +65,7 @@ def metric(server, name):
 def broker(args, data, level, env=None):
     server = Broker(args.server, data, CONFIG, level=level, env=env)
     try:
-        while server.wait_ready().get("/v1/stats")[0] != 200:
+        while server.wait_listening().get("/v1/stats")[0] != 200:
             time.sleep(0.002)
         yield server
     finally:

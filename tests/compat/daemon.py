@@ -3,7 +3,6 @@ import resource
 
 from tests.support.nsq_servers import Nsqd
 from tests.support.program import Word
-from tests.support.web import answers
 from tests.support.workspace import Workspace
 
 MEMORY_BYTES = 4 << 30
@@ -14,4 +13,4 @@ def start(workspace: Workspace, program: Word, *flags: str) -> Nsqd:
     path = workspace.programs / program
     server = workspace.enter_context(Nsqd(path, workspace.folder / path.name, flags))
     resource.prlimit(server.process.pid, resource.RLIMIT_DATA, (MEMORY_BYTES, MEMORY_BYTES))
-    return server.wait_ready().wait_until("opens its directory", lambda: answers(server.address, "/stats"))
+    return server.wait_ready()

@@ -61,7 +61,7 @@ def test_errors_store_and_close_as_the_table_says(workspace, through_proxy):
 
 
 def test_mpub_ignores_defer(workspace):
-    broker = workspace.broker().wait_open()
+    broker = workspace.broker().wait_ready()
     broker.create("t", "c")
     for route in ("/mpub", "/pub"):
         broker.post(route + "?topic=t&defer=600000", route.encode())

@@ -88,7 +88,7 @@ def test_every_job_is_handled_or_a_dead_letter(workspace, commands):
     sent += feed(producer, jobs[100:200])
     victim.kill()
     app.released.set()
-    victim.start().wait_open()
+    victim.start().wait_ready()
     sent += place(cluster, "later", 10)
     victim.publish("orders", ["no job"])
     cluster.proxy.kill()
@@ -136,7 +136,7 @@ class Secured:
         workspace.callback(auth.close)
         self.broker = workspace.broker({"security": {"auth_http_addresses": [auth.address]}, "security.tls": {
             "certificate_file": file("node-1.pem"), "private_key_file": file("node-1.key"), "client_ca_file": file("ca.pem"),
-            "client_auth": "require-verify", "required": True}}).wait_open()
+            "client_auth": "require-verify", "required": True}}).wait_ready()
         self.flags = {"--tls-ca": file("ca.pem"), "--tls-cert": file("node-1.pem"), "--tls-key": file("node-1.key"),
                       "--auth-secret-file": workspace.file("secret", "\ufeffthe secret\r\n")}
         self.other_ca = {"--tls-ca": certificates(str(workspace.folder / "others"))("ca.pem")}
@@ -232,7 +232,7 @@ def test_nsq_tail_works_with_the_grant_and_the_option_of_the_manual(workspace):
 
 
 def test_the_benchmark_and_the_ledger_work_on_a_secured_Broker(workspace):
-    secured, plain = Secured(workspace), workspace.broker(data="plain", name="plain").wait_open()
+    secured, plain = Secured(workspace), workspace.broker(data="plain", name="plain").wait_ready()
 
     def run(program, *words):
         return subprocess.run([workspace.programs / program, *words], capture_output=True, text=True, timeout=120)
@@ -252,7 +252,7 @@ def test_the_nsqjs_worker_leaves_a_connection_that_has_gone_silent(workspace):
     """As after a power cut, the Broker's port accepts and says nothing. The worker's long socket timeouts run 100 times as fast."""
     silent = workspace.enter_context(socket.create_server(("127.0.0.1", 0)))
     silent.settimeout(60)
-    broker = workspace.broker().wait_open()
+    broker = workspace.broker().wait_ready()
     broker.create("orders")
     lookup = json.loads(broker.get("/lookup?topic=orders")[1])
     lookup["producers"][0]["tcp_port"] = silent.getsockname()[1]

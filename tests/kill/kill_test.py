@@ -35,7 +35,7 @@ def kill(life, number):
         if draw.random() < 0.15:
             time.sleep(draw.uniform(0.0, 0.06))  # The kill meets the opening.
         else:
-            stop, threads = traffic(broker.wait_ready().tcp, life.ledger, number, draw, life.messages)
+            stop, threads = traffic(broker.wait_listening().tcp, life.ledger, number, draw, life.messages)
             time.sleep(draw.choice((draw.uniform(0.02, 0.3), draw.uniform(0.3, 1.0))))
             assert broker.process.poll() is None, "it ended by itself: " + broker.tail()
             broker.kill()

@@ -22,7 +22,7 @@ def printed(workspace, *flags):
 def test_a_new_folder_repeats_no_id(workspace, name):
     ids = set()
     for data in ("first", "second"):
-        server = workspace.broker(data=data, name=data).wait_open() if name == "rustqueued" else swapped(workspace, data)
+        server = workspace.broker(data=data, name=data).wait_ready() if name == "rustqueued" else swapped(workspace, data)
         server.publish("t", map(str, range(100)))
         ids |= {message.id for message in consume(server.tcp, "t", "c", 100)}
         server.stop()
@@ -34,7 +34,7 @@ def test_only_its_creation_marks_a_folder(workspace, name):
     def weaker_rules():
         config = printed(workspace, "-data-path", workspace.folder / "nsq", "--print-config")
         return len(re.findall("(ephemeral_channels_consume|bootstrap_window_yields) = true", config))
-    server = workspace.broker(data="nsq/rustqueue-data").wait_open() if name == "rustqueued" else swapped(workspace)
+    server = workspace.broker(data="nsq/rustqueue-data").wait_ready() if name == "rustqueued" else swapped(workspace)
     server.stop()
     assert weaker_rules() == 2
     (workspace.folder / "nsq/rustqueue-data/created-since-0.11").unlink()

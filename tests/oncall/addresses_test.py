@@ -36,7 +36,7 @@ def test_a_Broker_behind_mapped_ports_is_not_confused_with_the_one_at_its_advert
     other = cluster.brokers[0]
     mapped = workspace.broker(env={"RUSTQUEUE_NETWORK_ADVERTISED_TCP_PORT": str(other.tcp),
                                    "RUSTQUEUE_NETWORK_ADVERTISED_HTTP_PORT": str(other.http)})
-    mapped.wait_open()
+    mapped.wait_ready()
     for broker in (other, mapped):
         broker.create("both", "c")
         broker.publish("both", ["job"] * 5)

@@ -35,7 +35,7 @@ def test_delays_of_thirty_days_through_restarts_and_compaction(workspace: Worksp
     count, draws = options.messages or 1_000_000, random.Random(1)
     topics = workspace.file("topics.toml", '[[topics]]\nname = "t"\nmax_defer_seconds = "30d"\nchannels = ["c"]\n')
     storage = {"maintenance_startup_delay_seconds": 0}
-    broker = workspace.broker({"queue": {"topics_file": topics}, "storage": storage}, level=3).wait_open()
+    broker = workspace.broker({"queue": {"topics_file": topics}, "storage": storage}, level=3).wait_ready()
     # None is due in the first two hours of a day, in which the test looks.
     delays = [draws.randrange(30) * DAY + draws.randrange(7_200, DAY - 7_200) for _ in range(count)]
 

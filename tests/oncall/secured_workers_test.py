@@ -76,7 +76,7 @@ def test_variables_serve_every_command_and_a_wrong_file_is_named(cluster, tmp_pa
 def test_a_broker_can_be_named_by_its_https_port(cluster, workspace):
     address = f"127.0.0.1:{free_port()}"
     tls = {"certificate_file": cluster.certificate, "private_key_file": cluster.key, "required": True}
-    workspace.broker({"network": {"https_address": address}, "security.tls": tls}).wait_open()
+    workspace.broker({"network": {"https_address": address}, "security.tls": tls}).wait_ready()
     place = ["--brokers", "https://" + address, "--tls-ca", cluster.ca]
     cluster.ctl(*place, "pub", "safe", "hello")
     assert cluster.ctl(*place, "consume", "safe", "c", "-c", "1", "--", "cat").stdout == b"hello"

@@ -83,7 +83,7 @@ def test_a_broadcast_address_that_nobody_can_dial_gets_a_warning(workspace, addr
 
 
 def test_what_an_env_file_leaves_around_a_broadcast_address_is_removed(workspace):
-    broker = workspace.broker(env={"RUSTQUEUE_BROADCAST_ADDRESS": ' "queue.test"\r'}).wait_open()
+    broker = workspace.broker(env={"RUSTQUEUE_BROADCAST_ADDRESS": ' "queue.test"\r'}).wait_ready()
     assert json.loads(broker.get("/info")[1])["broadcast_address"] == "queue.test"
 
 
@@ -110,7 +110,7 @@ def test_find_takes_the_console_token_without_an_admin_token(workspace):
 
 def test_unset_limits_follow_the_largest_message(workspace):
     assert check_config(workspace, "storage.feature_level = 2").returncode == 0
-    broker = workspace.broker({"queue": {"max_message_bytes": "100MiB"}}, level=3).wait_open()
+    broker = workspace.broker({"queue": {"max_message_bytes": "100MiB"}}, level=3).wait_ready()
     with broker.connect() as client:
         client.pub("t", bytes(100 << 20))
     assert broker.topic("t")["published_count"] == 1
@@ -130,7 +130,7 @@ def test_limits_that_are_set_too_low_are_named_together(workspace):
 def test_disk_pressure_names_its_key(workspace, key):
     settings = {"min_free_bytes": 2 * shutil.disk_usage(workspace.folder).total} if key == "min_free_bytes" else {
         "disk_high_watermark_percent": 1, "disk_low_watermark_percent": 0}
-    broker = workspace.broker({"storage": settings}).wait_open()
+    broker = workspace.broker({"storage": settings}).wait_ready()
     assert b"disk pressure (storage.%s)" % key.encode() in broker.post("/pub?topic=t", b"x", want=429)[1]
     broker.wait_until("logs it", lambda: re.search("disk_pressure_on .*key=storage." + key, broker.output()))
 
@@ -138,7 +138,7 @@ def test_disk_pressure_names_its_key(workspace, key):
 def test_the_log_names_the_key_behind_each_refusal(workspace):
     broker = workspace.broker({
         "queue": {"max_message_bytes": 100, "max_topics": 1}, "security": {"admin_token_file": workspace.file("token", "x")},
-        "limits": {"max_body_bytes": 150, "max_channel_consumers": 1}}).wait_open()
+        "limits": {"max_body_bytes": 150, "max_channel_consumers": 1}}).wait_ready()
     holder = workspace.enter_context(broker.connect())
     holder.subscribe("t", "c")
 

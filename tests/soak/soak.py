@@ -235,7 +235,7 @@ class Soak:
         self.min_free = max(0, self.available() - ROOM)
         limit = {"storage": {"min_free_bytes": self.min_free}}
         self.server = Broker(self.program, self.data, merge(CONFIG, limit), level=2)
-        self.server.wait_ready()
+        self.server.wait_listening()
         self.until("S6 the opening", lambda: self.health() != "recovering")
         self.traffic.port = self.server.tcp
 

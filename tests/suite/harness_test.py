@@ -1,5 +1,5 @@
 """The fixtures of tests/support, and that its marks lose no case and no failure."""
-import subprocess, sys
+import subprocess, sys, threading
 
 import pytest
 
@@ -12,6 +12,17 @@ def test_an_acknowledged_message_survives_sigkill(broker, client):
     client.pub("orders", b"one")
     broker.restart()
     assert [message.body for message in consume(broker.tcp, "orders", "billing", 1)] == [b"one"]
+
+
+def test_wait_ready_outlasts_a_slow_recovery(workspace):
+    library, hung = workspace.folder / "hung_syncs.so", workspace.folder / "hung"
+    subprocess.run(["g++", "-shared", "-fPIC", ROOT / "tests" / "support" / "hung_syncs.cpp", "-o", library], check=True)
+    hung.touch()
+    broker = workspace.broker(env={"LD_PRELOAD": str(library), "HUNG_WHILE": str(hung)}).wait_listening()
+    assert b"recovering" in broker.get("/v1/health")[1]
+    threading.Timer(1, hung.unlink).start()
+    broker.wait_ready()
+    assert not hung.exists() and broker.stats() == {}
 
 
 def test_a_cluster_takes_a_publish_through_its_proxy(cluster):

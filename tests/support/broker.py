@@ -5,8 +5,8 @@ from pathlib import Path
 from typing import Any, Self
 
 from tests.support.program import Word
-from tests.support.server import Server
-from tests.support.web import answers, get
+from tests.support.server import QueueServer
+from tests.support.web import get
 
 Config = Mapping[str, Any]
 
@@ -35,7 +35,7 @@ def toml(config: Config) -> str:
     return assignments(top) + "".join(f"\n[{name}]\n{assignments(table)}" for name, table in sections.items())
 
 
-class Broker(Server):
+class Broker(QueueServer):
     """Its configuration and its log lie beside `data`. Each start writes the configuration anew."""
 
     def __init__(self, program: Word, data: Word, config: Config | None = None, *, node: int = 1, level: int = 1,
@@ -61,15 +61,11 @@ class Broker(Server):
         self.config_file.write_text(toml(self.config))
         return super().start(wrapper)
 
-    def wait_open(self) -> Self:
-        """Until it has recovered its directory. It may still refuse publishes, for example on a full disk."""
-        return self.wait_ready().wait_until("opens its directory", lambda: answers(self.address, "/v1/stats"))
-
     def restart(self, changes: Config | None = None, wrapper: Sequence[Word] = ()) -> Self:
         """Sends SIGKILL if it still runs, and opens the directory again on the same ports."""
         self.kill()
         self.configure(changes or {})
-        return self.start(wrapper).wait_open()
+        return self.start(wrapper).wait_ready()
 
     def stats(self, query: str = "") -> dict[str, Any]:
         """The Topics of /v1/stats by name, each with its Channels by name."""

@@ -48,7 +48,7 @@ class Cluster:
                         for node in range(1, brokers + 1)]
         for broker in self.brokers:
             broker.token = admin_token
-            broker.wait_open()
+            broker.wait_ready()
         self.broker_list = ",".join(broker.address for broker in self.brokers)
         self.discoveries: list[Discovery] = []
         self.ending = threading.Event()

@@ -44,7 +44,7 @@ def settings(request: pytest.FixtureRequest) -> pytest.Mark:
 def broker(request: pytest.FixtureRequest, workspace: Workspace) -> Broker:
     """A Broker on an empty directory."""
     mark = settings(request)
-    return workspace.broker(*mark.args, **mark.kwargs).wait_open()
+    return workspace.broker(*mark.args, **mark.kwargs).wait_ready()
 
 
 @pytest.fixture

@@ -4,12 +4,12 @@ from pathlib import Path
 
 from tests.support.ports import free_port
 from tests.support.program import Word
-from tests.support.server import Server
+from tests.support.server import QueueServer, Server
 from tests.support.waiting import need
 from tests.support.web import request
 
 
-class Nsqd(Server):
+class Nsqd(QueueServer):
     """nsqd, or rustqueue-nsqd with the same command line."""
 
     def __init__(self, program: Word, data: Word, flags: Sequence[str] = (), wrapper: Sequence[Word] = ()) -> None:

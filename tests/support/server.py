@@ -21,8 +21,12 @@ class Server(Program):
         if not ports:
             weakref.finalize(self, release, self.tcp, self.http)
 
-    def wait_ready(self) -> Self:
+    def wait_listening(self) -> Self:
+        """A Broker listens while it still recovers, so most tests want wait_ready()."""
         return self.wait_until("listens on both ports", lambda: answers(self.address) and reachable(self.tcp, self.host))
+
+    def wait_ready(self) -> Self:
+        return self.wait_listening()
 
     def wait_healthy(self) -> Self:
         return self.wait_until("is healthy", lambda: answers(self.address, "/v1/health"))
@@ -62,6 +66,19 @@ class Server(Program):
 
     def metric(self, series: str) -> float:
         return metric_at(self.address, series)
+
+
+class QueueServer(Server):
+    """A server with a data directory."""
+
+    def wait_ready(self) -> Self:
+        """Until it has recovered its directory. It may still refuse publishes, for example on a full disk."""
+        def has_recovered() -> bool:
+            try:
+                return b'"recovering"' not in self.get("/v1/health")[1]  # nsqd has no such route, and listens only afterwards.
+            except OSError:
+                return False
+        return self.wait_listening().wait_until("recovers its directory", has_recovered)
 
 
 def metric_at(address: str, series: str) -> float:

@@ -31,7 +31,7 @@ def test_an_old_proxy_gets_a_clear_error(versions, workspace):
 
 def test_an_old_broker_is_named(versions, workspace):
     cluster = Cluster(workspace, CONFIG, brokers=1)
-    cluster.brokers.append(workspace.broker(data="old", name="old", node=2, program=versions.old / "rustqueued").wait_open())
+    cluster.brokers.append(workspace.broker(data="old", name="old", node=2, program=versions.old / "rustqueued").wait_ready())
     cluster.broker_list += "," + cluster.brokers[1].address
     cluster.complete().create("orders", "billing")
     cluster.brokers[1].publish("orders", ["unread"])

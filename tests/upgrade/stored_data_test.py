@@ -86,7 +86,7 @@ def test_compacted_tails(versions, workspace):
                             consumer.fin(message.id)
                     until("the FINs have arrived", lambda topic=topic: server.channel(topic, "c")["depth"] == len(owed[topic]))
             server.stop()
-        with workspace.broker(short, program=new, data="data", level=3).wait_open() as server:
+        with workspace.broker(short, program=new, data="data", level=3).wait_ready() as server:
             until("the tails are freed", lambda: all(row["segment_bytes"] < 1000 for row in server.stats().values()))
             assert server.metric("rustqueue_compactions_total") >= turn
     for turn, program in enumerate((new, old, old, new, old)):

@@ -46,7 +46,6 @@ class Volume:
     def start(self, grace_seconds=5, **storage):
         config = merge(CONFIG, {"storage": storage, "shutdown": {"grace_seconds": grace_seconds}})
         self.server = self.workspace.broker(config, data=self.data).wait_ready()
-        until("the opening", lambda: self.health() != "recovering")
 
     def health(self):
         status, body = self.server.get("/v1/health")

@@ -12,7 +12,7 @@ pytestmark = pytest.mark.namespaces("--mount")
 
 
 def opened(workspace, data, level, config=None):
-    return workspace.broker(config, data=data, level=level).wait_open()
+    return workspace.broker(config, data=data, level=level).wait_ready()
 
 
 def with_messages(workspace, data, level, count, body=b"order", config=None):

@@ -21,7 +21,7 @@ class Volume:
         (workspace.folder / "data").symlink_to(self.folder / "data")
         self.broker = workspace.broker({"queue": {"max_delivery_attempts": 2, "max_message_bytes": MIB}, "limits": {"max_body_bytes": MIB}, "storage": {
             "disk_high_watermark_percent": 85, "disk_low_watermark_percent": 75, "max_segment_bytes": 25 * MIB // 2,
-            "max_reserve_bytes": 4 * MIB, "maintenance_startup_delay_seconds": 0}}).wait_open()
+            "max_reserve_bytes": 4 * MIB, "maintenance_startup_delay_seconds": 0}}).wait_ready()
         reserve = self.folder / "data/.rustqueue.reserve"
         until("the reserve", lambda: reserve.exists() and reserve.stat().st_blocks * 512 >= 4 * MIB)
 

@@ -113,7 +113,7 @@ def test_many_large_batches_at_once_are_throttled_at_worst(workspace, short_of, 
     server = started(workspace, wrapper).wait_healthy()
     stored = flood(server, topics, [b"x" * MIB] * 4, 5)
     server.kill()
-    server.start(wrapper).wait_ready().wait_until("has recovered", lambda: server.get("/stats")[0] == 200)
+    server.start(wrapper).wait_ready()
     assert sum(row["depth"] for row in map(server.nsq_stats, topics) if row) == 4 * stored > 0
 
 
