@@ -24,6 +24,7 @@ struct Stage {  // shared by all actors of one run; set by the runner
   ledger::Ledger& ledger;
   bool calm = false;    // liveness: no more trouble, everything is finished
   bool publish = true;  // producers may go on
+  bool pull = true;     // workers may ask for further jobs
   // Since then the Broker is known to be drained, frozen and quiet (R52); never while it is not, or may not be.
   Instant quiesced_at = Instant::never();
   std::string token = "console-secret";  // of the control plane, since then in its file

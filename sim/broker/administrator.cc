@@ -228,6 +228,8 @@ void Administrator::read_backlog(const boost::json::value& document, Now now) {
       if (channel.at("paused").as_bool()) paused_.insert("/channel/unpause" + of_topic + "&channel=" + name);
       for (const char* key : {"depth", "in_flight_count", "deferred_count"})
         backlog.durable += channel.at(key).to_number<std::uint64_t>();
+      for (const boost::json::value& client : channel.at("clients").as_array())
+        backlog.pulling += text_of_key(client, "client_id").starts_with("http-") ? 1 : 0;
     }
   }
   backlog_ = std::move(backlog);

@@ -19,6 +19,7 @@ class Administrator final : public Actor {
   // From the last complete /stats of the calm phase.
   struct Backlog {
     std::uint64_t durable = 0;    // depth, in flight and deferred over all durable Channels
+    std::uint64_t pulling = 0;    // leases and watchers of HTTP workers
     std::set<std::string> names;  // "topic" and "topic channel" of everything
     Instant at;
   };

@@ -38,12 +38,16 @@ void Puller::on_time(Now now) {
     leave_at_ = Instant::never();
     hang_up(now, 0);
   }
-  if (!asking_ && ready() && now.mono >= steps_.front().at) ask(steps_.front(), now);
+  if (may_ask() && now.mono >= steps_.front().at) ask(steps_.front(), now);
+}
+
+bool Puller::may_ask() const {
+  return !asking_ && ready() && (stage_.pull || (steps_.front().deed != Deed::receive && steps_.front().deed != Deed::watch));
 }
 
 Instant Puller::next_time() const {
   const Instant next = std::min(leave_at_, requeued_.empty() ? Instant::never() : requeued_.front().judged_at);
-  return !asking_ && ready() ? std::min(next, steps_.front().at) : next;
+  return may_ask() ? std::min(next, steps_.front().at) : next;
 }
 
 std::string Puller::target(std::string_view verb, std::string_view receipt, std::string_view channel) const {

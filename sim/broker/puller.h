@@ -46,6 +46,7 @@ class Puller final : public Actor {
   bool chance(std::int64_t per_1024) { return !stage_.calm && random_.chance(static_cast<std::uint32_t>(per_1024)); }
   std::int64_t up_to(std::int64_t ns) { return static_cast<std::int64_t>(random_.below(static_cast<std::uint64_t>(ns) + 1)); }
   std::string target(std::string_view verb, std::string_view receipt, std::string_view channel = {}) const;
+  bool may_ask() const;
   void ask(const Step& step, Now now);
   std::string begin_wait(Deed deed, Now now);
   std::string begin_answer(Deed deed, Now now);

@@ -37,6 +37,7 @@ constexpr std::int64_t kConvergeLimit = 400 * kSecond;
 constexpr std::int64_t kServeLimit = 60 * kSecond;
 constexpr std::int64_t kStopLimit = 60 * kSecond;
 constexpr std::int64_t kLookupLimit = 120 * kSecond;
+constexpr std::int64_t kLeasesLimit = 120 * kSecond;
 constexpr std::uint64_t kIdleTurnsMax = 500;
 constexpr std::int64_t kPoll = 100 * kMillisecond;
 
@@ -241,6 +242,16 @@ class Run {
       if (name.find("ghost") != std::string::npos) stage_.fail("BR5: a lookup server made the Broker create \"" + name + "\"");
   }
 
+  // This comes before the audit, whose restarts would clear whatever has leaked.
+  void rest_pullers() {
+    stage_.pull = false;
+    const auto& shown = cast_->administrator().backlog();
+    if (!wait([&] { return shown && shown->pulling == 0; }, swarm_.slow(kLeasesLimit)))
+      stage_.fail(fmt::format("BR10: {} leases and watchers outlast their workers", shown ? shown->pulling : 0));
+    stage_.pull = true;
+    cast_->poke_all();
+  }
+
   // R61: from now on everything has to go without a free byte. The reserve for that is complete before, and the last publish has
   // come to its end: one that finds no room ends the Broker.
   bool crowd() {
@@ -296,6 +307,7 @@ class Run {
     consume_known();
     if (!converge("liveness")) return;
     find_channels();
+    if (swarm_.pullers > 0) rest_pullers();
     // What expires would change the states that the audit compares.
     if (!wait([this] { return policies_->settle(stage_.now()); }, swarm_.slow(kServeLimit)))
       stage_.fail("BR4: liveness: a policy does not change");

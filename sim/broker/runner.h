@@ -16,6 +16,7 @@
 //  BR7 A quiesced Broker neither publishes nor delivers, and its journal is empty.
 //  BR8 A full volume or Topic accepts no publish. An eviction needs a full volume, and compaction keeps the bound on disk use.
 //  BR9 A power loss at any moment keeps every acknowledged message and every final FIN.
+//  BR10 Once the workers have stopped pulling, the Broker comes to hold no lease and no watcher.
 #pragma once
 
 #include <cstdint>

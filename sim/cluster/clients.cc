@@ -1,6 +1,7 @@
 #include "sim/cluster/clients.h"
 
 #include <algorithm>
+#include <type_traits>
 
 #include "sim/cluster/intruder.h"
 #include "sim/cluster/kodo_actors.h"
@@ -18,6 +19,7 @@ Client* Clients::add(const std::string& name, Args... args) {
   process.start();
   process.poke();
   if (name.starts_with("intruder")) intruders_.push_back(&process);
+  if (std::is_same_v<Client, PullWorker>) workers_.push_back(&process);
   return static_cast<Client*>(process.shard());
 }
 
@@ -68,11 +70,18 @@ void Clients::begin() {
     // What an auth server revokes does not end a subscription.
     if (plan.auth == 2 || credentials->void_by_now)
       add<Follower>(name + "-reads", topic_name(0), name + "#ephemeral", credentials);
+    if (plan.workers > 0)
+      add<PullWorker>(name + "-pulls",
+                      PullWorker::Role{topic_name(0), "pulled", &pulls_, plan.job_ms * kMillisecond, credentials});
   }
 }
 
 void Clients::dismiss_intruders() {
   for (Process* intruder : intruders_) intruder->kill();
+}
+
+void Clients::dismiss_workers() {
+  for (Process* worker : workers_) worker->kill();
 }
 
 bool Clients::idle() const {

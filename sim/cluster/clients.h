@@ -19,6 +19,7 @@ class Clients {
   void begin();       // as many as the plan says
   bool idle() const;  // no publish is under way
   void dismiss_intruders();
+  void dismiss_workers();
 
   struct Serial {
     std::string name;
@@ -37,7 +38,7 @@ class Clients {
   std::vector<Serial> serial_;
   std::unique_ptr<Canceller> canceller_;
   PullRecord pulls_{stage_};
-  std::vector<Process*> intruders_;
+  std::vector<Process*> intruders_, workers_;
 };
 
 }  // namespace rq::sim::cluster

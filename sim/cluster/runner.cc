@@ -11,6 +11,7 @@
 #include "sim/cluster/clients.h"
 #include "sim/cluster/guests.h"
 #include "sim/cluster/held_trial.h"
+#include "sim/cluster/pull_leftovers.h"
 #include "sim/cluster/security.h"
 #include "sim/cluster/slow_worker.h"
 #include "sim/cluster/token_rotation.h"
@@ -53,6 +54,7 @@ class ClusterRun {
     if (!failed() && plan_.slow_worker > 0) slow_worker();
     if (!failed() && plan_.guests > 0 && plan_.kodo == 0 && plan_.budget_kib == 0 && !stage_.credentials.any()) guests();
     if (!failed()) security_->read_statuses();
+    if (!failed() && plan_.workers > 0 && plan_.held == 0) dismiss_workers();
     return result();
   }
 
@@ -224,6 +226,12 @@ class ClusterRun {
     stage_.lookup_ms = 60'000;
     await_last_faults();
     if (wait([this] { return members_->all_serve(); }, kConvergeNs)) try_slow_worker(stage_, *members_);
+  }
+
+  void dismiss_workers() {
+    clients_.dismiss_workers();
+    stage_.lookup_ms = 60'000;
+    expect_no_trace_of_workers(stage_, *members_);
   }
 
   void guests() {

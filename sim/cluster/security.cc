@@ -55,9 +55,10 @@ Security::Security(Stage& stage, Members& members) : stage_(stage), members_(mem
   Random draws = stage.world.random("security");
   secrets_ = {*secret_of("0")};
   stage.credentials = {tls, secret_of("0"), token_beside(secrets_.front())};
-  stage.leaver = {tls, secret_of("leaver")};
+  stage.leaver = {tls, secret_of("leaver"), token_beside(*secret_of("leaver"))};
   const std::shared_ptr<const std::string> tried[] = {nullptr, secret_of("stranger"), secret_of("guessed")};
   stage.stranger = {tls, tried[draws.below(std::size(tried))], "", true};
+  if (stage.stranger.secret != nullptr) stage.stranger.token = token_beside(*stage.stranger.secret);
   write_users();
   stage.world.set_log(
       [this](std::string_view, io::Level, std::string_view event, std::string_view fields) { look_for_secrets(event, fields); });

@@ -40,7 +40,9 @@ void PullWorker::ask(Now now) {
   target += deed_ == Deed::receive ? fmt::format("&lease={}", kLeaseNs / kMillisecond) : "&receipt=" + receipt_;
   if (deed_ == Deed::receive && chance(300)) target += fmt::format("&wait={}", up_to(4'000));
   if (deed_ == Deed::requeue) target += fmt::format("&defer={}", up_to(2'000));
-  token_ = stage_.credentials.token;
+  const Credentials& credentials = role_.intruder != nullptr ? *role_.intruder : stage_.credentials;
+  token_ = credentials.token;
+  asked_when_void_ = credentials.void_by_now;
   link_->send(http_request("POST", target, "", {{"Authorization", "Bearer " + token_}, {"Connection", "keep-alive"}}));
   asking_ = true;
   asked_at_ = now.mono;
@@ -52,15 +54,22 @@ void PullWorker::on_reply(const HttpReply& reply, Now now) {
   at_ = now.mono;
   link_->inbox.clear();
   if (reply.status == 0 || reply.header("connection") == "close" || chance(150)) link_->close();
+  if (is_refused_intruder(reply)) {
+    deed_ = Deed::receive;
+    at_ = now.mono + up_to(4 * kSecond);
+    return;
+  }
   const bool token_was_rotated = reply.status == 401 && token_ != stage_.credentials.token;
   if (reply.status == 0 || reply.status == 503 || token_was_rotated) {
     at_ = now.mono + up_to(kReconnectNs);
     return;
   }
+  if (reply.status == 401 || reply.status == 403)
+    return stage_.fail(fmt::format("PU5: a worker with a valid token got {} {}", reply.status, reply.body));
   if (reply.status != (deed_ == Deed::receive ? 204 : 410) && (reply.status != 200 || deed_ == Deed::repeat))
     return stage_.fail(fmt::format("CR2: a worker got {} {}", reply.status, reply.body));
   if (deed_ == Deed::receive) {
-    if (role_.record != nullptr) role_.record->waited(proxy_, asked_at_, now.mono);
+    if (role_.record != nullptr && role_.intruder == nullptr) role_.record->waited(proxy_, asked_at_, now.mono);
     if (reply.status == 200) on_message(reply, now);
     return;
   }
@@ -69,6 +78,14 @@ void PullWorker::on_reply(const HttpReply& reply, Now now) {
   if (is_finished && role_.record != nullptr) role_.record->finished(id_);
   finished_ += is_finished ? 1 : 0;
   deed_ = is_finished && chance(100) ? Deed::repeat : Deed::receive;
+}
+
+// A watch that began before a revocation may still end a receive with 204. A token that was never valid has no such excuse.
+bool PullWorker::is_refused_intruder(const HttpReply& reply) {
+  if (role_.intruder == nullptr) return false;
+  const bool is_served = reply.status == 200 || (reply.status == 204 && role_.intruder == &stage_.stranger);
+  if (is_served && asked_when_void_) stage_.fail(fmt::format("PU5: a worker without a valid token got {}", reply.status));
+  return reply.status == 401 || reply.status == 403;
 }
 
 void PullWorker::on_message(const HttpReply& reply, Now now) {

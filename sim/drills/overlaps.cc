@@ -83,6 +83,34 @@ void a_cancel_waits_for_a_redrive_and_cancels_its_copy(BrokerScene& s) {
   }
 }
 
+// The power fails right after the cancel's response. A job that it has called finished must not be a dead letter again then.
+void a_cancel_waits_until_a_purge_is_durable(BrokerScene& s) {
+  constexpr Number kCallUs = 2'000;
+  s.config.queue.max_delivery_attempts = 16;
+  s.start();
+  s.fix_latency(kCallUs);
+  if (s.coin()) {
+    s.post("/topic/create?topic=t.c.DLQ");
+    s.post("/channel/create?topic=t.c.DLQ&channel=letters");
+  }
+  for (int round = 0; round < 8; ++round) {
+    Client& consumer = s.consumer(10, R"({"feature_negotiation":true,"reject":true})");
+    s.publish(s.draw(1, 3));
+    const std::vector<Message> messages = s.take(consumer);
+    for (const Message& each : messages) consumer.send("REJ " + each.id + " 0\n");
+    s.pass(1'500);
+    const std::string& id = messages.back().id;
+    s.request("broker", "POST",
+              s.coin() ? "/v1/dead-letters/purge?topic=t&channel=c" : "/v1/dead-letters/purge-ids?topic=t&channel=c&id=" + id);
+    s.pass_us(s.draw(0, 4 * kCallUs));
+    const std::string result = s.must("broker", "POST", "/topic/cancel?topic=t&id=" + id);
+    s.end(Ending::power_loss);
+    s.start();
+    const bool is_letter = s.must("broker", "GET", "/v1/find?topic=t&id=" + id).find(R"("dead_letter")") != Text::npos;
+    if (is_letter) s.has(result, R"("result":"dead_letter")", "for a job that is still a dead letter a response");
+  }
+}
+
 // The manual gives a publish 10 s beside a healthy Broker, and 4 s more for each MiB of the commit.
 void a_hang_in_a_large_commit_has_a_deadline(ProxyScene& s) {
   s.start(2);

@@ -157,7 +157,9 @@ namespace rq::sim::drills {
   X(BrokerScene, discovery_offers_each_replaced_token_for_five_minutes) \
   X(SecuredScene, a_late_refusal_answers_only_commands) \
   X(BrokerScene, a_lack_of_inodes_refuses_publishes_and_deletes_nothing) \
-  X(BrokerScene, a_cancel_waits_for_a_redrive_and_cancels_its_copy)
+  X(BrokerScene, a_cancel_waits_for_a_redrive_and_cancels_its_copy) \
+  X(BrokerScene, a_cancel_waits_until_a_purge_is_durable) \
+  X(ProxyScene, workers_empty_a_draining_broker)
 // clang-format on
 
 #define RQ_DECLARE_DRILL(Stage, name) void name(Stage& s);

@@ -1,4 +1,5 @@
 // The proxy's part in pulling, with Brokers that say what a test wants.
+#include "sim/plants/planted.h"
 #include "tests/proxy/http_front.h"
 
 namespace rq::proxy::test {
@@ -91,6 +92,21 @@ TEST_F(Receiving, ARefusalReachesTheWorkerOnlyIfEveryBrokerRefuses) {
   moods[1] = Mood::backlog;
   world.run_for(2 * kSecond);
   EXPECT_EQ(receive().body, "1");
+}
+
+// The other Broker's watch stays open for 20 s, so nothing but the end of the rest can wake the line.
+TEST_F(Receiving, ARestingBrokerIsAskedAgainWhileAReceiveWaits) {
+  begin_with({Mood::empty, Mood::off});
+  const auto job_after_a_rest = [this](std::string_view channel) {
+    moods[1] = Mood::off;
+    Caller& worker = begin_request(sim::http_request("POST", std::string(kReceive) + std::string(channel), "", {}));
+    world.run_for(100 * kMillisecond);
+    moods[1] = Mood::backlog;
+    return worker.reply(Line::kRestNs + 100 * kMillisecond).body;
+  };
+  EXPECT_EQ(job_after_a_rest("1"), "1");
+  const sim::Planted bug({"let_a_broker_rest_for_good"});
+  EXPECT_EQ(job_after_a_rest("2"), "");
 }
 
 TEST_F(Receiving, WithoutAnyAnswerThereIsNo204) {
