@@ -294,7 +294,7 @@ queue:
     approvedRevision: ""
     # A rollout fails if it has not replaced all Brokers within this time.
     timeoutSeconds: 600
-    # How long a Broker waits for in-flight messages before it is replaced and they are redelivered; 0 means no limit.
+    # How long a Broker waits for in-flight messages before it is replaced anyway; 0 means no limit.
     quiesceTimeoutSeconds: 60
     # While this is set, it replaces queue.image.
     rollbackToImage: ""

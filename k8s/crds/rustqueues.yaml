@@ -810,7 +810,7 @@ spec:
                     quiesceTimeoutSeconds:
                       type: integer
                       format: int64
-                      description: "How long a Broker waits for in-flight messages before it is replaced and they are redelivered; 0 means no limit."
+                      description: "How long a Broker waits for in-flight messages before it is replaced anyway; 0 means no limit."
                       minimum: 0
                       maximum: 86400
                       default: 0

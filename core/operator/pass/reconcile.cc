@@ -449,10 +449,12 @@ void Pass::replace(const Pod& pod) {
   if (volumes_.to_restart.contains(pod.name)) causes += causes.empty() ? "its volume grew" : ", its volume grew";
   plan_.events.push_back({"BrokerReplaced", fmt::format("{}{}{}", choice_.message, causes.empty() ? "" : "; changed: ", causes)});
   if (!choice_.interrupts.empty() && !pod.terminating)
-    plan_.events.push_back({"InFlightInterrupted",
-                            fmt::format("{} is replaced after waiting {} s for in-flight messages, which will be redelivered: {}",
-                                        pod.name, blueprint_.spec.rollout.quiesce_seconds, choice_.interrupts),
-                            true});
+    plan_.events.push_back(
+        {"InFlightInterrupted",
+         fmt::format("{} is replaced after waiting {} s for in-flight messages: {}. Those of NSQ consumers will "
+                     "be redelivered. HTTP jobs keep their leases, unless either image is older than 0.16.0",
+                     pod.name, blueprint_.spec.rollout.quiesce_seconds, choice_.interrupts),
+         true});
 }
 
 }  // namespace rq::op

@@ -96,7 +96,7 @@ inline constexpr Field kRollout[] = {
      .limits = {.least = 1, .most = 86400}},
     {.name = "quiesceTimeoutSeconds",
      .type = Type::int64,
-     .about = "How long a Broker waits for in-flight messages before it is replaced and they are redelivered; 0 means no limit.",
+     .about = "How long a Broker waits for in-flight messages before it is replaced anyway; 0 means no limit.",
      .preset = "0",
      .limits = {.least = 0, .most = 86400}},
     {.name = "rollbackToImage",
