@@ -19,11 +19,11 @@ class Load(NamedTuple):
     proxied: bool
     batch: int  # 0 for receives without `max`
     workers: int
-    jobs: int  # enough for two or three seconds
+    jobs: int  # enough for a few seconds
 
 
 LOADS = {"single-broker": Load(False, 0, 64, 60_000), "single-proxy": Load(True, 0, 64, 40_000),
-         "batch-broker": Load(False, 100, 16, 200_000), "batch-proxy": Load(True, 100, 16, 200_000)}
+         "batch-broker": Load(False, 100, 16, 300_000), "batch-proxy": Load(True, 100, 16, 300_000)}
 
 
 class NoBatches(SystemExit):
