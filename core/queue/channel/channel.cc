@@ -97,7 +97,7 @@ Channel::Channel(const storage::ChannelImage& image, bool ephemeral, const Chann
     Outstanding::Entry* entry = s.outstanding.at(position);
     if (entry == nullptr) entry = &s.outstanding.add(position);
     entry->target_ms = target_ms;
-    s.outstanding.wait(*entry, {wall_of_ms(target_ms), Instant::never()});
+    s.outstanding.wait(*entry, {wall_of_ms(entry->rejected() ? -target_ms : target_ms), Instant::never()});
   }
   charge_gaps();
   if (!ephemeral) gaps_stored();
@@ -183,12 +183,13 @@ Held Channel::requeue(ConsumerId owner, MessageId id, std::int64_t delay_ms, Now
   const std::int64_t from_ms = now.wall.ms() + (delay_ms > 0 && now.wall.ns % kMillisecond > 0 ? 1 : 0);
   std::int64_t target_ms = 0;
   if (__builtin_add_overflow(from_ms, delay_ms, &target_ms)) target_ms = std::numeric_limits<std::int64_t>::max();
+  const std::int64_t stored_ms = rejects && s.deliveries_max != UINT64_MAX ? -target_ms : target_ms;
   ++s.requeue_count;
   if (s.records()) {
     out = storage::WalCommand{.kind = s.counted() ? Kind::requeue_counted : Kind::requeue,
                               .position = entry->position(),
                               .id = id,
-                              .available_at_ms = target_ms,
+                              .available_at_ms = stored_ms,
                               .attempts = entry->attempts};
     if (s.counted()) out->count = s.requeue_count;
   }
@@ -199,8 +200,7 @@ Held Channel::requeue(ConsumerId owner, MessageId id, std::int64_t delay_ms, Now
     if (__builtin_mul_overflow(delay_ms, kMillisecond, &delay_ns)) delay_ns = std::numeric_limits<std::int64_t>::max();
     s.outstanding.wait(*entry, {wall_of_ms(target_ms), now.mono + delay_ns});
   }
-  entry->target_ms = target_ms;
-  entry->rejected = rejects && s.deliveries_max != UINT64_MAX;
+  entry->target_ms = stored_ms;
   s.set_aside_if_spent(*entry);
   return Held::ok;
 }

@@ -99,7 +99,7 @@ Channel::Standing Channel::standing(Position position) const {
   Standing standing{.attempts = entry->attempts};
   if (entry->state == Outstanding::State::waiting) standing.due = entry->due;
   if (entry->dead()) standing.dead = s.is_spent(*entry) ? DeadLetterCause::attempts : DeadLetterCause::age;
-  if (entry->rejected) standing.dead = DeadLetterCause::rejected;
+  if (entry->dead() && entry->rejected()) standing.dead = DeadLetterCause::rejected;
   if (entry->state != Outstanding::State::in_flight) return standing;
   standing.holder = entry->owner->id;
   standing.lease_end = entry->deadline();
@@ -228,7 +228,7 @@ void Channel::check_invariants(const MessageView& view) const {
   }
   s.outstanding.for_each([&](const Outstanding::Entry& entry) {
     RQ_CHECK(entry.position() > s.floor && !s.acks.contains(entry.position()));
-    RQ_CHECK(!entry.rejected || entry.state == Outstanding::State::spent);
+    RQ_CHECK(!entry.rejected() || entry.state != Outstanding::State::in_flight);
     RQ_CHECK(!s.is_spent(entry) || entry.dead() || entry.state == Outstanding::State::in_flight);
     RQ_CHECK(entry.state != Outstanding::State::in_flight || (entry.token != 0 && entry.token <= s.tokens));
   });

@@ -1,5 +1,6 @@
 // Dead messages: a Channel sets aside what it will not deliver any more, so that the other messages pass it. They stay
-// unfinished until their copies are among the dead letters. Being dead is not stored, since it follows from attempts and age.
+// unfinished until their copies are among the dead letters. Being dead is not stored, since it follows from attempts, age and
+// the sign of a requeue's target.
 #include <algorithm>
 #include <utility>
 #include <vector>

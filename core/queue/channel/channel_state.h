@@ -63,7 +63,7 @@ struct Channel::State {
   }
 
   bool is_spent(const Outstanding::Entry& entry) const {
-    return entry.attempts >= deliveries_max || (entry.rejected && deliveries_max != UINT64_MAX);
+    return entry.attempts >= deliveries_max || (entry.rejected() && deliveries_max != UINT64_MAX);
   }
   void set_aside_if_spent(Outstanding::Entry& entry) {
     if (is_spent(entry)) outstanding.set_aside(entry, Outstanding::State::spent);

@@ -305,7 +305,6 @@ void Outstanding::leave(Entry& entry) {
       --aged_;
       [[fallthrough]];
     case State::spent:
-      entry.rejected = false;
       waiting_.erase(waiting_.iterator_to(entry));
       dead_.erase(dead_.iterator_to(entry));
       return;

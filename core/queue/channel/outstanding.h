@@ -45,6 +45,7 @@ class Outstanding {
   struct Entry : DeadlineNode {
     Position position() const { return place; }
     bool dead() const { return state == State::spent || state == State::aged; }
+    bool rejected() const { return target_ms && *target_ms < 0 && *target_ms != INT64_MIN; }
 
     Position place = 0;
     MessageId id = 0;               // in flight
@@ -54,11 +55,11 @@ class Outstanding {
     Instant delivered;       // when it was taken
     MessageView::Due due;    // the end of its latest wait
     std::uint64_t turn = 0;  // released: the Channel's count of first deliveries at which it has waited long enough
-    // Explicit REQ target; stays until the next reservation, also when it has been reached.
+    // Explicit REQ target; stays until the next reservation, also when it has been reached. A rejection stores it negated, which
+    // older releases read as a requeue that is overdue.
     std::optional<std::int64_t> target_ms;
     std::uint16_t attempts = 0;        // 0: none recorded
     bool attempts_capped : 1 = false;  // the last reservation could not count
-    bool rejected : 1 = false;         // It is spent because its consumer said so.
     bool revived : 1 = false;
     State state = State::free;
 
