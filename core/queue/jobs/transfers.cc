@@ -241,7 +241,7 @@ bool Transfers::sync(Now now) {
   Outcome refused = refusal(now);
   if (refused.ok() && !from) refused = from.error();
   RQ_SOMETIMES(refused.code == Code::busy, "transfer: a copied batch waits for a rewind");
-  if (refused.code == Code::busy) return false;  // I8
+  if (refused.code == Code::busy || refused.code == Code::management_unavailable) return false;  // I8
   const storage::Range copies = task.copies->positions;
   if (is(TransferRequest::Kind::redrive))
     target->redriven.save({task.request.channel, copies, task.copies->first_id + (copies.last - copies.first)});

@@ -15,8 +15,8 @@
 //     saved as runs (redriven_copies.h) before the answer, and stay on disk until the older ones are gone.
 //  I6 A redrive that has moved or revived anything succeeds, and says why it stopped early.
 //  I7 The requests of one redrive revive a message at most once, so a consumer that still fails cannot make it loop.
-//  I8 A batch that has been copied waits for a rewind. If it gave up, the next redrive would copy its letters again, and their
-//     origins name only one copy.
+//  I8 A batch that has been copied waits for a rewind or a managed operation on either Topic. If it gave up, the next redrive
+//     would copy its letters again.
 #pragma once
 
 #include <deque>
