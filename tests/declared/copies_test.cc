@@ -62,5 +62,60 @@ TEST(RedrivenCopies, AManagedOperationDoesNotMakeARedriveCopyALetterTwice) {
   }
 }
 
+// Two Channels hold the dead letter, and each is redriven.
+void redrive_twice(FailedJob& b) {
+  b.fail_job();
+  const Bodies holders = {"support", "archive"};
+  for (const std::string& holder : holders) ASSERT_EQ(b.post("/channel/create?topic=t.c.DLQ&channel=" + holder), "200");
+  for (const std::string& holder : holders)
+    ASSERT_EQ(json_of(b.h.http("POST", std::string(kRedrive) + "&via=" + holder)).at("moved"), 1);
+}
+
+void keep_the_window_open(broker::Config& config) { config.queue.bootstrap_retention_seconds = 3'600; }
+
+TEST(RedrivenCopies, ACancelKnowsEveryCopyOfALetter) {
+  FailedJob b(keep_the_window_open);
+  redrive_twice(b);
+  EXPECT_EQ(b.cancel(), "cancelled");
+  EXPECT_EQ(b.consume("t", "c"), "");
+}
+
+// The first change after a start rewrites the file.
+TEST(RedrivenCopies, EarlierCopiesSurviveRestartsAndANewFile) {
+  FailedJob b(keep_the_window_open);
+  redrive_twice(b);
+  const std::string first = b.id;
+  ASSERT_TRUE(b.h.restart());
+  b.fail_job();
+  ASSERT_TRUE(b.h.restart());
+  b.id = first;
+  EXPECT_EQ(b.cancel(), "cancelled");
+  EXPECT_EQ(b.consume("t", "c"), "");
+}
+
+TEST(RedrivenCopies, TheOriginalIdFindsTheLetterOfAnEarlierCopy) {
+  FailedJob b(keep_the_window_open);
+  redrive_twice(b);
+  const boost::json::value page = json_of(b.h.http("GET", "/v1/peek?topic=t&channel=c&body_bytes=0"));
+  const std::string earlier(page.at("messages").at(0).at("id").as_string());
+  ASSERT_EQ(b.post("/v1/dead-letters/move?topic=t&channel=c&id=" + earlier), "200");
+  EXPECT_EQ(b.cancel(), "dead_letter");
+  const boost::json::value letters = json_of(b.h.http("GET", "/v1/dead-letters?topic=t&channel=c&via=support&id=" + b.id));
+  EXPECT_EQ(letters.at("messages").at(0).at("first_id").as_string(), b.id);
+}
+
+TEST(RedrivenCopies, ACancelFindsACopyThatAnotherChannelHasGot) {
+  FailedJob b(keep_the_window_open);
+  b.fail_job();
+  ASSERT_EQ(b.post(kRedrive), "200");
+  ASSERT_TRUE(b.h.stop());
+  b.h.disk().remove("data/topics/74/redriven.json");
+  ASSERT_TRUE(b.h.start());
+  ASSERT_EQ(b.post("/channel/create?topic=t&channel=late"), "200");
+  ASSERT_EQ(json_of(b.h.http("GET", "/v1/peek?topic=t&channel=late&body_bytes=0")).at("messages").as_array().size(), 2u);
+  EXPECT_EQ(b.cancel(), "cancelled");
+  EXPECT_EQ(b.consume("t", "late"), "");
+}
+
 }  // namespace
 }  // namespace rq::sim

@@ -34,23 +34,34 @@ void LetterOrigins::record(const Origin& origin) {
 }
 
 void LetterOrigins::keep(const Origin& origin) {
-  const auto at = std::ranges::lower_bound(origins_, origin.letter_id, {}, &Origin::letter_id);
-  if (at != origins_.end() && at->letter_id == origin.letter_id) {
-    links_.erase({at->redriven_id, at->letter_id});
-    at->redriven_id = origin.redriven_id;  // Nothing else of a letter changes.
-  } else {
-    origins_.insert(at, origin);
+  auto at = std::ranges::lower_bound(origins_, origin.letter_id, {}, &Origin::letter_id);
+  if (at == origins_.end() || at->letter_id != origin.letter_id) {
+    at = origins_.insert(at, origin);
     links_.emplace(origin.first_id, origin.letter_id);
     std::deque<MessageId>& ids = ids_by_target_[origin.target];
     ids.insert(std::ranges::lower_bound(ids, origin.letter_id), origin.letter_id);
   }
-  if (origin.redriven_id != 0) links_.emplace(origin.redriven_id, origin.letter_id);
+  if (origin.redriven_id != 0) add_copy(*at, origin.redriven_id);  // Nothing else of a letter changes.
   if (origins_.size() > kLettersMax) forget_oldest();
-  RQ_CHECK(links_.size() >= origins_.size() && links_.size() <= 2 * origins_.size());
+  if (earlier_copies_.size() > kEarlierCopiesMax) forget_first_earlier_copy();
+  RQ_CHECK(links_.size() >= origins_.size() && links_.size() <= 2 * origins_.size() + earlier_copies_.size());
+}
+
+void LetterOrigins::add_copy(Origin& letter, MessageId copy) {
+  links_.emplace(copy, letter.letter_id);
+  if (letter.redriven_id != 0 && letter.redriven_id != copy)
+    earlier_copies_.emplace(letter.letter_id, std::min(letter.redriven_id, copy));
+  letter.redriven_id = std::max(letter.redriven_id, copy);
+}
+
+void LetterOrigins::forget_first_earlier_copy() {
+  const auto [letter_id, copy] = earlier_copies_.extract(earlier_copies_.begin()).value();
+  links_.erase({copy, letter_id});
 }
 
 void LetterOrigins::forget_oldest() {
   const Origin& oldest = origins_.front();
+  while (!earlier_copies_.empty() && earlier_copies_.begin()->first == oldest.letter_id) forget_first_earlier_copy();
   links_.erase({oldest.first_id, oldest.letter_id});
   links_.erase({oldest.redriven_id, oldest.letter_id});
   const auto ids = ids_by_target_.find(oldest.target);
@@ -64,22 +75,39 @@ const LetterOrigins::Origin* LetterOrigins::of_letter(MessageId letter_id) const
   return at != origins_.end() && at->letter_id == letter_id ? &*at : nullptr;
 }
 
-std::vector<LetterOrigins::Origin> LetterOrigins::letters_of(MessageId id, std::uint32_t target) const {
-  std::vector<Origin> letters;
+std::vector<MessageId> LetterOrigins::copies_of(const Origin& letter) const {
+  std::vector<MessageId> copies;
+  for (auto at = earlier_copies_.lower_bound({letter.letter_id, 0}); at != earlier_copies_.end() && at->first == letter.letter_id;
+       ++at)
+    copies.push_back(at->second);
+  if (letter.redriven_id != 0) copies.push_back(letter.redriven_id);
+  return copies;
+}
+
+LetterOrigins::Lineage LetterOrigins::lineage_of(MessageId id) const {
+  Lineage lineage;
   const auto add_letters_of = [&](MessageId message) {
-    for (auto link = links_.upper_bound({message, message}); link != links_.end() && link->first == message; ++link)
-      if (const Origin* letter = of_letter(link->second); letter->target == target) letters.push_back(*letter);
+    for (auto link = links_.upper_bound({message, message}); link != links_.end() && link->first == message; ++link) {
+      lineage.letters.push_back(*of_letter(link->second));
+      for (const MessageId copy : copies_of(lineage.letters.back())) lineage.copies.push_back(copy);
+    }
   };
   add_letters_of(id);
-  for (std::size_t i = 0; i < letters.size(); ++i)
-    if (letters[i].redriven_id != 0) add_letters_of(letters[i].redriven_id);
-  std::ranges::sort(letters, {}, &Origin::letter_id);
-  return letters;
+  for (std::size_t done = 0; done < lineage.copies.size();) add_letters_of(lineage.copies[done++]);  // The list grows meanwhile.
+  std::ranges::sort(lineage.letters, {}, &Origin::letter_id);
+  std::ranges::sort(lineage.copies);
+  return lineage;
+}
+
+std::vector<LetterOrigins::Origin> LetterOrigins::Lineage::letters_in(std::uint32_t target) const {
+  std::vector<Origin> found = letters;
+  std::erase_if(found, [target](const Origin& letter) { return letter.target != target; });
+  return found;
 }
 
 std::vector<MessageId> LetterOrigins::letter_ids(MessageId id, std::string_view target) const {
   std::vector<MessageId> ids{id};
-  for (const Origin& letter : letters_of(id, key_of(target))) ids.push_back(letter.letter_id);
+  for (const Origin& letter : lineage_of(id).letters_in(key_of(target))) ids.push_back(letter.letter_id);
   return ids;
 }
 
@@ -109,8 +137,16 @@ bool LetterOrigins::take_stored(ConstBuf content) {
   return stored.size() == content.size() / storage::kOriginBytes;
 }
 
+// A letter's newest copy comes last, because older releases keep only its last record.
 void LetterOrigins::put_kept(std::string& out) const {
-  for (const Origin& origin : origins_) storage::put_origin(out, origin);
+  auto earlier = earlier_copies_.begin();
+  for (const Origin& origin : origins_) {
+    for (Origin copied = origin; earlier != earlier_copies_.end() && earlier->first == origin.letter_id; ++earlier) {
+      copied.redriven_id = earlier->second;
+      storage::put_origin(out, copied);
+    }
+    storage::put_origin(out, origin);
+  }
 }
 
 }  // namespace rq::queue

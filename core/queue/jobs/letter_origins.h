@@ -1,6 +1,7 @@
-// Which message each of the Broker's latest dead letters was, why it moved, and what a redrive has made of it.
+// Which message each of the Broker's latest dead letters was, why it moved, and what redrives have made of it.
 //
-//  I1 It keeps kLettersMax letters, and its file has at most twice as many records.
+//  I1 It keeps kLettersMax letters, each with its newest copy, and kEarlierCopiesMax other copies. Its file has at most twice as
+//     many records as kLettersMax, because older releases read no more.
 //  I2 A change is recorded once the copy is durable.
 //  I3 No query looks at the letters of other messages, so a past storm of dead letters costs later requests nothing.
 #pragma once
@@ -21,7 +22,7 @@ namespace rq::queue {
 class LetterOrigins final : public RecordFile {
  public:
   using Origin = storage::LetterOrigin;
-  static constexpr std::size_t kLettersMax = 65'536;
+  static constexpr std::size_t kLettersMax = 65'536, kEarlierCopiesMax = kLettersMax / 2;
 
   explicit LetterOrigins(Shared& shared);
 
@@ -30,8 +31,14 @@ class LetterOrigins final : public RecordFile {
   void redriven(MessageId letter_id, MessageId new_id);
 
   const Origin* of_letter(MessageId letter_id) const;
-  // The dead letters in one dead-letter Topic that a message and its redriven copies have become, the oldest first.
-  std::vector<Origin> letters_of(MessageId id, std::uint32_t target) const;
+  // What has become of a message and of its copies, in all Channels. Both lists ascend.
+  struct Lineage {
+    std::vector<Origin> letters;
+    std::vector<MessageId> copies;
+
+    std::vector<Origin> letters_in(std::uint32_t target) const;
+  };
+  Lineage lineage_of(MessageId id) const;
   std::vector<MessageId> letter_ids(MessageId id, std::string_view target) const;  // `id` itself too, which may be a letter's
   MessageId original_id(const Origin& letter) const;                               // from before any redrive
   std::uint64_t count_from(MessageId letter_id, std::uint32_t target) const;
@@ -39,13 +46,19 @@ class LetterOrigins final : public RecordFile {
 
  private:
   bool take_stored(ConstBuf content) override;
-  std::size_t kept_bytes() const override { return origins_.size() * storage::kOriginBytes; }
+  std::size_t kept_bytes() const override { return (origins_.size() + earlier_copies_.size()) * storage::kOriginBytes; }
   void put_kept(std::string& out) const override;
   void keep(const Origin& origin);
+  void add_copy(Origin& letter, MessageId copy);
   void forget_oldest();
+  void forget_first_earlier_copy();
+  std::vector<MessageId> copies_of(const Origin& letter) const;  // ascending
   void record(const Origin& origin);
 
   std::deque<Origin> origins_;  // by the letter's id
+  // Pairs of a letter and a copy that is not its newest. A letter is redriven again if several Channels hold it, or if a redrive
+  // has ended between the copy and the removal.
+  std::set<std::pair<MessageId, MessageId>> earlier_copies_;
   // Pairs of a message and a letter, where the message became that letter or was redriven from it. A letter is newer than the
   // message that it was, and older than its copy.
   std::set<std::pair<MessageId, MessageId>> links_;

@@ -55,7 +55,8 @@ void RecordFile::advance(Now now) {
   } else {
     content.clear();
     put_kept(content);
-    bytes_left_ = bytes_max_;
+    RQ_CHECK(content.size() < 2 * bytes_max_);
+    bytes_left_ = std::min(bytes_max_, 2 * bytes_max_ - content.size());
     script_->replace_file(path_, std::move(content));
   }
   script_->start();

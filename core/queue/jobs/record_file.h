@@ -1,5 +1,5 @@
 // A file of records about dead letters, which a Broker can do without. Changes are appended, and the file is replaced before it
-// grows beyond twice of what its owner keeps.
+// outgrows its limit.
 //
 //  I1 A change is saved when idle() holds again, unless the disk fails, which only warns.
 //  I2 Nothing is appended to a file whose content is in doubt. It is replaced instead.
@@ -28,7 +28,8 @@ class RecordFile : public Job {
   bool asked() const override { return false; }
 
  protected:
-  // The owner keeps at most `bytes_max` of records. Two writes begin at least `pause_ns` apart, unless the Broker is frozen.
+  // At most `bytes_max` are appended to a file, and it never has more than twice as many. Two writes begin at least `pause_ns`
+  // apart, unless the Broker is frozen.
   RecordFile(Shared& shared, std::string path, std::size_t bytes_max, std::int64_t pause_ns);
   ~RecordFile() = default;
 

@@ -8,6 +8,10 @@
 namespace rq::queue {
 namespace {
 
+bool has_finished(ChannelLane* lane, const MessageMeta& message) {
+  return lane != nullptr && lane->channel().is_finished(message.position);
+}
+
 // Adds a stored message to the trace if it is unfinished, and returns its own state.
 JobState note_message(const Tracer::Place& place, const MessageMeta& message, Trace& trace, Now now) {
   const Backlog& backlog = place.backlog;
@@ -26,12 +30,8 @@ JobState note_message(const Tracer::Place& place, const MessageMeta& message, Tr
   return job_state(row.state);
 }
 
-std::vector<MessageId> copies_of(const std::vector<LetterOrigins::Origin>& letters) {
-  std::vector<MessageId> copies;
-  for (const LetterOrigins::Origin& letter : letters)
-    if (letter.redriven_id != 0) copies.push_back(letter.redriven_id);
-  std::ranges::sort(copies);
-  return copies;
+MessageId newest_copy_of(const std::vector<LetterOrigins::Origin>& letters) {
+  return letters.empty() ? 0 : std::ranges::max(letters, {}, &LetterOrigins::Origin::redriven_id).redriven_id;
 }
 
 }  // namespace
@@ -60,13 +60,15 @@ Tracer::Place Tracer::place_of(const Shared& shared, const TopicTable& topics, c
 }
 
 std::optional<Trace> Tracer::trace(const Place& place, const Subject& subject, Now now) {
-  Trace trace{.known = origins_.letters_of(subject.id, place.key)};
+  const LetterOrigins::Lineage lineage = origins_.lineage_of(subject.id);
+  Trace trace{.known = lineage.letters_in(place.key)};
+  trace.copy = newest_copy_of(trace.known);
   if (subject.stored != nullptr) trace.state = note_message(place, *subject.stored, trace, now);
-  for (const MessageId id : copies_of(trace.known)) {
+  // A Channel also has the copies of other Channels if the record of whom they were for is lost.
+  for (const MessageId id : lineage.copies) {
     const MessageMeta* copy = at_or_before(place.backlog.topic(), id);
     if (copy == nullptr) return std::nullopt;
-    if (copy->id == id) note_message(place, *copy, trace, now);
-    trace.copy = id;
+    if (copy->id == id && !has_finished(place.backlog.lane(), *copy)) note_message(place, *copy, trace, now);
   }
   for (auto letter = trace.known.begin(); letter != trace.known.end() && place.letters != nullptr; ++letter) {
     const std::optional<JobState> state = state_of_letter(*place.letters, letter->letter_id);
@@ -76,7 +78,7 @@ std::optional<Trace> Tracer::trace(const Place& place, const Subject& subject, N
   const MessageId newest = trace.known.empty() ? subject.id : std::max(trace.copy, trace.known.back().letter_id);
   if (trace.running && trace.running->id != subject.id) trace.copy = trace.running->id;
   RQ_SOMETIMES(trace.letters.size() > 1, "trace: a job has several dead letters");
-  RQ_SOMETIMES(trace.running && copies_of(trace.known).size() > 1, "trace: an unfinished job was redriven twice");
+  RQ_SOMETIMES(trace.running && lineage.copies.size() > 1, "trace: an unfinished job was redriven twice");
 
   if (!trace.letters.empty()) {
     trace.state = JobState::dead_letter;

@@ -1,7 +1,8 @@
 // Follows a message through its dead letters and redriven copies in one Channel. Find and cancel both ask it, so they agree.
 //
 //  I1 A Trace shows one moment. Only the searches for ids are kept across a wait for a metadata page, and never their meaning.
-//  I2 It changes nothing and reads no body. It costs a binary search for each letter and copy, and one more for a finished job.
+//  I2 It changes nothing and reads no body. It costs a binary search for each letter of the Channel and each copy of the job,
+//     and one more for a finished job.
 #pragma once
 
 #include <map>

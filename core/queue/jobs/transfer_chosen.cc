@@ -54,9 +54,8 @@ void Transfers::note_missing(MessageId id) {
 }
 
 std::vector<MessageId> Transfers::with_copies(MessageId id) const {
-  std::vector<MessageId> ids{id};
-  for (const LetterOrigins::Origin& letter : origins_.letters_of(id, LetterOrigins::key_of(task_->done.dead_letter_topic)))
-    if (letter.redriven_id != 0) ids.push_back(letter.redriven_id);
+  std::vector<MessageId> ids = origins_.lineage_of(id).copies;
+  ids.insert(ids.begin(), id);
   return ids;
 }
 

@@ -1,5 +1,5 @@
 // The file of the dead letters' origins, which a Broker can do without and versions before 0.11.0 ignore. It is a sequence of
-// big-endian records, and a later one replaces an earlier one of the same letter.
+// big-endian records, one for a letter's move and one for each of its copies. Versions before 0.16.0 keep only a letter's last.
 //
 //   0  u64  the letter's id
 //   8  u64  the id that the message had in its Channel
