@@ -139,6 +139,24 @@ TEST(DeliveryBudget, Q_68_BatchesWaitForTheNodesBytesInTheirOrderAndALeavingWait
   EXPECT_EQ(w.shard().deliveries[0].attempts, 1);
 }
 
+TEST(DeliveryBudget, ALeaseThatEndsBeforeTheBodyIsReadUsesNoAttempt) {
+  EngineOptions options = uncached(2'400, 1'200);
+  options.dead_letters.max_delivery_attempts = 3;
+  EngineWorld w(70, options);
+  for (const char* topic : {"slow", "jobs"}) fill(w, topic, 1, 1'000);
+  w.world.run_for(kSecond);
+  const ConsumerId slow = w.subscribe("slow", "c", 1);
+  ASSERT_TRUE(w.wait_deliveries(1));
+  for (int i = 0; i < 4; ++i) w.subscribe("jobs", "c", 1, {.message_timeout_ms = 1'000});
+  w.world.run_for(10 * kSecond);
+  EXPECT_EQ(w.engine().metrics().dead_letter_messages, 0u);
+  EXPECT_EQ(w.engine().metrics().timed_out_messages, 0u);
+  w.shard().writes_at_once = true;
+  w.engine().written(slow, 1'000);
+  ASSERT_TRUE(w.wait_deliveries(2));
+  EXPECT_EQ(w.shard().deliveries[1].attempts, 1);
+}
+
 TEST(DeliveryBudget, AFullReadQueueGivesNothingNowAndEverythingLater) {
   EngineOptions options = uncached(1 << 20, 1 << 19);
   options.payload_read_queue = 1;

@@ -165,6 +165,8 @@ Position Dispatcher::lowest_fetched() const {
 
 void Dispatcher::expire(ChannelLane& lane, Now now) {
   topic_.expiry.pump_if_due(now);
+  for (const auto& fetch : fetches_)
+    if (fetch->lane == &lane && fetch->leases_end <= now.mono) put_back(*fetch);
   std::vector<Channel::Released> released;
   std::optional<storage::WalCommand> command;
   const std::uint64_t timeouts = lane.channel().expire(now, released, command, topic_.expiry.cutoff_ns(now));
@@ -192,12 +194,7 @@ void Dispatcher::take_back(std::span<const Channel::Released> released) {
 
 void Dispatcher::detach(Consumer& consumer, bool abandons, Now now) {
   ChannelLane& lane = *consumer.lane;
-  for (const auto& fetch : fetches_) {
-    if (fetch->consumer != consumer.id || fetch->lane == nullptr) continue;
-    for (const Fetch::Item& item : fetch->items) lane.channel().cancel(item.reservation.message.id, item.reservation.token);
-    fetch->consumer = ConsumerId::none;
-    fetch->give_up();
-  }
+  give_up_fetches(consumer.id);
   shared_.give_back_bytes(consumer, consumer.held_bytes);
   // Releasing takes every consumer's batches apart, which would slow down their finishes.
   const std::uint64_t released = consumer.outstanding > 0 ? lane.channel().release_all(consumer.id) : 0;
@@ -229,11 +226,7 @@ void Dispatcher::close_consumers(ChannelLane& lane) {
   for (ConsumerId id : lane.consumers) {
     Consumer* consumer = shared_.consumers.find(id);
     RQ_CHECK(consumer != nullptr);
-    for (const auto& fetch : fetches_)
-      if (fetch->consumer == id) {
-        fetch->consumer = ConsumerId::none;
-        fetch->give_up();
-      }
+    give_up_fetches(id);
     shared_.give_back_bytes(*consumer, consumer->held_bytes);
     lane.channel().release_all(id);
     shared_.slots_in_use -= consumer->outstanding;

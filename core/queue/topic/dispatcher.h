@@ -58,6 +58,8 @@ class Dispatcher {
   void hand_over(ConsumerId consumer, const Reservation& reservation, Slice body);
   bool limit_lease(ChannelLane& lane, const MessageMeta& message, Now now);
   bool must_cancel(const Fetch& fetch, Now now);
+  void put_back(Fetch& fetch);
+  void give_up_fetches(ConsumerId consumer);
   void fetch_done(Fetch& fetch, Now now);
 
   Shared& shared_;

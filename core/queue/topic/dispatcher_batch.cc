@@ -53,6 +53,7 @@ bool Dispatcher::fill(ChannelLane& lane, Consumer& consumer, std::uint64_t share
   lane.on_delivery(consumer);
   if (batch.fetch) {
     consumer.fetching = true;
+    batch.fetch->leases_end = now.mono + consumer.lease_ns();
     fetches_.push_back(std::move(batch.fetch));
     fetches_.back()->start();
   }
@@ -87,19 +88,19 @@ Dispatcher::Taken Dispatcher::take_one(ChannelLane& lane, Consumer& consumer, Ba
   if (result != Reserve::reserved) return Taken::nothing;
   lane.note_changed();
   const MessageMeta& message = reservation.message;
-  const auto put_back = [&] { lane.channel().cancel(message.id, reservation.token); };
+  const auto cancel = [&] { lane.channel().cancel(message.id, reservation.token); };
   if (topic_.policy().ttl_discard && !limit_lease(lane, message, now)) {  // not durable yet, so that no pass could take it
-    put_back();
+    cancel();
     return Taken::nothing;
   }
   Slice body = topic_.log()->cached_body(message.position);
   const bool alone = batch.bytes == 0 && consumer.held_bytes == 0;
   if (!alone && batch.bytes + message.body_bytes > batch.bytes_max) {
-    put_back();
+    cancel();
     return Taken::batch_full;
   }
   if (body.empty() && !batch.fetch && (!shared_.read_left() || !shared_.read_turns.may_take(lane))) {
-    put_back();
+    cancel();
     shared_.read_turns.wait(lane.waits_for_read);
     return Taken::nothing;
   }
@@ -198,15 +199,33 @@ bool Dispatcher::must_cancel(const Fetch& fetch, Now now) {
   return true;
 }
 
+// Nobody has seen its messages, so their attempts do not count.
+void Dispatcher::put_back(Fetch& fetch) {
+  fetch.leases_end = Instant::never();
+  Consumer* consumer = shared_.consumers.find(fetch.consumer);
+  if (fetch.lane == nullptr || consumer == nullptr) return;
+  for (const Fetch::Item& item : fetch.items)
+    if (fetch.lane->channel().cancel(item.reservation.message.id, item.reservation.token)) shared_.give_back_slot(*consumer);
+  fetch.lane->note_changed();
+}
+
+void Dispatcher::give_up_fetches(ConsumerId consumer) {
+  for (const auto& fetch : fetches_) {
+    if (fetch->consumer != consumer) continue;
+    put_back(*fetch);
+    fetch->consumer = ConsumerId::none;
+    fetch->give_up();
+  }
+}
+
 // The bodies are there, or the storage has failed: then nothing is handed over any more.
 void Dispatcher::fetch_done(Fetch& fetch, Now now) {
   Consumer* consumer = shared_.consumers.find(fetch.consumer);
   if (consumer != nullptr) consumer->fetching = false;
   if (shared_.fault || fetch.lane == nullptr || consumer == nullptr) return;
   ChannelLane& lane = *fetch.lane;
-  if (must_cancel(fetch, now)) {  // nobody has seen it, so the attempts do not count
-    for (const Fetch::Item& item : fetch.items)
-      if (lane.channel().cancel(item.reservation.message.id, item.reservation.token)) shared_.give_back_slot(*consumer);
+  if (must_cancel(fetch, now)) {
+    put_back(fetch);
     return mark(lane);
   }
   // The maximum limits TOUCH. It never shortens the first lease.

@@ -44,6 +44,7 @@ class Fetch {
   ChannelLane* lane;    // null once the Channel is gone
   ConsumerId consumer;  // none once the consumer is gone
   std::vector<Item> items;
+  Instant leases_end = Instant::never();  // of its reservations; never, once they have been put back
 
  private:
   struct Part {
