@@ -31,6 +31,8 @@ void Engine::stop(std::vector<storage::SavedLease> leases) {
   impl.leases.keep(std::move(leases));
   end_scrub();
   set_frozen(true);
+  impl.origins.retry();
+  impl.errors.retry();
   for (const auto& [name, topic] : impl.topics) {
     if (topic->disk() != nullptr) impl.shared.committer.want_barrier(topic->disk()->active_log());
     impl.to_flush.push_back(topic->id());

@@ -117,5 +117,25 @@ TEST(RedrivenCopies, ACancelFindsACopyThatAnotherChannelHasGot) {
   EXPECT_EQ(b.consume("t", "late"), "");
 }
 
+TEST(RedrivenCopies, ACleanStopSavesTheRecordsThatAnEarlierWriteCouldNot) {
+  FailedJob b([](broker::Config& config) { config.queue.http_consumers = config.security.open_bodies = true; });
+  const Bodies obstacles = {"data/dead-letters.origins.tmp/x", "data/dead-letters.errors.tmp/x"};
+  for (const std::string& obstacle : obstacles) b.h.disk().put(obstacle, "x");
+  b.fail_job();
+  ASSERT_EQ(b.post(kRedrive), "200");
+  const std::string receipt = b.h.http("POST", "/v1/receive?topic=t&channel=c").header("x-rustqueue-receipt");
+  ASSERT_EQ(b.h.http("POST", "/v1/reject?topic=t&channel=c&receipt=" + receipt, "no such user").status, 200);
+  b.h.run_for(1'000);
+  ASSERT_EQ(b.logged("warn retention_file_failed"), 2u);
+  for (const std::string& obstacle : obstacles) {
+    b.h.disk().remove(obstacle);
+    b.h.disk().remove(obstacle.substr(0, obstacle.rfind('/')));
+  }
+  ASSERT_TRUE(b.h.stop() && b.h.start());
+  const boost::json::value letters = json_of(b.h.http("GET", "/v1/dead-letters?topic=t&channel=c"));
+  EXPECT_EQ(letters.at("messages").at(0).at("first_id").as_string(), b.id);
+  EXPECT_EQ(letters.at("messages").at(0).at("error").as_string(), "no such user");
+}
+
 }  // namespace
 }  // namespace rq::sim

@@ -21,6 +21,7 @@ class RecordFile : public Job {
 
   void load();
   bool loaded() const { return !op_.in_flight; }
+  void retry() { retry_at_.reset(); }  // A write that has failed is repeated now, and idle() waits for it.
 
   void advance(Now now) override;
   Instant next_deadline(Now now) const override;
