@@ -57,6 +57,45 @@ TEST_F(Receiving, IdleWorkersShareOneWatchOnEachBroker) {
   EXPECT_EQ(callers.front()->reply(kSecond).status, 204);
 }
 
+TEST_F(Receiving, AShortWaitEndsOnceEveryBrokerIsKnownToBeEmpty) {
+  begin_with({Mood::empty, Mood::empty, Mood::off});
+  for (int i = 0; i < 20; ++i) {
+    const Instant began = world.now();
+    EXPECT_EQ(receive().status, 204);
+    EXPECT_GE(world.now() - began, Receives::kWaitNsMin);
+    EXPECT_LT(world.now() - began, 3 * Receives::kWaitNsMin);
+  }
+  EXPECT_EQ(asked(), 5u) << "one poll of each Broker, and then the watches stay open";
+  const Instant began = world.now();
+  EXPECT_EQ(post(std::string(kReceive) + "&wait=300").status, 204);
+  EXPECT_NEAR(world.now() - began, 300 * kMillisecond, 20 * kMillisecond);
+}
+
+TEST_F(Receiving, AShortWaitDoesNotOverlookASlowBroker) {
+  begin_with({Mood::empty, Mood::backlog});
+  servers[1]->late_ns = [] { return 200 * kMillisecond; };
+  EXPECT_EQ(receive().body, "1");
+}
+
+TEST_F(Receiving, AShortWaitGivesASilentBrokerOneSecond) {
+  begin_with({Mood::empty, Mood::empty});
+  servers[1]->answer = [](const std::string&) { return ""; };
+  const Instant began = world.now();
+  EXPECT_EQ(receive().status, 204);
+  EXPECT_NEAR(world.now() - began, Receives::kPatienceNs, 20 * kMillisecond);
+}
+
+TEST_F(Receiving, AWatchThatOpensAfterAGapProvesNothing) {
+  begin_with({Mood::empty});
+  servers[0]->answer = [](const std::string&) { return WebServer::document(R"({"waiting":0})"); };
+  servers[0]->late_ns = [] { return 200 * kMillisecond; };
+  EXPECT_EQ(receive().status, 204);
+  world.run_for(5 * kSecond);
+  moods[0] = Mood::backlog;
+  servers[0]->answer = [this](const std::string&) { return answer(0); };
+  EXPECT_EQ(receive().body, "0");
+}
+
 TEST_F(Receiving, AHungBrokerCostsOneReceiveASecondAndThenRests) {
   begin_with({Mood::hangs_on_receives, Mood::backlog});
   const Instant began = world.now();

@@ -11,8 +11,9 @@ namespace rq::proxy {
 
 void Line::set_brokers(std::span<const std::string> addresses) {
   for (Broker& each : brokers_) each.listed = std::ranges::binary_search(addresses, each.address);
-  std::erase_if(brokers_,
-                [](const Broker& each) { return !each.listed && each.watch == http::CallId::none && each.in_flight == 0; });
+  std::erase_if(brokers_, [](const Broker& each) {
+    return !each.listed && each.watch == http::CallId::none && each.poll == http::CallId::none && each.in_flight == 0;
+  });
   for (const std::string& address : addresses) {
     const auto at = std::ranges::lower_bound(brokers_, address, {}, &Broker::address);
     if (at == brokers_.end() || at->address != address) brokers_.insert(at, Broker{address});
@@ -29,7 +30,24 @@ Line::Broker& Line::broker(const std::string& address) {
 
 bool Line::needs_watch(const Broker& broker, Instant now) {
   if (!broker.listed || broker.watch != http::CallId::none || now < broker.rests_until) return false;
-  return broker.waiting == 0 || now >= broker.heard_at + kFreshNs;
+  return broker.answered && broker.waiting == 0 && broker.poll == http::CallId::none;
+}
+
+bool Line::needs_poll(const Broker& broker, bool has_short_wait, Instant now) {
+  if (!broker.listed || broker.poll != http::CallId::none || now < broker.rests_until) return false;
+  if (!broker.answered) return true;
+  if (broker.waiting == 0) return has_short_wait && !broker.current;
+  return broker.watch == http::CallId::none && now >= broker.heard_at + kFreshNs;
+}
+
+bool Line::is_known_empty(Instant now) const {
+  bool any = false;
+  for (const Broker& each : brokers_) {
+    if (!each.listed || now < each.rests_until) continue;
+    if (!each.answered || each.waiting > 0 || !each.current) return false;
+    any = true;
+  }
+  return any;
 }
 
 Line::Broker* Line::take_turn(Instant now) {
@@ -82,6 +100,7 @@ void Line::on_count(Broker& broker, std::uint64_t waiting, bool lacks_topic, Ins
   broker.answered = true;
   broker.refusal.reset();
   broker.waiting = waiting;
+  broker.current = broker.current || broker.watch != http::CallId::none;
   broker.lacks_topic = lacks_topic;
   broker.heard_at = now;
 }

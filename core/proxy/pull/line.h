@@ -6,6 +6,8 @@
 //     taken without a worker for it.
 //  I3 Brokers with messages take turns, also for a single slow worker.
 //  I4 A Broker that hangs holds one receive at a time, after its first timeout.
+//  I5 A count of 0 is current only while the Broker has been watched ever since. A watch that opens after a gap proves nothing by
+//     its silence, so a receive with a short wait also needs a poll: a watch with wait=0.
 #pragma once
 
 #include <cstdint>
@@ -31,10 +33,11 @@ class Line {
   struct Broker {
     std::string address;  // "host:port"
     bool listed = true;
-    http::CallId watch = http::CallId::none;
+    http::CallId watch = http::CallId::none, poll = http::CallId::none;
     std::uint32_t in_flight = 0;
-    bool answered = false;  // Its latest response was a count. Otherwise a watch must not wait.
+    bool answered = false;  // Its latest response was a count. Otherwise it is polled first.
     std::uint64_t waiting = 0;
+    bool current = false;  // A rise of `waiting` would have been reported.
     bool lacks_topic = false;
     std::optional<http::Response> refusal{};  // until it answers again
     bool timed_out = false;                   // likewise
@@ -49,6 +52,8 @@ class Line {
 
   // --- decisions while a receive waits
   static bool needs_watch(const Broker& broker, Instant now);
+  static bool needs_poll(const Broker& broker, bool has_short_wait, Instant now);
+  bool is_known_empty(Instant now) const;              // A receive with a short wait may end.
   Broker* take_turn(Instant now);                      // for the oldest receive; null if none has a message for it
   const http::Response* refusal(Instant now) const;    // if every Broker has just refused
   http::Response last_word(bool list_is_whole) const;  // for a receive whose wait is over

@@ -36,9 +36,10 @@ void Receives::add(http::ExchangeId id, pull::Request request, Now now) {
   }
   Queue& queue = queue_for(server_.request(id), request);
   if (queue.receives++ == 0) idle_.erase({queue.idle_since, queue.number});
-  const Instant deadline = now.mono + std::max(kWaitNsMin, stopping_ ? 0 : request.wait_ms * kMillisecond);
-  request.wait_ms = 0;
-  receives_.emplace(id, Receive{&queue, std::move(request), deadline});
+  const std::int64_t asked_ns = std::exchange(request.wait_ms, 0) * kMillisecond;
+  const std::int64_t wait_ns = std::max(kWaitNsMin, stopping_ ? std::min(asked_ns, kPatienceNs) : asked_ns);
+  const Instant deadline = now.mono + std::max(wait_ns, kPatienceNs);
+  receives_.emplace(id, Receive{&queue, std::move(request), wait_ns < kPatienceNs, now.mono + wait_ns, deadline});
   server_.watch_client(id);
   put_back(id, now);
 }
@@ -53,9 +54,18 @@ Receives::Queue& Receives::queue_for(const http::Request& head, const pull::Requ
 void Receives::put_back(http::ExchangeId id, Now now) {
   const Receive& receive = receives_.at(id);
   receive.queue->waiting.insert(id);
-  deadlines_.emplace(receive.deadline, id);
+  receive.queue->short_waits += receive.waits_shortly ? 1 : 0;
+  deadlines_.emplace(receive.due, id);
   dirty_.emplace(receive.queue->number, receive.queue);
   if (now.mono >= receive.deadline + kOvertimeNs) respond(id, receive.queue->line.last_word(brokers_.whole), now);
+}
+
+void Receives::leave_queue(http::ExchangeId id, const Receive& receive) {
+  Queue& queue = *receive.queue;
+  if (queue.waiting.erase(id) == 0) return;
+  queue.overdue.erase(id);
+  queue.short_waits -= receive.waits_shortly ? 1 : 0;
+  deadlines_.erase({receive.due, id});
 }
 
 void Receives::on_event(const http::Arrived& arrived, Now now) {
@@ -84,8 +94,7 @@ void Receives::forget(http::ExchangeId id, Now now) {
   }
   const Receive receive = std::move(receives_.extract(id).mapped());
   Queue& queue = *receive.queue;
-  queue.waiting.erase(id);
-  deadlines_.erase({receive.deadline, id});
+  leave_queue(id, receive);
   if (--queue.receives > 0) return;
   queue.idle_since = now.mono;
   idle_.emplace(std::pair(now.mono, queue.number), &queue);
@@ -103,10 +112,7 @@ void Receives::settle(Now now) {
   for (; !wakes_.empty() && wakes_.begin()->first.first <= now.mono; wakes_.erase(wakes_.begin()))
     dirty_.emplace(wakes_.begin()->second->number, wakes_.begin()->second);
   while (!dirty_.empty()) serve(*dirty_.extract(dirty_.begin()).mapped(), now);
-  while (!deadlines_.empty() && deadlines_.begin()->first <= now.mono) {
-    const http::ExchangeId id = deadlines_.begin()->second;
-    respond(id, receives_.at(id).queue->line.last_word(brokers_.whole), now);
-  }
+  while (!deadlines_.empty() && deadlines_.begin()->first <= now.mono) on_due(deadlines_.begin()->second, now);
   forget_idle_queues(now);
   client_.settle(now);
 }
@@ -124,20 +130,35 @@ void Receives::serve(Queue& queue, Now now) {
     while (!queue.waiting.empty() && !server_.alive(*queue.waiting.begin())) forget(*queue.waiting.begin(), now);
     return !queue.waiting.empty();
   };
-  for (Line::Broker& broker : line.brokers())
-    if (Line::needs_watch(broker, now.mono) && has_worker()) start_watch(queue, broker, now);
+  if (!has_worker()) return;
+  for (Line::Broker& broker : line.brokers()) observe(queue, broker, now);
   while (const Line::Broker* broker = has_worker() ? line.take_turn(now.mono) : nullptr) forward(queue, *broker, now);
+  if (!queue.overdue.empty() && line.is_known_empty(now.mono))
+    while (!queue.overdue.empty()) respond(*queue.overdue.begin(), line.last_word(brokers_.whole), now);
   wakes_.erase({queue.wake_at, queue.number});
   queue.wake_at = queue.waiting.empty() ? Instant::never() : line.next_rest_end(now.mono);
   if (queue.wake_at != Instant::never()) wakes_.emplace(std::pair(queue.wake_at, queue.number), &queue);
+}
+
+void Receives::on_due(http::ExchangeId id, Now now) {
+  Receive& receive = receives_.at(id);
+  Queue& queue = *receive.queue;
+  if (now.mono >= receive.deadline || queue.line.is_known_empty(now.mono))
+    return respond(id, queue.line.last_word(brokers_.whole), now);
+  queue.overdue.insert(id);
+  deadlines_.erase({std::exchange(receive.due, receive.deadline), id});
+  deadlines_.emplace(receive.due, id);
 }
 
 void Receives::forget_idle_queues(Now now) {
   while (!idle_.empty() && (idle_.size() > kIdleLinesMax || idle_.begin()->first.first + kIdleLineNs <= now.mono)) {
     Queue& queue = *idle_.extract(idle_.begin()).mapped();
     for (const Line::Broker& broker : queue.line.brokers()) {
-      calls_.erase(broker.watch);
-      client_.cancel(broker.watch);
+      for (const http::CallId call : {broker.watch, broker.poll}) {
+        if (call == http::CallId::none) continue;
+        end_call(call);
+        client_.cancel(call);
+      }
     }
     wakes_.erase({queue.wake_at, queue.number});
     dirty_.erase(queue.number);
@@ -158,8 +179,8 @@ void Receives::stop() {
   stopping_ = true;
   deadlines_.clear();
   for (auto& [id, receive] : receives_) {
-    receive.deadline = Instant{};
-    if (receive.call == http::CallId::none) deadlines_.emplace(receive.deadline, id);
+    receive.due = receive.deadline = Instant{};
+    if (receive.call == http::CallId::none) deadlines_.emplace(receive.due, id);
   }
 }
 
@@ -180,6 +201,7 @@ void Receives::check_invariants() const {
   for (const auto& [key, queue] : queues_) {
     receives += queue.receives;
     waiting += queue.waiting.size();
+    RQ_CHECK(queue.overdue.size() <= queue.short_waits && queue.short_waits <= queue.waiting.size());
     idle += queue.receives == 0 ? 1 : 0;
   }
   RQ_CHECK(receives == receives_.size() && waiting == deadlines_.size() && idle == idle_.size() && idle <= kIdleLinesMax);

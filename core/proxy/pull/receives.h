@@ -3,7 +3,8 @@
 //
 //  I1 A receive is in its line's queue, or at one Broker. The oldest in the queue goes first, also when it has come back.
 //  I2 When a worker leaves, its request at the Broker is closed too, so that it gets no message.
-//  I3 A 204 means that at least one Broker has said that it has nothing. Without that, the response is an error.
+//  I3 A 204 means that at least one Broker has said that it has nothing. Without that, the response is an error. It comes before
+//     kPatienceNs only if every Broker rests or is known to be empty.
 //  I4 A large message is relayed in parts, as fast as the worker reads it, and counts against no byte budget.
 //  I5 Watches are renewed only while a receive waits. At most kIdleLinesMax lines have no receive.
 //  I6 The lease of such a message is extended while the worker reads. The Broker cannot do that, because the sockets in between
@@ -27,7 +28,9 @@ namespace rq::proxy {
 
 class Receives {
  public:
-  static constexpr std::int64_t kWaitNsMin = kSecond;       // A new line needs a moment to hear from the Brokers.
+  // A Broker may take 5 ms to wake a watch. Waiting twice as long lets a client publish a message and then receive it.
+  static constexpr std::int64_t kWaitNsMin = 10 * kMillisecond;
+  static constexpr std::int64_t kPatienceNs = kSecond;      // for Brokers that have not reported, however short the wait
   static constexpr std::int64_t kOvertimeNs = 5 * kSecond;  // beyond its wait, in which a receive may still try further Brokers
   static constexpr std::int64_t kIdleLineNs = 900 * kSecond;
   static constexpr std::size_t kIdleLinesMax = 1'024;
@@ -51,7 +54,7 @@ class Receives {
   void settle(Now now);
   Instant next_deadline() const;
 
-  void stop();  // Waiting receives end, so that their workers move to another proxy. Later ones wait only kWaitNsMin.
+  void stop();  // Waiting receives end, so that their workers move to another proxy. Later ones wait at most kPatienceNs.
   void close_all();
   bool at_rest() const { return client_.at_rest(); }
 
@@ -68,20 +71,26 @@ class Receives {
     Line line{};
     std::uint64_t brokers_version = 0;
     std::set<http::ExchangeId> waiting{};
-    std::size_t receives = 0;  // with those at a Broker
+    std::set<http::ExchangeId> overdue{};  // of those; they end once the line is known to be empty
+    std::size_t short_waits = 0;           // of those, too
+    std::size_t receives = 0;              // with those at a Broker
     Instant wake_at = Instant::never(), idle_since{};
   };
   struct Receive {
     Queue* queue;
     pull::Request request;
+    bool waits_shortly;  // less than kPatienceNs
+    Instant due;         // in deadlines_: the end of its wait, and then its deadline
     Instant deadline;
     http::CallId call = http::CallId::none;
   };
   struct Call {
+    enum class Kind : std::uint8_t { watch, poll, receive };
+    Kind kind;
     Queue* queue;
     std::string broker;
-    http::ExchangeId receive;  // none for a watch
-    Instant began;
+    http::ExchangeId receive = http::ExchangeId::none;
+    Instant began{};
     std::int64_t head_ns = 0;
     bool at_broker = false;  // It counts as in flight there.
     std::string body{};      // of a response that is gathered
@@ -91,14 +100,18 @@ class Receives {
 
   // receives.cc
   Queue& queue_for(const http::Request& head, const pull::Request& request);
+  void put_back(http::ExchangeId id, Now now);
+  void leave_queue(http::ExchangeId id, const Receive& receive);
   void serve(Queue& queue, Now now);
+  void on_due(http::ExchangeId id, Now now);
   void respond(http::ExchangeId id, http::Response response, Now now);
   void forget(http::ExchangeId id, Now now);
   void forget_idle_queues(Now now);
 
   // receives_calls.cc
   http::Call call_for(http::ExchangeId id, const std::string& broker, const pull::Request& request) const;
-  void start_watch(Queue& queue, Line::Broker& broker, Now now);
+  void observe(Queue& queue, Line::Broker& broker, Now now);
+  http::CallId start_watch(Call::Kind kind, Queue& queue, const std::string& broker, Now now);
   void forward(Queue& queue, const Line::Broker& broker, Now now);
   void extend_lease(http::CallId id, Call& call, Now now);
   void serve_calls(Now now);
@@ -108,7 +121,6 @@ class Receives {
   void on_end(http::CallId id, Now now);
   void on_failure(http::CallId id, const http::CallFailure& failure, Now now);
   Call end_call(http::CallId id);
-  void put_back(http::ExchangeId id, Now now);
   http::Response relayed(http::CallId id, const std::string& broker) const;
 
   http::Server& server_;

@@ -44,25 +44,35 @@ http::Call Receives::call_for(http::ExchangeId id, const std::string& broker, co
   return call;
 }
 
-void Receives::start_watch(Queue& queue, Line::Broker& broker, Now now) {
+void Receives::observe(Queue& queue, Line::Broker& broker, Now now) {
+  if (Line::needs_watch(broker, now.mono)) {
+    broker.watch = start_watch(Call::Kind::watch, queue, broker.address, now);
+    broker.current = broker.heard_at == now.mono;
+  }
+  if (Line::needs_poll(broker, queue.short_waits > 0, now.mono))
+    broker.poll = start_watch(Call::Kind::poll, queue, broker.address, now);
+}
+
+http::CallId Receives::start_watch(Call::Kind kind, Queue& queue, const std::string& broker, Now now) {
   const http::ExchangeId oldest = *queue.waiting.begin();
   const pull::Request& request = receives_.at(oldest).request;
-  const std::int64_t wait_ms = broker.answered ? pull::kWaitMsMax : 0;
-  http::Call call = call_for(oldest, broker.address, {pull::Verb::watch, request.topic, request.channel, wait_ms});
+  const std::int64_t wait_ms = kind == Call::Kind::watch ? pull::kWaitMsMax : 0;
+  http::Call call = call_for(oldest, broker, {pull::Verb::watch, request.topic, request.channel, wait_ms});
   call.limits = {.connect_ns = kWatchSlackNs, .all_ns = wait_ms * kMillisecond + kWatchSlackNs};
-  broker.watch = client_.start(std::move(call), now);
-  calls_.emplace(broker.watch, Call{&queue, broker.address, http::ExchangeId::none, now.mono});
+  const http::CallId id = client_.start(std::move(call), now);
+  calls_.emplace(id, Call{kind, &queue, broker});
+  return id;
 }
 
 void Receives::forward(Queue& queue, const Line::Broker& broker, Now now) {
-  const http::ExchangeId id = queue.waiting.extract(queue.waiting.begin()).value();
+  const http::ExchangeId id = *queue.waiting.begin();
   Receive& receive = receives_.at(id);
-  deadlines_.erase({receive.deadline, id});
+  leave_queue(id, receive);
   http::Call call = call_for(id, broker.address, receive.request);
   call.method = "POST";
   call.limits = {.connect_ns = broker.head_ns, .head_ns = broker.head_ns, .silence_ns = kBodySilenceNs};
   receive.call = client_.start(std::move(call), now);
-  calls_.emplace(receive.call, Call{&queue, broker.address, id, now.mono, broker.head_ns, true});
+  calls_.emplace(receive.call, Call{Call::Kind::receive, &queue, broker.address, id, now.mono, broker.head_ns, true});
 }
 
 void Receives::extend_lease(http::CallId id, Call& call, Now now) {
@@ -84,10 +94,14 @@ void Receives::extend_lease(http::CallId id, Call& call, Now now) {
 
 Receives::Call Receives::end_call(http::CallId id) {
   Call call = std::move(calls_.extract(id).mapped());
-  if (call.receive == http::ExchangeId::none) {
-    call.queue->line.broker(call.broker).watch = http::CallId::none;
-  } else {
+  if (call.kind == Call::Kind::receive) {
     receives_.at(call.receive).call = http::CallId::none;
+  } else if (call.kind == Call::Kind::poll) {
+    call.queue->line.broker(call.broker).poll = http::CallId::none;
+  } else {
+    Line::Broker& broker = call.queue->line.broker(call.broker);
+    broker.watch = http::CallId::none;
+    broker.current = false;
   }
   if (call.at_broker) --call.queue->line.broker(call.broker).in_flight;
   dirty_.emplace(call.queue->number, call.queue);
