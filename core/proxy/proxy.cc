@@ -111,6 +111,10 @@ std::string Proxy::metrics_text(Instant now) const {
   text.gauge("rustqueue_proxy_waiting_receives", "HTTP receives that wait for a message.", receives.size());
   text.counter("rustqueue_proxy_received_messages_total", "Messages relayed to HTTP consumers.", receives.messages());
   text.counter("rustqueue_proxy_receive_timeouts_total", "Receives that a Broker did not answer in time.", receives.timeouts());
+  text.gauge("rustqueue_proxy_watches", "Connections on which the proxy waits for a Channel's messages at a Broker.",
+             receives.budget().watches());
+  text.gauge("rustqueue_proxy_missing_watches", "Watches that the proxy replaces with polling, because connections have run out.",
+             receives.budget().turns());
   const wire::ProxyStatus known = status(now);
   text.gauge("rustqueue_proxy_discovery_stale", "1 while no discovery answers, so that the proxy uses its last list.",
              known.discovery_stale ? 1 : 0);

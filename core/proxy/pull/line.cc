@@ -12,7 +12,7 @@ namespace rq::proxy {
 void Line::set_brokers(std::span<const std::string> addresses) {
   for (Broker& each : brokers_) each.listed = std::ranges::binary_search(addresses, each.address);
   std::erase_if(brokers_, [](const Broker& each) {
-    return !each.listed && each.watch == http::CallId::none && each.poll == http::CallId::none && each.in_flight == 0;
+    return !each.listed && each.watch == http::CallId::none && !each.poll && each.in_flight == 0;
   });
   for (const std::string& address : addresses) {
     const auto at = std::ranges::lower_bound(brokers_, address, {}, &Broker::address);
@@ -30,11 +30,11 @@ Line::Broker& Line::broker(const std::string& address) {
 
 bool Line::needs_watch(const Broker& broker, Instant now) {
   if (!broker.listed || broker.watch != http::CallId::none || now < broker.rests_until) return false;
-  return broker.answered && broker.waiting == 0 && broker.poll == http::CallId::none;
+  return broker.answered && broker.waiting == 0 && !broker.poll;
 }
 
 bool Line::needs_poll(const Broker& broker, bool has_short_wait, Instant now) {
-  if (!broker.listed || broker.poll != http::CallId::none || now < broker.rests_until) return false;
+  if (!broker.listed || broker.poll || now < broker.rests_until) return false;
   if (!broker.answered) return true;
   if (broker.waiting == 0) return has_short_wait && !broker.current;
   return broker.watch == http::CallId::none && now >= broker.heard_at + kFreshNs;
@@ -99,6 +99,7 @@ void Line::on_count(Broker& broker, std::uint64_t waiting, bool lacks_topic, Ins
   if (now < broker.rests_until) return;  // It was sent before the refusal.
   broker.answered = true;
   broker.refusal.reset();
+  broker.lost_connections = 0;
   broker.waiting = waiting;
   broker.current = broker.current || broker.watch != http::CallId::none;
   broker.lacks_topic = lacks_topic;
@@ -109,6 +110,23 @@ void Line::on_count(Broker& broker, std::uint64_t waiting, bool lacks_topic, Ins
 void Line::on_head(Broker& broker, std::int64_t took_ns) {
   broker.timed_out = false;
   broker.head_ns = std::clamp(std::max(2 * took_ns, broker.head_ns - broker.head_ns / 16), kHeadNsMin, kHeadNsMax);
+}
+
+// A Broker that is full of watches closes idle connections to admit new ones, and a request can cross that close.
+bool Line::lost_its_connection(const http::Response& response) {
+  return response.status == 503 && response.body.find("E_CONNECTION_LIMIT") != std::string::npos;
+}
+
+void Line::on_error(Broker& broker, http::Response response, Instant now) {
+  if (lost_its_connection(response) && broker.lost_connections < kLostConnectionsMax) {
+    ++broker.lost_connections;
+    return;
+  }
+  // A Broker that knows these routes never answers them with 404.
+  if (response.status == 404)
+    response = pull::unavailable(broker.address + " is older than 0.15.0, and has no routes for HTTP consumers");
+  if (response.status < 400) response = pull::unavailable(broker.address + " has sent an unusable response");
+  on_refusal(broker, std::move(response), now);
 }
 
 void Line::on_refusal(Broker& broker, http::Response response, Instant now) {

@@ -1,13 +1,14 @@
 // What the proxy knows about one Channel on every Broker, as one credential sees it. From that it decides which Brokers to watch,
 // and where the next receive goes. Losing a Line costs only a few requests.
 //
-//  I1 While a receive waits, each Broker is watched, is known to have messages, or rests after a failure or a refusal.
+//  I1 While a receive waits, each Broker is watched or polled, is known to have messages, or rests after a failure or a refusal.
 //  I2 A receive goes to one Broker at a time, and only to one that has more messages than receives in flight. So no message is
 //     taken without a worker for it.
 //  I3 Brokers with messages take turns, also for a single slow worker.
 //  I4 A Broker that hangs holds one receive at a time, after its first timeout.
 //  I5 A count of 0 is current only while the Broker has been watched ever since. A watch that opens after a gap proves nothing by
-//     its silence, so a receive with a short wait also needs a poll: a watch with wait=0.
+//     its silence, so a receive with a short wait also needs a poll: a watch with wait=0. Turns at polling count as being
+//     watched, so there the count may be one round old.
 #pragma once
 
 #include <cstdint>
@@ -19,6 +20,7 @@
 #include "core/base/time.h"
 #include "core/http/client.h"
 #include "core/http/response.h"
+#include "core/proxy/pull/watch_budget.h"
 
 namespace rq::proxy {
 
@@ -28,12 +30,15 @@ class Line {
   static constexpr std::int64_t kHeadNsMin = kSecond, kHeadNsMax = 30 * kSecond;
   // An older count is asked for again. That also tells the Broker that its Channel still has workers.
   static constexpr std::int64_t kFreshNs = 10 * kSecond;
-  static constexpr std::uint32_t kInFlightMax = 64;  // to one Broker
+  static constexpr std::uint32_t kInFlightMax = 64;        // to one Broker
+  static constexpr std::uint32_t kLostConnectionsMax = 3;  // in a row, before they count as a refusal
 
   struct Broker {
     std::string address;  // "host:port"
     bool listed = true;
-    http::CallId watch = http::CallId::none, poll = http::CallId::none;
+    http::CallId watch = http::CallId::none;
+    std::optional<WatchBudget::Poll> poll{};  // It waits in the budget until it has a call.
+    http::CallId poll_call = http::CallId::none;
     std::uint32_t in_flight = 0;
     bool answered = false;  // Its latest response was a count. Otherwise it is polled first.
     std::uint64_t waiting = 0;
@@ -41,6 +46,7 @@ class Line {
     bool lacks_topic = false;
     std::optional<http::Response> refusal{};  // until it answers again
     bool timed_out = false;                   // likewise
+    std::uint32_t lost_connections = 0;       // likewise
     std::int64_t head_ns = kHeadNsMin;        // for the response to a receive
     Instant heard_at{}, rests_until{};
     std::uint64_t turn = 0;  // of its latest receive
@@ -48,7 +54,7 @@ class Line {
 
   void set_brokers(std::span<const std::string> addresses);  // sorted
   std::span<Broker> brokers() { return brokers_; }
-  Broker& broker(const std::string& address);  // which is listed, or has a call in flight
+  Broker& broker(const std::string& address);  // which is listed, or has a call or a poll
 
   // --- decisions while a receive waits
   static bool needs_watch(const Broker& broker, Instant now);
@@ -62,6 +68,8 @@ class Line {
   // --- outcomes
   static void on_count(Broker& broker, std::uint64_t waiting, bool lacks_topic, Instant now);
   static void on_head(Broker& broker, std::int64_t took_ns);  // of the response to a receive
+  static bool lost_its_connection(const http::Response& response);
+  static void on_error(Broker& broker, http::Response response, Instant now);  // any response that is no count and no message
   static void on_refusal(Broker& broker, http::Response response, Instant now);
   void on_timeout(Broker& broker, std::int64_t limit_ns, http::Response response, Instant now);
 

@@ -10,18 +10,28 @@
 #include "core/pull/response.h"
 
 namespace rq::proxy {
+namespace {
+
+// Watches, receives and polls each have a limit of their own. The client has room for all of them, so that no kind can starve
+// another, and it queues whatever exceeds that.
+http::ClientLimits client_limits(std::uint64_t connections_max) {
+  const std::uint64_t most = connections_max + connections_max / 2 + 2 * WatchBudget::kPollsInFlightMax;
+  return {.connections_max = most, .connections_by_origin_max = most, .calls_max = SIZE_MAX};
+}
+
+}  // namespace
 
 Receives::Receives(io::Host& host, http::Server& server, std::string via, std::uint64_t connections_max)
     : server_(server),
       via_(std::move(via)),
       receives_max_(std::max<std::uint64_t>(1, connections_max / 2)),
-      client_(host, {.connections_max = connections_max + kIdleLinesMax,
-                     .connections_by_origin_max = connections_max + kIdleLinesMax,
-                     .calls_max = connections_max + kIdleLinesMax}) {}
+      client_(host, client_limits(connections_max)),
+      budget_(connections_max) {}
 
 void Receives::set_brokers(Brokers brokers) {
   const bool changed = brokers.addresses != brokers_.addresses || brokers.refusal.has_value() != brokers_.refusal.has_value();
   brokers_ = std::move(brokers);
+  budget_.set_brokers(brokers_.addresses);
   if (!changed) return;
   ++brokers_version_;
   for (auto& [key, queue] : queues_) dirty_.emplace(queue.number, &queue);
@@ -47,7 +57,10 @@ void Receives::add(http::ExchangeId id, pull::Request request, Now now) {
 Receives::Queue& Receives::queue_for(const http::Request& head, const pull::Request& request) {
   const auto [at, added] = queues_.try_emplace(fmt::format("{}\n{}\n{}\n{}", request.topic, request.channel,
                                                            head.header("Authorization"), head.header("X-RustQueue-Token")));
-  if (added) at->second = {.key = &at->first, .number = ++last_number_};
+  if (added) {
+    at->second = {.key = &at->first, .number = ++last_number_, .topic = request.topic, .channel = request.channel};
+    by_number_.emplace(last_number_, &at->second);
+  }
   return at->second;
 }
 
@@ -114,6 +127,7 @@ void Receives::settle(Now now) {
   while (!dirty_.empty()) serve(*dirty_.extract(dirty_.begin()).mapped(), now);
   while (!deadlines_.empty() && deadlines_.begin()->first <= now.mono) on_due(deadlines_.begin()->second, now);
   forget_idle_queues(now);
+  start_polls(now);
   client_.settle(now);
 }
 
@@ -128,6 +142,7 @@ void Receives::serve(Queue& queue, Now now) {
   }
   const auto has_worker = [&] {
     while (!queue.waiting.empty() && !server_.alive(*queue.waiting.begin())) forget(*queue.waiting.begin(), now);
+    while (!queue.waiting.empty() && !server_.alive(*queue.waiting.rbegin())) forget(*queue.waiting.rbegin(), now);
     return !queue.waiting.empty();
   };
   if (!has_worker()) return;
@@ -153,22 +168,18 @@ void Receives::on_due(http::ExchangeId id, Now now) {
 void Receives::forget_idle_queues(Now now) {
   while (!idle_.empty() && (idle_.size() > kIdleLinesMax || idle_.begin()->first.first + kIdleLineNs <= now.mono)) {
     Queue& queue = *idle_.extract(idle_.begin()).mapped();
-    for (const Line::Broker& broker : queue.line.brokers()) {
-      for (const http::CallId call : {broker.watch, broker.poll}) {
-        if (call == http::CallId::none) continue;
-        end_call(call);
-        client_.cancel(call);
-      }
-    }
+    for (Line::Broker& broker : queue.line.brokers()) stop_observing(broker);
     wakes_.erase({queue.wake_at, queue.number});
     dirty_.erase(queue.number);
+    by_number_.erase(queue.number);
     queues_.erase(queues_.find(*queue.key));
   }
 }
 
 Instant Receives::next_deadline() const {
   if (!dirty_.empty()) return Instant{};
-  return std::min({client_.next_deadline(), deadlines_.empty() ? Instant::never() : deadlines_.begin()->first,
+  return std::min({client_.next_deadline(), budget_.next_deadline(),
+                   deadlines_.empty() ? Instant::never() : deadlines_.begin()->first,
                    wakes_.empty() ? Instant::never() : wakes_.begin()->first.first,
                    idle_.empty() ? Instant::never() : idle_.begin()->first.first + kIdleLineNs});
 }
@@ -185,6 +196,8 @@ void Receives::stop() {
 }
 
 void Receives::close_all() {
+  for (auto& [key, queue] : queues_)
+    for (Line::Broker& broker : queue.line.brokers()) stop_observing(broker);
   client_.close_all();
   calls_.clear();
   extensions_.clear();
@@ -193,6 +206,7 @@ void Receives::close_all() {
   wakes_.clear();
   idle_.clear();
   dirty_.clear();
+  by_number_.clear();
   queues_.clear();
 }
 
@@ -205,6 +219,7 @@ void Receives::check_invariants() const {
     idle += queue.receives == 0 ? 1 : 0;
   }
   RQ_CHECK(receives == receives_.size() && waiting == deadlines_.size() && idle == idle_.size() && idle <= kIdleLinesMax);
+  RQ_CHECK(by_number_.size() == queues_.size() && (!queues_.empty() || budget_.watches() + budget_.turns() == 0));
   for (const auto& [id, receive] : receives_) RQ_CHECK(receive.queue->waiting.contains(id) != calls_.contains(receive.call));
 }
 

@@ -1,12 +1,12 @@
 // The receives that wait at the proxy. Those with the same Topic, Channel and credential form a line, and share one watch on each
-// Broker (line.h). receives.cc faces the workers, and receives_calls.cc the Brokers.
+// Broker (line.h). receives.cc faces the workers, receives_watches.cc finds messages, and receives_calls.cc fetches them.
 //
 //  I1 A receive is in its line's queue, or at one Broker. The oldest in the queue goes first, also when it has come back.
 //  I2 When a worker leaves, its request at the Broker is closed too, so that it gets no message.
 //  I3 A 204 means that at least one Broker has said that it has nothing. Without that, the response is an error. It comes before
 //     kPatienceNs only if every Broker rests or is known to be empty.
 //  I4 A large message is relayed in parts, as fast as the worker reads it, and counts against no byte budget.
-//  I5 Watches are renewed only while a receive waits. At most kIdleLinesMax lines have no receive.
+//  I5 Watches and polls are renewed only while a receive waits. At most kIdleLinesMax lines have no receive.
 //  I6 The lease of such a message is extended while the worker reads. The Broker cannot do that, because the sockets in between
 //     take megabytes from it long before the worker has them.
 #pragma once
@@ -22,6 +22,7 @@
 #include "core/http/client.h"
 #include "core/http/server.h"
 #include "core/proxy/pull/line.h"
+#include "core/proxy/pull/watch_budget.h"
 #include "core/pull/request.h"
 
 namespace rq::proxy {
@@ -61,6 +62,7 @@ class Receives {
   std::size_t size() const { return receives_.size(); }
   std::uint64_t messages() const { return messages_; }
   std::uint64_t timeouts() const { return timeouts_; }
+  const WatchBudget& budget() const { return budget_; }
   void check_invariants() const;
 
  private:
@@ -68,6 +70,8 @@ class Receives {
   struct Queue {
     const LineKey* key = nullptr;
     std::uint64_t number = 0;  // It orders the sets below.
+    std::string topic{}, channel{};
+    http::Headers headers{};  // of a recent receive, for the requests that the proxy makes itself
     Line line{};
     std::uint64_t brokers_version = 0;
     std::set<http::ExchangeId> waiting{};
@@ -108,10 +112,19 @@ class Receives {
   void forget(http::ExchangeId id, Now now);
   void forget_idle_queues(Now now);
 
-  // receives_calls.cc
-  http::Call call_for(http::ExchangeId id, const std::string& broker, const pull::Request& request) const;
+  // receives_watches.cc
   void observe(Queue& queue, Line::Broker& broker, Now now);
+  void add_poll(Queue& queue, Line::Broker& broker, const WatchBudget::Poll& poll);
+  void start_polls(Now now);
   http::CallId start_watch(Call::Kind kind, Queue& queue, const std::string& broker, Now now);
+  void end_watch(Line::Broker& broker);
+  void end_poll(Line::Broker& broker);
+  void stop_observing(Line::Broker& broker);
+  void on_watch_response(const Call& call, http::Response response, Now now);
+
+  // receives_calls.cc
+  http::Headers headers_of(http::ExchangeId id) const;
+  http::Call call_for(http::ExchangeId id, const std::string& broker, const pull::Request& request) const;
   void forward(Queue& queue, const Line::Broker& broker, Now now);
   void extend_lease(http::CallId id, Call& call, Now now);
   void serve_calls(Now now);
@@ -127,10 +140,11 @@ class Receives {
   const std::string via_;
   const std::uint64_t receives_max_;
   http::Client client_;
+  WatchBudget budget_;
   Brokers brokers_;
   std::uint64_t brokers_version_ = 0;
   std::map<LineKey, Queue> queues_;
-  std::map<std::uint64_t, Queue*> dirty_;
+  std::map<std::uint64_t, Queue*> by_number_, dirty_;
   std::map<std::pair<Instant, std::uint64_t>, Queue*> wakes_, idle_;  // by Queue::wake_at and idle_since
   std::map<http::ExchangeId, Receive> receives_;
   std::set<std::pair<Instant, http::ExchangeId>> deadlines_;  // of the receives in a queue

@@ -1,4 +1,4 @@
-// The Brokers' side of the receives: watches, forwarded receives, and what follows from their responses.
+// Receives at the Brokers, and what follows from the responses to all calls.
 #include <fmt/format.h>
 
 #include <utility>
@@ -14,7 +14,6 @@ namespace rq::proxy {
 namespace {
 
 constexpr std::uint64_t kGatheredBytesMax = 64 * 1024;  // A longer message is relayed in parts.
-constexpr std::int64_t kWatchSlackNs = 5 * kSecond;
 constexpr std::int64_t kBodySilenceNs = 10 * kSecond;
 constexpr std::uint64_t kExtensionsPerLease = 10;
 
@@ -23,45 +22,21 @@ std::string_view value_of(const http::Headers& headers, std::string_view name) {
   return value != nullptr ? std::string_view(*value) : std::string_view();
 }
 
-bool says_no_topic(const http::Headers& headers) { return headers.find(pull::kNoTopicHeader) != nullptr; }
-
-// A Broker that knows these routes never answers them with 404.
-http::Response clear_refusal(http::Response response, const std::string& broker) {
-  if (response.status == 404) return pull::unavailable(broker + " is older than 0.15.0, and has no routes for HTTP consumers");
-  return response.status >= 400 ? response : pull::unavailable(broker + " has sent an unusable response");
-}
-
 }  // namespace
 
 // --- requests
 
-http::Call Receives::call_for(http::ExchangeId id, const std::string& broker, const pull::Request& request) const {
-  http::Call call{.origin = {broker}, .target = request.target(), .repeatable = true};
+http::Headers Receives::headers_of(http::ExchangeId id) const {
+  http::Headers headers;
   for (const std::string_view name : {"Authorization", "X-RustQueue-Token", "User-Agent", "Via"})
-    if (const std::string* value = server_.request(id).headers.find(name)) call.headers.add(name, *value);
-  call.headers.add("Via", via_);
-  call.headers.add(pull::kWorkerHeader, server_.peer(id));
-  return call;
+    if (const std::string* value = server_.request(id).headers.find(name)) headers.add(name, *value);
+  headers.add("Via", via_);
+  headers.add(pull::kWorkerHeader, server_.peer(id));
+  return headers;
 }
 
-void Receives::observe(Queue& queue, Line::Broker& broker, Now now) {
-  if (Line::needs_watch(broker, now.mono)) {
-    broker.watch = start_watch(Call::Kind::watch, queue, broker.address, now);
-    broker.current = broker.heard_at == now.mono;
-  }
-  if (Line::needs_poll(broker, queue.short_waits > 0, now.mono))
-    broker.poll = start_watch(Call::Kind::poll, queue, broker.address, now);
-}
-
-http::CallId Receives::start_watch(Call::Kind kind, Queue& queue, const std::string& broker, Now now) {
-  const http::ExchangeId oldest = *queue.waiting.begin();
-  const pull::Request& request = receives_.at(oldest).request;
-  const std::int64_t wait_ms = kind == Call::Kind::watch ? pull::kWaitMsMax : 0;
-  http::Call call = call_for(oldest, broker, {pull::Verb::watch, request.topic, request.channel, wait_ms});
-  call.limits = {.connect_ns = kWatchSlackNs, .all_ns = wait_ms * kMillisecond + kWatchSlackNs};
-  const http::CallId id = client_.start(std::move(call), now);
-  calls_.emplace(id, Call{kind, &queue, broker});
-  return id;
+http::Call Receives::call_for(http::ExchangeId id, const std::string& broker, const pull::Request& request) const {
+  return {.origin = {broker}, .method = "POST", .target = request.target(), .headers = headers_of(id), .repeatable = true};
 }
 
 void Receives::forward(Queue& queue, const Line::Broker& broker, Now now) {
@@ -69,7 +44,6 @@ void Receives::forward(Queue& queue, const Line::Broker& broker, Now now) {
   Receive& receive = receives_.at(id);
   leave_queue(id, receive);
   http::Call call = call_for(id, broker.address, receive.request);
-  call.method = "POST";
   call.limits = {.connect_ns = broker.head_ns, .head_ns = broker.head_ns, .silence_ns = kBodySilenceNs};
   receive.call = client_.start(std::move(call), now);
   calls_.emplace(receive.call, Call{Call::Kind::receive, &queue, broker.address, id, now.mono, broker.head_ns, true});
@@ -87,7 +61,6 @@ void Receives::extend_lease(http::CallId id, Call& call, Now now) {
   http::Call extension =
       call_for(call.receive, call.broker,
                {.verb = pull::Verb::extend, .topic = receive.topic, .channel = receive.channel, .receipts = {*receipt}});
-  extension.method = "POST";
   extension.limits = {.connect_ns = kSecond, .all_ns = kSecond};
   extensions_.insert(client_.start(std::move(extension), now));
 }
@@ -97,11 +70,9 @@ Receives::Call Receives::end_call(http::CallId id) {
   if (call.kind == Call::Kind::receive) {
     receives_.at(call.receive).call = http::CallId::none;
   } else if (call.kind == Call::Kind::poll) {
-    call.queue->line.broker(call.broker).poll = http::CallId::none;
+    end_poll(call.queue->line.broker(call.broker));
   } else {
-    Line::Broker& broker = call.queue->line.broker(call.broker);
-    broker.watch = http::CallId::none;
-    broker.current = false;
+    end_watch(call.queue->line.broker(call.broker));
   }
   if (call.at_broker) --call.queue->line.broker(call.broker).in_flight;
   dirty_.emplace(call.queue->number, call.queue);
@@ -145,7 +116,7 @@ void Receives::on_head(http::CallId id, Call& call, Now now) {
   Line::Broker& broker = call.queue->line.broker(call.broker);
   const std::uint64_t waiting = parse_decimal(value_of(head.headers, pull::kWaitingHeader)).value_or(0);
   Line::on_head(broker, now.mono - call.began);
-  Line::on_count(broker, waiting, says_no_topic(head.headers), now.mono);
+  Line::on_count(broker, waiting, head.headers.find(pull::kNoTopicHeader) != nullptr, now.mono);
   if (head.status != 200 || head.body_bytes.value_or(0) <= kGatheredBytesMax) return;
   RQ_SOMETIMES(true, "proxy.pull: a message is relayed in parts");
   --broker.in_flight;
@@ -180,18 +151,13 @@ void Receives::on_end(http::CallId id, Now now) {
   }
   http::Response response = relayed(id, call.broker);
   response.body = std::move(call.body);
-  Line::Broker& broker = call.queue->line.broker(call.broker);
-  if (call.receive == http::ExchangeId::none) {
-    const std::optional<std::uint64_t> waiting = response.status == 200 ? pull::waiting_of(response.body) : std::nullopt;
-    if (waiting) return Line::on_count(broker, *waiting, says_no_topic(response.headers), now.mono);
-    return Line::on_refusal(broker, clear_refusal(std::move(response), call.broker), now.mono);
-  }
+  if (call.kind != Call::Kind::receive) return on_watch_response(call, std::move(response), now);
   const bool is_message = response.status == 200 && response.headers.find(pull::kReceiptHeader) != nullptr;
   messages_ += is_message ? 1 : 0;
   // A 400 is about this receive's lease, and says nothing about the others in its line.
   if (is_message || response.status == 400) return respond(call.receive, std::move(response), now);
   RQ_SOMETIMES(response.status == 204, "proxy.pull: another consumer was faster");
-  if (response.status != 204) Line::on_refusal(broker, clear_refusal(std::move(response), call.broker), now.mono);
+  if (response.status != 204) Line::on_error(call.queue->line.broker(call.broker), std::move(response), now.mono);
   put_back(call.receive, now);
 }
 
