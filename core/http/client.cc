@@ -161,6 +161,14 @@ void Client::cancel(CallId id) {
   forget(id);
 }
 
+void Client::withdraw(CallId id, std::int64_t ns, Now now) {
+  ClientCall* call = find(id);
+  if (call == nullptr || call->over()) return;
+  if (call->connection == nullptr || (!call->sent_all() && !call->connection->writing())) return time_out(*call);
+  call->withdraw(now.mono + ns);
+  call->connection->touch();
+}
+
 void Client::time_out_if_silent(CallId id, Instant since) {
   ClientCall* call = find(id);
   if (call != nullptr && !call->over() && call->silent_since(since)) time_out(*call);

@@ -134,6 +134,9 @@ class Client {
   Slice take_part(CallId id);                 // once after each `part`; the next one is read from then on
   Slice body(CallId id);                      // gathered; once, after `end`
   void cancel(CallId id);                     // nothing more is told of it
+  // Closes our half of the connection, which tells the server that nobody waits any more. An answer that crosses that is still
+  // told, for `ns` at most. If the server cannot have the whole request yet, the call fails with kTimedOut now.
+  void withdraw(CallId id, std::int64_t ns, Now now);
   // The call fails with kTimedOut now, unless it has started or moved a byte after `since`.
   void time_out_if_silent(CallId id, Instant since);
 

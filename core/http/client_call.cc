@@ -118,7 +118,14 @@ void ClientCall::took(std::uint64_t bytes) {
 
 // ---- the connection
 
-bool ClientCall::can_be_sent_again() const { return !heard_ && !dropped_ && (repeatable_ || taken_ + unknown_ == 0); }
+void ClientCall::withdraw(Instant until) {
+  withdrawn_ = true;
+  all_at_ = std::min(all_at_, until);
+}
+
+bool ClientCall::can_be_sent_again() const {
+  return !heard_ && !dropped_ && !withdrawn_ && (repeatable_ || taken_ + unknown_ == 0);
+}
 
 void ClientCall::start_again(Now now) {
   RQ_CHECK(can_be_sent_again() && !over_);

@@ -47,7 +47,9 @@ class ClientCall final : public DeadlineNode, private BodySink {
   void reached(CallFailure::Stage stage) { link_ = stage; }  // connecting, securing, or sending: it is open
   Instant connect_deadline() const { return connect_at_; }
   Instant tcp_deadline(Instant now) const { return std::min(connect_at_, now + limits_.tcp_ns); }
-  bool closes() const { return closes_; }
+  bool closes() const { return closes_ || withdrawn_; }
+  void withdraw(Instant until);
+  bool withdrawn() const { return withdrawn_; }
   bool can_be_sent_again() const;
   void start_again(Now now);
   bool again() const { return again_; }  // it wants a new connection
@@ -90,7 +92,7 @@ class ClientCall final : public DeadlineNode, private BodySink {
   std::size_t at_ = 0;         // the piece that is written next, from offset_ on
   std::uint32_t offset_ = 0;
   std::uint64_t body_left_ = 0;  // of an announced length
-  bool request_ended_, dropped_ = false, refused_ = false, again_ = false;
+  bool request_ended_, dropped_ = false, refused_ = false, again_ = false, withdrawn_ = false;
   std::uint64_t taken_ = 0, unknown_ = 0;  // bytes, of all attempts
 
   CallFailure::Stage link_ = CallFailure::Stage::connecting;

@@ -58,6 +58,8 @@ void ClientConnection::settle() {
     }
     host_.net.write_some(op_, stream_, pieces);
   }
+  if (call_ != nullptr && call_->withdrawn() && call_->sent_all() && !std::exchange(shut_, true))
+    host_.net.shutdown_write(stream_);
   if (!read_.in_flight && (call_ == nullptr || call_->listens())) host_.net.read_some(read_, stream_, chunks_);
 }
 

@@ -36,6 +36,7 @@ class ClientConnection final : public DeadlineNode {  // armed while it is idle
   ClientCall* call() const { return call_; }
   bool closed() const { return step_ == Step::closed; }
   bool connecting() const { return connect_op_; }
+  bool writing() const { return writing_bytes_ > 0; }
   bool over() const { return closed() && !op_.in_flight && !read_.in_flight; }
   bool counted = true;  // as one that is open. The Client's, as what follows
   bool idle = false;
@@ -66,6 +67,7 @@ class ClientConnection final : public DeadlineNode {  // armed while it is idle
   bool touched_ = false;
   bool used_ = false;           // it has carried a call to its end
   bool refused_ = false;        // the server takes no more of the request
+  bool shut_ = false;           // our half
   std::vector<Slice> writing_;  // in flight
   std::uint64_t writing_bytes_ = 0;
   std::unique_ptr<ProxyHandshake> tunnel_;  // while tunnelling

@@ -209,6 +209,31 @@ TEST_F(HttpClient, ARequestThatMeetsTheEndOfItsKeptConnectionIsSentAgainOnlyWhen
   EXPECT_GT(unknown, 0u);
 }
 
+TEST_F(HttpClient, AWithdrawnCallClosesItsHalfAndStillGetsAnAnswerThatCrossesThat) {
+  const auto withdrawn_after_its_request = [&] {
+    const std::size_t before = server.heads.size();
+    const CallId id = process.start({.origin = {kAddress}, .gather_bytes_max = 100, .repeatable = true});
+    world.run_until([&] { return server.heads.size() > before; }, kSecond);
+    process.client().withdraw(id, 30 * kSecond, {world.now(), {}});
+    process.poke();
+    return process.wait(id, kSecond);
+  };
+  EXPECT_EQ(withdrawn_after_its_request().body, "hello");
+  world.run_for(kSecond);
+  EXPECT_EQ(server.open, 0u);
+  ask(gathered());
+  reply.clear();
+  EXPECT_TRUE(withdrawn_after_its_request().failed);
+  EXPECT_EQ(server.heads.size(), 3u) << "it is not sent again, although its connection was a kept one";
+}
+
+TEST_F(HttpClient, ACallThatIsWithdrawnBeforeItsRequestLeavesIsNeverSent) {
+  const CallId id = process.start(gathered());
+  process.client().withdraw(id, 30 * kSecond, {world.now(), {}});
+  EXPECT_EQ(process.wait(id).text, "failed: connecting timed out");
+  EXPECT_TRUE(server.heads.empty());
+}
+
 TEST_F(HttpClient, ANewConnectionThatEndsIsNotTriedAgain) {
   server.answer = [](Backend::Conversation& to, const std::string&) { to.close(); };
   Call call = get();
