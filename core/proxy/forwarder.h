@@ -103,6 +103,7 @@ class Forwarder {
     std::uint32_t unanswered = 0;             // Brokers that received a safe request and did not respond
     std::optional<http::Response> last_word;  // the response if no further Broker can be tried
     std::vector<BrokerResult> results;        // of HttpRoute::every_broker and cancel, in the order of `tried`
+    std::size_t listed_receipts = 0;          // of a request with `receipts`
     std::unique_ptr<CancelPlan> cancel;
     std::uint64_t results_charge = 0;
   };
@@ -131,6 +132,7 @@ class Forwarder {
   // forwarder_pull.cc
   void forward_pull(Exchange& exchange, Now now);
   void forward_for_refusal(Exchange& exchange, Now now);
+  void on_receipt_response(Exchange& exchange, http::Response response);
 
   // forwarder_attempts.cc
   std::optional<Balancer::Choice> choose(const Exchange& exchange, Instant now);

@@ -196,8 +196,7 @@ void Forwarder::on_response(Exchange& exchange, std::size_t number, http::Respon
     exchange.results[number].response = std::move(response);
     return conclude_fan_out(exchange);
   }
-  // A Broker that was rolled back has forgotten its leases, and the routes too.
-  if (exchange.route == HttpRoute::receipt && response.status == 404) return respond(exchange, pull::lease_over());
+  if (exchange.route == HttpRoute::receipt) return on_receipt_response(exchange, std::move(response));
   if (exchange.route != HttpRoute::publish) return respond(exchange, std::move(response));
   const std::string_view rejection = rejection_of(response);
   if (rejection.empty() || response.body.size() > kSmallAnswerBytes) {

@@ -31,6 +31,7 @@ void Forwarder::forward_pull(Exchange& exchange, Now now) {
     return end(exchange);
   }
   if (auto refusal = refusal_of_shared_node_id(inventory_)) return respond(exchange, std::move(*refusal));
+  exchange.listed_receipts = request->lists_receipts ? request->receipts.size() : 0;
   const std::uint64_t node_id = request->receipts.front().node_id();
   if (const wire::Producer* broker = broker_of(node_id, inventory_)) return start_attempt(exchange, *broker, true, now);
   if (inventory_.rules_out(node_id)) return forward_for_refusal(exchange, now);
@@ -41,6 +42,13 @@ void Forwarder::forward_pull(Exchange& exchange, Now now) {
 void Forwarder::forward_for_refusal(Exchange& exchange, Now now) {
   exchange.route = HttpRoute::any_broker;
   dispatch_or_wait(exchange, now);
+}
+
+void Forwarder::on_receipt_response(Exchange& exchange, http::Response response) {
+  if (response.status != 404) return respond(exchange, std::move(response));
+  // A Broker that was rolled back has forgotten its leases, and the routes too.
+  const std::vector<pull::Result> results(exchange.listed_receipts, {.ending = pull::Ending::unknown});
+  respond(exchange, results.empty() ? pull::lease_over() : pull::receipts_response(results));
 }
 
 }  // namespace rq::proxy

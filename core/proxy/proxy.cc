@@ -110,6 +110,7 @@ std::string Proxy::metrics_text(Instant now) const {
   const Receives& receives = forwarder_.receives();
   text.gauge("rustqueue_proxy_waiting_receives", "HTTP receives that wait for a message.", receives.size());
   text.counter("rustqueue_proxy_received_messages_total", "Messages relayed to HTTP consumers.", receives.messages());
+  text.counter("rustqueue_proxy_received_batches_total", "Batches relayed to HTTP consumers.", receives.batches());
   text.counter("rustqueue_proxy_receive_timeouts_total", "Receives that a Broker did not answer in time.", receives.timeouts());
   text.gauge("rustqueue_proxy_watches", "Connections on which the proxy waits for a Channel's messages at a Broker.",
              receives.budget().watches());

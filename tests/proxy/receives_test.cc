@@ -1,4 +1,5 @@
 // The proxy's part in pulling, with Brokers that say what a test wants.
+#include "core/pull/response.h"
 #include "sim/plants/planted.h"
 #include "tests/proxy/http_front.h"
 
@@ -8,6 +9,12 @@ namespace {
 using sim::WebServer;
 
 constexpr std::string_view kReceive = "/v1/receive?topic=t&channel=c";
+
+std::string receipts(std::uint64_t count, std::uint64_t node_id = 1) {
+  std::vector<pull::Receipt> list;
+  for (std::uint64_t i = 1; i <= count; ++i) list.push_back({node_id << 48 | i, 1, 1});
+  return pull::receipts_text(list);
+}
 
 class Receiving : public Forwarding {
  protected:
@@ -31,6 +38,26 @@ class Receiving : public Forwarding {
   static std::string with(const std::string& headers, const std::string& body) {
     return "HTTP/1.1 200 OK\r\nConnection: close\r\n" + headers + "Content-Length: " + std::to_string(body.size()) + "\r\n\r\n" +
            body;
+  }
+  // Broker 0 says that it has `waiting` messages, and has this response to every receive.
+  void supply(std::uint64_t waiting, const std::string& headers, const std::string& body) {
+    servers[0]->answer = [=](const std::string& head) {
+      if (head.starts_with("GET ")) return with("", pull::watch_response(waiting, false).body);
+      if (!head.starts_with("POST /v1/receive")) return with("", "OK");
+      return with(headers + "X-RustQueue-Waiting: " + std::to_string(waiting) + "\r\n", body);
+    };
+  }
+  static std::string batch_headers(std::uint64_t count) {
+    return "X-RustQueue-Broker: 0001\r\nX-RustQueue-Lease: 1000\r\nX-RustQueue-Receipts: " + receipts(count) + "\r\n";
+  }
+  std::vector<std::string> requests(std::string_view start) const {  // at Broker 0
+    std::vector<std::string> found;
+    for (const std::string& head : servers[0]->heads)
+      if (head.starts_with(start)) found.push_back(head);
+    return found;
+  }
+  Caller& begin_receive(const std::string& more = "") {
+    return begin_request(sim::http_request("POST", std::string(kReceive) + more, "", {}));
   }
   sim::HttpReply receive() { return post(std::string(kReceive) + "&wait=0"); }
 
@@ -169,6 +196,64 @@ TEST_F(Receiving, AReceiptGoesToItsBrokerAndWaitsFiveSeconds) {
   front().set(brokers, brokers);
   EXPECT_EQ(finish('1').status, 409);
   EXPECT_EQ(receive().status, 409);
+}
+
+TEST_F(Receiving, ABatchIsRelayedWithoutItsListOfReceipts) {
+  begin_with({Mood::backlog});
+  for (const std::size_t bytes : {100, 500'000}) {
+    const std::string body(bytes, 'x');
+    supply(500, batch_headers(100), body);
+    const sim::HttpReply reply = begin_receive("&max=100").reply();
+    EXPECT_TRUE(reply.body == body);
+    EXPECT_EQ(reply.header("x-rustqueue-broker"), "0001");
+    EXPECT_EQ(reply.header("x-rustqueue-receipts"), "");
+  }
+  EXPECT_EQ(forwarder().receives().messages(), 200u);
+  EXPECT_EQ(forwarder().receives().batches(), 2u);
+}
+
+TEST_F(Receiving, MaxTravelsInAHeaderThatAnOlderBrokerIgnores) {
+  begin_with({Mood::backlog});
+  const sim::HttpReply reply = begin_receive("&max=7").reply();
+  EXPECT_EQ(reply.body, "0");
+  EXPECT_EQ(reply.header("x-rustqueue-broker"), "");
+  EXPECT_NE(servers[0]->heads.back().find("X-RustQueue-Max: 7\r\n"), std::string::npos);
+  EXPECT_EQ(servers[0]->heads.back().find("max="), std::string::npos);
+  EXPECT_EQ(receive().header("x-rustqueue-broker"), "broker-0:4151");
+  EXPECT_EQ(servers[0]->heads.back().find("X-RustQueue-Max"), std::string::npos);
+}
+
+TEST_F(Receiving, OnlyAsManyBatchesAreAskedForAsTheBacklogFills) {
+  begin_with({Mood::backlog});
+  supply(250, batch_headers(100), "{}");
+  servers[0]->late_ns = [] { return 300 * kMillisecond; };
+  for (int i = 0; i < 8; ++i) begin_receive("&max=100");
+  world.run_for(500 * kMillisecond);
+  EXPECT_EQ(requests("POST ").size(), 3u);
+}
+
+TEST_F(Receiving, TheLeasesOfABatchAreExtendedWhileItArrives) {
+  begin_with({Mood::backlog});
+  supply(500, batch_headers(100), std::string(500'000, 'x'));
+  Caller& caller = begin_receive("&max=100");
+  world.run_until([&] { return !caller.link().inbox.empty(); }, kSecond);
+  process->stand_still(200 * kMillisecond);
+  EXPECT_EQ(caller.reply().body.size(), 500'000u);
+  world.run_for(kSecond);
+  EXPECT_EQ(requests("POST /v1/extend?topic=t&channel=c&receipts=" + receipts(100) + " ").size(), 1u);
+}
+
+TEST_F(Receiving, AHundredReceiptsGoToTheirBrokerInOneRequest) {
+  begin_with({Mood::old, Mood::backlog});
+  std::string escaped;
+  for (const char each : receipts(100, 2)) escaped += each == ',' ? std::string("%2C") : std::string(1, each);
+  for (const std::string& list : {receipts(100, 2), escaped}) {
+    EXPECT_EQ(post("/v1/finish?topic=t&channel=c&receipts=" + list).body, "1");
+    EXPECT_NE(servers[1]->heads.back().find(list), std::string::npos);
+  }
+  EXPECT_EQ(asked(), 2u);
+  EXPECT_EQ(post("/v1/finish?topic=t&channel=c&receipts=" + receipts(2)).body,
+            R"({"results":[{"status":410,"reason":"unknown"},{"status":410,"reason":"unknown"}]})");
 }
 
 TEST_F(Receiving, ManyDifferentNamesLeaveABoundedNumberOfLines) {

@@ -50,15 +50,16 @@ bool Line::is_known_empty(Instant now) const {
   return any;
 }
 
-Line::Broker* Line::take_turn(Instant now) {
+Line::Broker* Line::take_turn(std::uint32_t max, Instant now) {
   Broker* best = nullptr;
   for (Broker& each : brokers_) {
-    const std::uint64_t most = std::min<std::uint64_t>(each.waiting, each.timed_out ? 1 : kInFlightMax);
-    if (!each.listed || now < each.rests_until || each.in_flight >= most) continue;
+    const bool has_room = each.in_flight < (each.timed_out ? 1 : kInFlightMax);
+    if (!each.listed || now < each.rests_until || !has_room || each.asked >= each.waiting) continue;
     if (best == nullptr || std::tie(each.in_flight, each.turn) < std::tie(best->in_flight, best->turn)) best = &each;
   }
   if (best == nullptr) return nullptr;
   ++best->in_flight;
+  best->asked += max;
   best->turn = ++turns_;
   return best;
 }
@@ -94,6 +95,12 @@ Instant Line::next_rest_end(Instant now) const {
 }
 
 // --- outcomes
+
+void Line::end_turn(Broker& broker, std::uint32_t max) {
+  RQ_CHECK(broker.in_flight > 0 && broker.asked >= max);
+  --broker.in_flight;
+  broker.asked -= max;
+}
 
 void Line::on_count(Broker& broker, std::uint64_t waiting, bool lacks_topic, Instant now) {
   if (now < broker.rests_until) return;  // It was sent before the refusal.

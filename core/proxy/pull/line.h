@@ -2,8 +2,8 @@
 // and where the next receive goes. Losing a Line costs only a few requests.
 //
 //  I1 While a receive waits, each Broker is watched or polled, is known to have messages, or rests after a failure or a refusal.
-//  I2 A receive goes to one Broker at a time, and only to one that has more messages than receives in flight. So no message is
-//     taken without a worker for it.
+//  I2 A receive goes to one Broker at a time, and only to one that has more messages than those in flight ask for. So no message
+//     is taken without a worker for it.
 //  I3 Brokers with messages take turns, also for a single slow worker.
 //  I4 A Broker that hangs holds one receive at a time, after its first timeout.
 //  I5 A count of 0 is current only while the Broker has been watched ever since. A watch that opens after a gap proves nothing by
@@ -39,8 +39,9 @@ class Line {
     http::CallId watch = http::CallId::none;
     std::optional<WatchBudget::Poll> poll{};  // It waits in the budget until it has a call.
     http::CallId poll_call = http::CallId::none;
-    std::uint32_t in_flight = 0;
-    bool answered = false;  // Its latest response was a count. Otherwise it is polled first.
+    std::uint32_t in_flight = 0;  // receives
+    std::uint64_t asked = 0;      // messages, by those
+    bool answered = false;        // Its latest response was a count. Otherwise it is polled first.
     std::uint64_t waiting = 0;
     bool current = false;  // A rise of `waiting` would have been reported.
     bool lacks_topic = false;
@@ -60,12 +61,13 @@ class Line {
   static bool needs_watch(const Broker& broker, Instant now);
   static bool needs_poll(const Broker& broker, bool has_short_wait, Instant now);
   bool is_known_empty(Instant now) const;              // A receive with a short wait may end.
-  Broker* take_turn(Instant now);                      // for the oldest receive; null if none has a message for it
+  Broker* take_turn(std::uint32_t max, Instant now);   // for a receive; null if none has a message for it
   const http::Response* refusal(Instant now) const;    // if every Broker has just refused
   http::Response last_word(bool list_is_whole) const;  // for a receive whose wait is over
   Instant next_rest_end(Instant now) const;
 
   // --- outcomes
+  static void end_turn(Broker& broker, std::uint32_t max);
   static void on_count(Broker& broker, std::uint64_t waiting, bool lacks_topic, Instant now);
   static void on_head(Broker& broker, std::int64_t took_ns);  // of the response to a receive
   static bool lost_its_connection(const http::Response& response);

@@ -49,7 +49,8 @@ void Receives::add(http::ExchangeId id, pull::Request request, Now now) {
   const std::int64_t asked_ns = std::exchange(request.wait_ms, 0) * kMillisecond;
   const std::int64_t wait_ns = std::max(kWaitNsMin, stopping_ ? std::min(asked_ns, kPatienceNs) : asked_ns);
   const Instant deadline = now.mono + std::max(wait_ns, kPatienceNs);
-  receives_.emplace(id, Receive{&queue, std::move(request), wait_ns < kPatienceNs, now.mono + wait_ns, deadline});
+  const std::optional<std::uint32_t> max = std::exchange(request.max, std::nullopt);
+  receives_.emplace(id, Receive{&queue, std::move(request), max, wait_ns < kPatienceNs, now.mono + wait_ns, deadline});
   server_.watch_client(id);
   put_back(id, now);
 }
@@ -140,19 +141,26 @@ void Receives::serve(Queue& queue, Now now) {
     while (!queue.waiting.empty()) respond(*queue.waiting.begin(), *refusal, now);
     return;
   }
-  const auto has_worker = [&] {
-    while (!queue.waiting.empty() && !server_.alive(*queue.waiting.begin())) forget(*queue.waiting.begin(), now);
-    while (!queue.waiting.empty() && !server_.alive(*queue.waiting.rbegin())) forget(*queue.waiting.rbegin(), now);
-    return !queue.waiting.empty();
-  };
-  if (!has_worker()) return;
+  if (!has_worker(queue, now)) return;
   for (Line::Broker& broker : line.brokers()) observe(queue, broker, now);
-  while (const Line::Broker* broker = has_worker() ? line.take_turn(now.mono) : nullptr) forward(queue, *broker, now);
+  while (has_worker(queue, now)) {
+    const http::ExchangeId next = *queue.waiting.begin();
+    const Line::Broker* broker = line.take_turn(receives_.at(next).wants(), now.mono);
+    if (broker == nullptr) break;
+    forward(next, *broker, now);
+  }
   if (!queue.overdue.empty() && line.is_known_empty(now.mono))
     while (!queue.overdue.empty()) respond(*queue.overdue.begin(), line.last_word(brokers_.whole), now);
   wakes_.erase({queue.wake_at, queue.number});
   queue.wake_at = queue.waiting.empty() ? Instant::never() : line.next_rest_end(now.mono);
   if (queue.wake_at != Instant::never()) wakes_.emplace(std::pair(queue.wake_at, queue.number), &queue);
+}
+
+// A worker can be gone before its event says so. Afterwards, the first and the last in the queue are alive.
+bool Receives::has_worker(Queue& queue, Now now) {
+  while (!queue.waiting.empty() && !server_.alive(*queue.waiting.begin())) forget(*queue.waiting.begin(), now);
+  while (!queue.waiting.empty() && !server_.alive(*queue.waiting.rbegin())) forget(*queue.waiting.rbegin(), now);
+  return !queue.waiting.empty();
 }
 
 void Receives::on_due(http::ExchangeId id, Now now) {

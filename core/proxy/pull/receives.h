@@ -5,10 +5,10 @@
 //  I2 When a worker leaves, its request at the Broker is closed too, so that it gets no message.
 //  I3 A 204 means that at least one Broker has said that it has nothing. Without that, the response is an error. It comes before
 //     kPatienceNs only if every Broker rests or is known to be empty.
-//  I4 A large message is relayed in parts, as fast as the worker reads it, and counts against no byte budget.
+//  I4 A large message or batch is relayed in parts, as fast as the worker reads it, and counts against no byte budget.
 //  I5 Watches and polls are renewed only while a receive waits. At most kIdleLinesMax lines have no receive.
-//  I6 The lease of such a message is extended while the worker reads. The Broker cannot do that, because the sockets in between
-//     take megabytes from it long before the worker has them.
+//  I6 The leases of such a response are extended while the worker reads. The Broker cannot do that, because the sockets in
+//     between take megabytes from it long before the worker has them.
 #pragma once
 
 #include <cstdint>
@@ -61,6 +61,7 @@ class Receives {
 
   std::size_t size() const { return receives_.size(); }
   std::uint64_t messages() const { return messages_; }
+  std::uint64_t batches() const { return batches_; }
   std::uint64_t timeouts() const { return timeouts_; }
   const WatchBudget& budget() const { return budget_; }
   void check_invariants() const;
@@ -82,11 +83,14 @@ class Receives {
   };
   struct Receive {
     Queue* queue;
-    pull::Request request;
+    pull::Request request;  // as the Broker gets it, without a wait and a `max`
+    std::optional<std::uint32_t> max;
     bool waits_shortly;  // less than kPatienceNs
     Instant due;         // in deadlines_: the end of its wait, and then its deadline
     Instant deadline;
     http::CallId call = http::CallId::none;
+
+    std::uint32_t wants() const { return max.value_or(1); }
   };
   struct Call {
     enum class Kind : std::uint8_t { watch, poll, receive };
@@ -107,6 +111,7 @@ class Receives {
   void put_back(http::ExchangeId id, Now now);
   void leave_queue(http::ExchangeId id, const Receive& receive);
   void serve(Queue& queue, Now now);
+  bool has_worker(Queue& queue, Now now);
   void on_due(http::ExchangeId id, Now now);
   void respond(http::ExchangeId id, http::Response response, Now now);
   void forget(http::ExchangeId id, Now now);
@@ -125,7 +130,7 @@ class Receives {
   // receives_calls.cc
   http::Headers headers_of(http::ExchangeId id) const;
   http::Call call_for(http::ExchangeId id, const std::string& broker, const pull::Request& request) const;
-  void forward(Queue& queue, const Line::Broker& broker, Now now);
+  void forward(http::ExchangeId id, const Line::Broker& broker, Now now);
   void extend_lease(http::CallId id, Call& call, Now now);
   void serve_calls(Now now);
   void on_extension_event(const http::CallEvent& event);
@@ -134,7 +139,8 @@ class Receives {
   void on_end(http::CallId id, Now now);
   void on_failure(http::CallId id, const http::CallFailure& failure, Now now);
   Call end_call(http::CallId id);
-  http::Response relayed(http::CallId id, const std::string& broker) const;
+  void count_messages(const http::ResponseHead& head);
+  http::Response relayed(http::CallId id, const Call& call) const;
 
   http::Server& server_;
   const std::string via_;
@@ -150,7 +156,7 @@ class Receives {
   std::set<std::pair<Instant, http::ExchangeId>> deadlines_;  // of the receives in a queue
   std::map<http::CallId, Call> calls_;
   std::set<http::CallId> extensions_;  // Nobody waits for their responses.
-  std::uint64_t last_number_ = 0, messages_ = 0, timeouts_ = 0;
+  std::uint64_t last_number_ = 0, messages_ = 0, batches_ = 0, timeouts_ = 0;
   bool stopping_ = false;
 };
 

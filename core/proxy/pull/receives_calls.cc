@@ -13,13 +13,20 @@
 namespace rq::proxy {
 namespace {
 
-constexpr std::uint64_t kGatheredBytesMax = 64 * 1024;  // A longer message is relayed in parts.
+constexpr std::uint64_t kGatheredBytesMax = 64 * 1024;  // A longer response is relayed in parts.
 constexpr std::int64_t kBodySilenceNs = 10 * kSecond;
 constexpr std::uint64_t kExtensionsPerLease = 10;
 
 std::string_view value_of(const http::Headers& headers, std::string_view name) {
   const std::string* value = headers.find(name);
   return value != nullptr ? std::string_view(*value) : std::string_view();
+}
+
+// Empty unless the response has a message or a batch.
+std::string_view receipts_in(const http::ResponseHead& head) {
+  if (head.status != 200) return {};
+  const std::string_view one = value_of(head.headers, pull::kReceiptHeader);
+  return one.empty() ? value_of(head.headers, pull::kReceiptsHeader) : one;
 }
 
 }  // namespace
@@ -39,14 +46,15 @@ http::Call Receives::call_for(http::ExchangeId id, const std::string& broker, co
   return {.origin = {broker}, .method = "POST", .target = request.target(), .headers = headers_of(id), .repeatable = true};
 }
 
-void Receives::forward(Queue& queue, const Line::Broker& broker, Now now) {
-  const http::ExchangeId id = *queue.waiting.begin();
+void Receives::forward(http::ExchangeId id, const Line::Broker& broker, Now now) {
   Receive& receive = receives_.at(id);
   leave_queue(id, receive);
   http::Call call = call_for(id, broker.address, receive.request);
+  // A 0.15.0 Broker would refuse the parameter. It ignores the header, and sends one message.
+  if (receive.max) call.headers.add(pull::kMaxHeader, std::to_string(*receive.max));
   call.limits = {.connect_ns = broker.head_ns, .head_ns = broker.head_ns, .silence_ns = kBodySilenceNs};
   receive.call = client_.start(std::move(call), now);
-  calls_.emplace(receive.call, Call{Call::Kind::receive, &queue, broker.address, id, now.mono, broker.head_ns, true});
+  calls_.emplace(receive.call, Call{Call::Kind::receive, receive.queue, broker.address, id, now.mono, broker.head_ns, true});
 }
 
 void Receives::extend_lease(http::CallId id, Call& call, Now now) {
@@ -56,11 +64,14 @@ void Receives::extend_lease(http::CallId id, Call& call, Now now) {
   if (elapsed_ms < std::max<std::uint64_t>(lease_ms, pull::kLeaseMsMin) / kExtensionsPerLease) return;
   call.extended_at = now.mono;
   const pull::Request& receive = receives_.at(call.receive).request;
-  const std::optional<pull::Receipt> receipt = pull::Receipt::parse(value_of(headers, pull::kReceiptHeader));
-  if (!receipt) return;
-  http::Call extension =
-      call_for(call.receive, call.broker,
-               {.verb = pull::Verb::extend, .topic = receive.topic, .channel = receive.channel, .receipts = {*receipt}});
+  const auto receipts = pull::parse_receipts(receipts_in(client_.head(id)));
+  if (!receipts) return;
+  http::Call extension = call_for(call.receive, call.broker,
+                                  {.verb = pull::Verb::extend,
+                                   .topic = receive.topic,
+                                   .channel = receive.channel,
+                                   .receipts = *receipts,
+                                   .lists_receipts = receipts->size() > 1});
   extension.limits = {.connect_ns = kSecond, .all_ns = kSecond};
   extensions_.insert(client_.start(std::move(extension), now));
 }
@@ -74,7 +85,7 @@ Receives::Call Receives::end_call(http::CallId id) {
   } else {
     end_watch(call.queue->line.broker(call.broker));
   }
-  if (call.at_broker) --call.queue->line.broker(call.broker).in_flight;
+  if (call.at_broker) Line::end_turn(call.queue->line.broker(call.broker), receives_.at(call.receive).wants());
   dirty_.emplace(call.queue->number, call.queue);
   return call;
 }
@@ -109,7 +120,7 @@ void Receives::on_extension_event(const http::CallEvent& event) {
   if (event.what != What::head && event.what != What::part) extensions_.erase(event.id);
 }
 
-// A large message leaves its place at the Broker here, because a slow worker must not hold up the others.
+// A large response leaves its place at the Broker here, because a slow worker must not hold up the others.
 void Receives::on_head(http::CallId id, Call& call, Now now) {
   const http::ResponseHead& head = client_.head(id);
   if (call.receive == http::ExchangeId::none || (head.status != 200 && head.status != 204)) return;
@@ -117,14 +128,14 @@ void Receives::on_head(http::CallId id, Call& call, Now now) {
   const std::uint64_t waiting = parse_decimal(value_of(head.headers, pull::kWaitingHeader)).value_or(0);
   Line::on_head(broker, now.mono - call.began);
   Line::on_count(broker, waiting, head.headers.find(pull::kNoTopicHeader) != nullptr, now.mono);
-  if (head.status != 200 || head.body_bytes.value_or(0) <= kGatheredBytesMax) return;
+  if (head.body_bytes.value_or(0) <= kGatheredBytesMax || receipts_in(head).empty()) return;
   RQ_SOMETIMES(true, "proxy.pull: a message is relayed in parts");
-  --broker.in_flight;
+  Line::end_turn(broker, receives_.at(call.receive).wants());
   call.at_broker = false;
   dirty_.emplace(call.queue->number, call.queue);
   call.streams = true;
   call.extended_at = now.mono;
-  server_.begin_answer(call.receive, relayed(id, call.broker), head.body_bytes);
+  server_.begin_answer(call.receive, relayed(id, call), head.body_bytes);
 }
 
 void Receives::on_part(http::CallId id, Call& call, Now now) {
@@ -145,15 +156,15 @@ void Receives::on_part(http::CallId id, Call& call, Now now) {
 void Receives::on_end(http::CallId id, Now now) {
   Call call = end_call(id);
   if (call.streams) {
-    ++messages_;
+    count_messages(client_.head(id));
     server_.end_answer(call.receive);
     return forget(call.receive, now);
   }
-  http::Response response = relayed(id, call.broker);
+  http::Response response = relayed(id, call);
   response.body = std::move(call.body);
   if (call.kind != Call::Kind::receive) return on_watch_response(call, std::move(response), now);
-  const bool is_message = response.status == 200 && response.headers.find(pull::kReceiptHeader) != nullptr;
-  messages_ += is_message ? 1 : 0;
+  const bool is_message = !receipts_in(client_.head(id)).empty();
+  if (is_message) count_messages(client_.head(id));
   // A 400 is about this receive's lease, and says nothing about the others in its line.
   if (is_message || response.status == 400) return respond(call.receive, std::move(response), now);
   RQ_SOMETIMES(response.status == 204, "proxy.pull: another consumer was faster");
@@ -179,13 +190,24 @@ void Receives::on_failure(http::CallId id, const http::CallFailure& failure, Now
   if (call.receive != http::ExchangeId::none) put_back(call.receive, now);
 }
 
-http::Response Receives::relayed(http::CallId id, const std::string& broker) const {
+void Receives::count_messages(const http::ResponseHead& head) {
+  const std::string_view list = value_of(head.headers, pull::kReceiptsHeader);
+  batches_ += list.empty() ? 0 : 1;
+  messages_ += 1 + list.size() / (pull::Receipt::kTextBytes + 1);
+}
+
+http::Response Receives::relayed(http::CallId id, const Call& call) const {
   const http::ResponseHead& head = client_.head(id);
   http::Response response;
   response.status = head.status;
   response.headers = head.headers;
   for (const std::string_view name : {"Connection", "Content-Length", "Transfer-Encoding", "Date"}) response.headers.remove(name);
-  response.headers.set(wire::kBrokerHeader, broker);
+  // The Broker puts its node id into this header of a batch, by which workers group their receipts.
+  if (call.kind == Call::Kind::receive && receives_.at(call.receive).max && head.status == 200) {
+    response.headers.remove(pull::kReceiptsHeader);
+  } else {
+    response.headers.set(wire::kBrokerHeader, call.broker);
+  }
   response.nsq_header = false;
   response.close = stopping_;
   return response;
