@@ -48,6 +48,8 @@ class Forwarder {
   static constexpr std::int64_t kLastConnectNs = 3 * kSecond;  // when no other Broker can take the request
   static constexpr std::int64_t kRequestNs = 30 * kSecond;
   static constexpr std::int64_t kReceiptNs = 5 * kSecond;
+  static constexpr std::int64_t kLostBrokerNs =
+      60 * kSecond;                                       // in which receipts still go to a Broker that discovery has dropped
   static constexpr std::int64_t kQueueNs = 30 * kSecond;  // the longest wait for a connection to a Broker
   static constexpr std::int64_t kPatienceNs = 8 * kSecond, kPauseNs = 500 * kMillisecond;
   static constexpr std::uint32_t kAttemptsPerBrokerMax = 256;
@@ -104,6 +106,7 @@ class Forwarder {
     std::optional<http::Response> last_word;  // the response if no further Broker can be tried
     std::vector<BrokerResult> results;        // of HttpRoute::every_broker and cancel, in the order of `tried`
     std::size_t listed_receipts = 0;          // of a request with `receipts`
+    bool at_lost_broker = false;              // of a receipt: the address may be another Broker's by now
     std::unique_ptr<CancelPlan> cancel;
     std::uint64_t results_charge = 0;
   };

@@ -197,6 +197,11 @@ void Forwarder::on_response(Exchange& exchange, std::size_t number, http::Respon
     return conclude_fan_out(exchange);
   }
   if (exchange.route == HttpRoute::receipt) return on_receipt_response(exchange, std::move(response));
+  // A stopping Broker keeps its port open for receipts, and turns everything else away unread.
+  if (exchange.route == HttpRoute::any_broker && exchange.safe && rejection_of(response) == "E_DRAINING") {
+    exchange.last_word = std::move(response);
+    return dispatch_or_wait(exchange, now);
+  }
   if (exchange.route != HttpRoute::publish) return respond(exchange, std::move(response));
   const std::string_view rejection = rejection_of(response);
   if (rejection.empty() || response.body.size() > kSmallAnswerBytes) {

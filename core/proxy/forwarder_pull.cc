@@ -5,11 +5,19 @@
 #include <utility>
 
 #include "core/base/host_port.h"
+#include "core/base/probe.h"
 #include "core/proxy/forwarder.h"
 #include "core/proxy/node_ids.h"
 #include "core/pull/response.h"
 
 namespace rq::proxy {
+namespace {
+
+http::Response broker_is_away(std::uint64_t node_id) {
+  return pull::unavailable(fmt::format("the Broker with the node id {} is down, or has left the cluster", node_id));
+}
+
+}  // namespace
 
 void Forwarder::take_lists() {
   Receives::Brokers brokers{.whole = !inventory_.stale() && inventory_.missing() == 0 && inventory_.stalled().empty(),
@@ -34,8 +42,14 @@ void Forwarder::forward_pull(Exchange& exchange, Now now) {
   exchange.listed_receipts = request->lists_receipts ? request->receipts.size() : 0;
   const std::uint64_t node_id = request->receipts.front().node_id();
   if (const wire::Producer* broker = broker_of(node_id, inventory_)) return start_attempt(exchange, *broker, true, now);
+  // Discovery drops a Broker as soon as it begins to stop, and lists it only a moment after it is back.
+  if (const wire::Producer* broker = inventory_.lost_since(node_id, now.mono + -kLostBrokerNs)) {
+    RQ_SOMETIMES(true, "proxy.pull: a receipt goes to a Broker that discovery has dropped");
+    exchange.at_lost_broker = true;
+    return start_attempt(exchange, *broker, true, now);
+  }
   if (inventory_.rules_out(node_id)) return forward_for_refusal(exchange, now);
-  respond(exchange, pull::unavailable(fmt::format("the Broker with the node id {} is down, or has left the cluster", node_id)));
+  respond(exchange, broker_is_away(node_id));
 }
 
 // Only a Broker knows whether the switch or a credential is missing, and those errors come first.
@@ -45,6 +59,11 @@ void Forwarder::forward_for_refusal(Exchange& exchange, Now now) {
 }
 
 void Forwarder::on_receipt_response(Exchange& exchange, http::Response response) {
+  // Another Broker at that address would call every receipt stale, and the worker would give up a lease that is still good.
+  if (exchange.at_lost_broker) {
+    const bool accepted = response.status == 200 && (exchange.listed_receipts == 0 || pull::successes_in(response.body) > 0);
+    if (!accepted) return respond(exchange, broker_is_away(exchange.tried.front().node_id));
+  }
   if (response.status != 404) return respond(exchange, std::move(response));
   // A Broker that was rolled back has forgotten its leases, and the routes too.
   const std::vector<pull::Result> results(exchange.listed_receipts, {.ending = pull::Ending::unknown});

@@ -49,6 +49,12 @@ bool Inventory::rules_out(std::uint64_t node_id) const {
   return !stale_ && expected_ > 0 && missing() == 0 && std::ranges::none_of(lost_, has_it);
 }
 
+const wire::Producer* Inventory::lost_since(std::uint64_t node_id, Instant since) const {
+  const auto is_it = [&](const Lost& lost) { return lost.broker.node_id == node_id && lost.confirmed_at >= since; };
+  const auto found = std::ranges::find_if(lost_, is_it);
+  return found == lost_.end() ? nullptr : &found->broker;
+}
+
 Inventory::Brokers Inventory::recall_lost() {
   Brokers brokers;
   for (const Lost& lost : lost_) {

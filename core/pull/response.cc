@@ -68,6 +68,13 @@ http::Response receipts_response(std::span<const Result> results) {
   return http::json_response(std::move(body));
 }
 
+std::uint64_t successes_in(std::string_view results) {
+  constexpr std::string_view kSuccess = R"({"status":200)";
+  std::uint64_t count = 0;
+  for (std::size_t at = results.find(kSuccess); at != results.npos; at = results.find(kSuccess, at + 1)) ++count;
+  return count;
+}
+
 http::Response unavailable(std::string_view why) {
   http::Response response = http::error_response(503, "E_UNAVAILABLE", why);
   response.headers.add("Retry-After", "1");

@@ -29,7 +29,8 @@ http::Response no_message(bool lacks_topic);
 http::Response lease_over(Ending ending = Ending::unknown);
 http::Response receipt_response(const Result& result);
 http::Response receipts_response(std::span<const Result> results);
-http::Response unavailable(std::string_view why);  // 503; the request is safe to repeat
+std::uint64_t successes_in(std::string_view results);  // the body of a receipts_response()
+http::Response unavailable(std::string_view why);      // 503; the request is safe to repeat
 
 http::Response watch_response(std::uint64_t waiting, bool lacks_topic);
 std::optional<std::uint64_t> waiting_of(std::string_view watch_body);

@@ -11,9 +11,9 @@ struct HttpFront final : io::Shard {
       : balancer(host.log, host.random, inventory, Balancer::Outliers::ignore), forwarder(host, inventory, balancer, limits) {
     forwarder.listen("0.0.0.0:80");
   }
-  void set(const Inventory::Brokers& publishers, const Inventory::Brokers& all, std::uint64_t expected = 0) {
-    inventory.learn(0, 1, publishers, all, {}, expected);
-    inventory.end_round({});
+  void set(const Inventory::Brokers& publishers, const Inventory::Brokers& all, std::uint64_t expected = 0, Instant now = {}) {
+    inventory.learn(0, 1, publishers, all, now, expected);
+    inventory.end_round(now);
     balancer.take_lists({});
     forwarder.take_lists();
   }
