@@ -291,6 +291,39 @@ TEST_F(Receiving, AStoppingBrokerFailsNoOtherRequest) {
   EXPECT_EQ(receive().body, "1");
 }
 
+TEST_F(Receiving, TheNewestReceiveGoesFirstUnlessThereIsEnoughForAll) {
+  begin_with({Mood::empty});
+  const auto first_served = [&](std::uint64_t waiting, const std::string& more) {
+    servers[0]->heads.clear();
+    supply(waiting, batch_headers(1), "{}");
+    servers[0]->late_ns = [] { return 500 * kMillisecond; };
+    for (const char* lease : {"1001", "1002", "1003"}) {
+      begin_receive(more + "&lease=" + lease);
+      world.run_for(50 * kMillisecond);
+    }
+    world.run_for(600 * kMillisecond);
+    std::string served;
+    for (const std::string& head : requests("POST ")) served += head.substr(head.find("lease=") + 9, 1);
+    world.run_for(5 * kSecond);
+    std::ranges::sort(served);
+    return served;
+  };
+  EXPECT_EQ(first_served(1, "1"), "3");
+  EXPECT_EQ(first_served(2, "2"), "23");
+  EXPECT_EQ(first_served(15, "3&max=10"), "23");
+  EXPECT_EQ(first_served(3, "4"), "123");
+}
+
+TEST_F(Receiving, UnderABacklogTheOldestReceiveGoesFirst) {
+  limits.connections_max = 1'000;
+  begin_with({Mood::empty});
+  supply(1'000, batch_headers(1), "{}");
+  servers[0]->late_ns = [] { return 800 * kMillisecond; };
+  for (std::uint32_t i = 0; i < Line::kInFlightMax + 10; ++i, world.run_for(5 * kMillisecond)) begin_receive();
+  EXPECT_EQ(callers.front()->reply(1'500 * kMillisecond).status, 200);
+  EXPECT_EQ(callers.back()->reply(100 * kMillisecond).status, 0);
+}
+
 TEST_F(Receiving, ManyDifferentNamesLeaveABoundedNumberOfLines) {
   begin_with({Mood::off});
   Caller& caller = begin_request("");

@@ -50,6 +50,13 @@ bool Line::is_known_empty(Instant now) const {
   return any;
 }
 
+std::uint64_t Line::supply(Instant now) const {
+  std::uint64_t sum = 0;
+  for (const Broker& each : brokers_)
+    if (each.listed && now >= each.rests_until) sum += each.waiting - std::min(each.waiting, each.asked);
+  return sum;
+}
+
 Line::Broker* Line::take_turn(std::uint32_t max, Instant now) {
   Broker* best = nullptr;
   for (Broker& each : brokers_) {

@@ -61,6 +61,7 @@ class Line {
   static bool needs_watch(const Broker& broker, Instant now);
   static bool needs_poll(const Broker& broker, bool has_short_wait, Instant now);
   bool is_known_empty(Instant now) const;              // A receive with a short wait may end.
+  std::uint64_t supply(Instant now) const;             // the messages that no receive has asked for yet
   Broker* take_turn(std::uint32_t max, Instant now);   // for a receive; null if none has a message for it
   const http::Response* refusal(Instant now) const;    // if every Broker has just refused
   http::Response last_word(bool list_is_whole) const;  // for a receive whose wait is over

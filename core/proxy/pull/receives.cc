@@ -69,6 +69,7 @@ void Receives::put_back(http::ExchangeId id, Now now) {
   const Receive& receive = receives_.at(id);
   receive.queue->waiting.insert(id);
   receive.queue->short_waits += receive.waits_shortly ? 1 : 0;
+  receive.queue->wanted += receive.wants();
   deadlines_.emplace(receive.due, id);
   dirty_.emplace(receive.queue->number, receive.queue);
   if (now.mono >= receive.deadline + kOvertimeNs) respond(id, receive.queue->line.last_word(brokers_.whole), now);
@@ -79,6 +80,7 @@ void Receives::leave_queue(http::ExchangeId id, const Receive& receive) {
   if (queue.waiting.erase(id) == 0) return;
   queue.overdue.erase(id);
   queue.short_waits -= receive.waits_shortly ? 1 : 0;
+  queue.wanted -= receive.wants();
   deadlines_.erase({receive.due, id});
 }
 
@@ -144,7 +146,7 @@ void Receives::serve(Queue& queue, Now now) {
   if (!has_worker(queue, now)) return;
   for (Line::Broker& broker : line.brokers()) observe(queue, broker, now);
   while (has_worker(queue, now)) {
-    const http::ExchangeId next = *queue.waiting.begin();
+    const http::ExchangeId next = line.supply(now.mono) >= queue.wanted ? *queue.waiting.begin() : *queue.waiting.rbegin();
     const Line::Broker* broker = line.take_turn(receives_.at(next).wants(), now.mono);
     if (broker == nullptr) break;
     forward(next, *broker, now);
@@ -224,6 +226,7 @@ void Receives::check_invariants() const {
     receives += queue.receives;
     waiting += queue.waiting.size();
     RQ_CHECK(queue.overdue.size() <= queue.short_waits && queue.short_waits <= queue.waiting.size());
+    RQ_CHECK(queue.waiting.size() <= queue.wanted && queue.wanted <= queue.waiting.size() * pull::kBatchMax);
     idle += queue.receives == 0 ? 1 : 0;
   }
   RQ_CHECK(receives == receives_.size() && waiting == deadlines_.size() && idle == idle_.size() && idle <= kIdleLinesMax);

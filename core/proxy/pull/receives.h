@@ -1,7 +1,8 @@
 // The receives that wait at the proxy. Those with the same Topic, Channel and credential form a line, and share one watch on each
 // Broker (line.h). receives.cc faces the workers, receives_watches.cc finds messages, and receives_calls.cc fetches them.
 //
-//  I1 A receive is in its line's queue, or at one Broker. The oldest in the queue goes first, also when it has come back.
+//  I1 A receive is in its line's queue, or at one Broker. If the messages do not suffice for the whole queue, the newest receive
+//     goes first, because a load balancer may keep a request open long after its worker has left. Otherwise the oldest does.
 //  I2 When a worker leaves, its request at the Broker is closed too, so that it gets no message.
 //  I3 A 204 means that at least one Broker has said that it has nothing. Without that, the response is an error. It comes before
 //     kPatienceNs only if every Broker rests or is known to be empty.
@@ -78,6 +79,7 @@ class Receives {
     std::set<http::ExchangeId> waiting{};
     std::set<http::ExchangeId> overdue{};  // of those; they end once the line is known to be empty
     std::size_t short_waits = 0;           // of those, too
+    std::uint64_t wanted = 0;              // messages, by all of `waiting`
     std::size_t receives = 0;              // with those at a Broker
     Instant wake_at = Instant::never(), idle_since{};
   };
