@@ -112,6 +112,8 @@ std::string Proxy::metrics_text(Instant now) const {
   text.counter("rustqueue_proxy_received_messages_total", "Messages relayed to HTTP consumers.", receives.messages());
   text.counter("rustqueue_proxy_received_batches_total", "Batches relayed to HTTP consumers.", receives.batches());
   text.counter("rustqueue_proxy_receive_timeouts_total", "Receives that a Broker did not answer in time.", receives.timeouts());
+  text.counter("rustqueue_proxy_returned_messages_total", "Messages given back because nobody waited for them any more.",
+               receives.given_back());
   text.gauge("rustqueue_proxy_watches", "Connections on which the proxy waits for a Channel's messages at a Broker.",
              receives.budget().watches());
   text.gauge("rustqueue_proxy_missing_watches", "Watches that the proxy replaces with polling, because connections have run out.",

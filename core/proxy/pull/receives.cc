@@ -12,10 +12,10 @@
 namespace rq::proxy {
 namespace {
 
-// Watches, receives and polls each have a limit of their own. The client has room for all of them, so that no kind can starve
-// another, and it queues whatever exceeds that.
+// Watches, receives, polls and give-backs each have a limit of their own. The client has room for all of them, so that no kind
+// can starve another, and it queues whatever exceeds that.
 http::ClientLimits client_limits(std::uint64_t connections_max) {
-  const std::uint64_t most = connections_max + connections_max / 2 + 2 * WatchBudget::kPollsInFlightMax;
+  const std::uint64_t most = connections_max + connections_max / 2 + 2 * (WatchBudget::kPollsInFlightMax + GiveBacks::kCallsMax);
   return {.connections_max = most, .connections_by_origin_max = most, .calls_max = SIZE_MAX};
 }
 
@@ -104,10 +104,7 @@ void Receives::respond(http::ExchangeId id, http::Response response, Now now) {
 }
 
 void Receives::forget(http::ExchangeId id, Now now) {
-  if (const http::CallId call = receives_.at(id).call; call != http::CallId::none) {
-    end_call(call);
-    client_.cancel(call);
-  }
+  if (const http::CallId call = receives_.at(id).call; call != http::CallId::none) abandon(call, now);
   const Receive receive = std::move(receives_.extract(id).mapped());
   Queue& queue = *receive.queue;
   leave_queue(id, receive);
@@ -118,13 +115,11 @@ void Receives::forget(http::ExchangeId id, Now now) {
 
 // --- the turn
 
-void Receives::expire(Now now) {
-  client_.expire(now);
-  serve_calls(now);
-}
-
+// Responses are read only here, after the workers' events, so that none goes to a worker that has left in the same turn.
 void Receives::settle(Now now) {
   serve_calls(now);
+  while (!head_deadlines_.empty() && head_deadlines_.begin()->first <= now.mono)
+    on_no_response(abandon(head_deadlines_.begin()->second, now), http::kTimedOut, now);
   for (; !wakes_.empty() && wakes_.begin()->first.first <= now.mono; wakes_.erase(wakes_.begin()))
     dirty_.emplace(wakes_.begin()->second->number, wakes_.begin()->second);
   while (!dirty_.empty()) serve(*dirty_.extract(dirty_.begin()).mapped(), now);
@@ -189,6 +184,7 @@ void Receives::forget_idle_queues(Now now) {
 Instant Receives::next_deadline() const {
   if (!dirty_.empty()) return Instant{};
   return std::min({client_.next_deadline(), budget_.next_deadline(),
+                   head_deadlines_.empty() ? Instant::never() : head_deadlines_.begin()->first,
                    deadlines_.empty() ? Instant::never() : deadlines_.begin()->first,
                    wakes_.empty() ? Instant::never() : wakes_.begin()->first.first,
                    idle_.empty() ? Instant::never() : idle_.begin()->first.first + kIdleLineNs});
@@ -210,6 +206,8 @@ void Receives::close_all() {
     for (Line::Broker& broker : queue.line.brokers()) stop_observing(broker);
   client_.close_all();
   calls_.clear();
+  head_deadlines_.clear();
+  give_backs_.clear();
   extensions_.clear();
   deadlines_.clear();
   receives_.clear();

@@ -3,7 +3,7 @@
 //
 //  I1 A receive is in its line's queue, or at one Broker. If the messages do not suffice for the whole queue, the newest receive
 //     goes first, because a load balancer may keep a request open long after its worker has left. Otherwise the oldest does.
-//  I2 When a worker leaves, its request at the Broker is closed too, so that it gets no message.
+//  I2 A job that no worker has seen a byte of is given back, also if it arrives late (give_backs.h).
 //  I3 A 204 means that at least one Broker has said that it has nothing. Without that, the response is an error. It comes before
 //     kPatienceNs only if every Broker rests or is known to be empty.
 //  I4 A large message or batch is relayed in parts, as fast as the worker reads it, and counts against no byte budget.
@@ -22,6 +22,7 @@
 
 #include "core/http/client.h"
 #include "core/http/server.h"
+#include "core/proxy/pull/give_backs.h"
 #include "core/proxy/pull/line.h"
 #include "core/proxy/pull/watch_budget.h"
 #include "core/pull/request.h"
@@ -52,7 +53,7 @@ class Receives {
   void on_event(const http::Arrived& arrived, Now now);
 
   // --- the turn
-  void expire(Now now);
+  void expire(Now now) { client_.expire(now); }
   void settle(Now now);
   Instant next_deadline() const;
 
@@ -64,6 +65,7 @@ class Receives {
   std::uint64_t messages() const { return messages_; }
   std::uint64_t batches() const { return batches_; }
   std::uint64_t timeouts() const { return timeouts_; }
+  std::uint64_t given_back() const { return give_backs_.messages(); }
   const WatchBudget& budget() const { return budget_; }
   void check_invariants() const;
 
@@ -104,7 +106,7 @@ class Receives {
     std::int64_t head_ns = 0;
     bool at_broker = false;  // It counts as in flight there.
     std::string body{};      // of a response that is gathered
-    bool streams = false, writing = false, part_waits = false;
+    bool has_head = false, streams = false, writing = false, part_waits = false;
     Instant extended_at{};  // of a message that is relayed in parts
   };
 
@@ -135,12 +137,16 @@ class Receives {
   void forward(http::ExchangeId id, const Line::Broker& broker, Now now);
   void extend_lease(http::CallId id, Call& call, Now now);
   void serve_calls(Now now);
+  bool is_awaited(http::CallId id, Now now);
   void on_extension_event(const http::CallEvent& event);
   void on_head(http::CallId id, Call& call, Now now);
   void on_part(http::CallId id, Call& call, Now now);
   void on_end(http::CallId id, Now now);
   void on_failure(http::CallId id, const http::CallFailure& failure, Now now);
+  void on_no_response(const Call& call, std::string_view reason, Now now);
   Call end_call(http::CallId id);
+  Call abandon(http::CallId id, Now now);
+  static GiveBacks::Source source_of(const Call& call);
   void count_messages(const http::ResponseHead& head);
   http::Response relayed(http::CallId id, const Call& call) const;
 
@@ -149,6 +155,7 @@ class Receives {
   const std::uint64_t receives_max_;
   http::Client client_;
   WatchBudget budget_;
+  GiveBacks give_backs_{client_};
   Brokers brokers_;
   std::uint64_t brokers_version_ = 0;
   std::map<LineKey, Queue> queues_;
@@ -157,7 +164,8 @@ class Receives {
   std::map<http::ExchangeId, Receive> receives_;
   std::set<std::pair<Instant, http::ExchangeId>> deadlines_;  // of the receives in a queue
   std::map<http::CallId, Call> calls_;
-  std::set<http::CallId> extensions_;  // Nobody waits for their responses.
+  std::set<std::pair<Instant, http::CallId>> head_deadlines_;  // of the receives at a Broker
+  std::set<http::CallId> extensions_;                          // Nobody waits for their responses.
   std::uint64_t last_number_ = 0, messages_ = 0, batches_ = 0, timeouts_ = 0;
   bool stopping_ = false;
 };

@@ -22,13 +22,6 @@ std::string_view value_of(const http::Headers& headers, std::string_view name) {
   return value != nullptr ? std::string_view(*value) : std::string_view();
 }
 
-// Empty unless the response has a message or a batch.
-std::string_view receipts_in(const http::ResponseHead& head) {
-  if (head.status != 200) return {};
-  const std::string_view one = value_of(head.headers, pull::kReceiptHeader);
-  return one.empty() ? value_of(head.headers, pull::kReceiptsHeader) : one;
-}
-
 }  // namespace
 
 // --- requests
@@ -52,8 +45,9 @@ void Receives::forward(http::ExchangeId id, const Line::Broker& broker, Now now)
   http::Call call = call_for(id, broker.address, receive.request);
   // A 0.15.0 Broker would refuse the parameter. It ignores the header, and sends one message.
   if (receive.max) call.headers.add(pull::kMaxHeader, std::to_string(*receive.max));
-  call.limits = {.connect_ns = broker.head_ns, .head_ns = broker.head_ns, .silence_ns = kBodySilenceNs};
+  call.limits = {.connect_ns = broker.head_ns, .silence_ns = kBodySilenceNs};
   receive.call = client_.start(std::move(call), now);
+  head_deadlines_.emplace(now.mono + broker.head_ns, receive.call);
   calls_.emplace(receive.call, Call{Call::Kind::receive, receive.queue, broker.address, id, now.mono, broker.head_ns, true});
 }
 
@@ -80,6 +74,7 @@ Receives::Call Receives::end_call(http::CallId id) {
   Call call = std::move(calls_.extract(id).mapped());
   if (call.kind == Call::Kind::receive) {
     receives_.at(call.receive).call = http::CallId::none;
+    if (!call.has_head) head_deadlines_.erase({call.began + call.head_ns, id});
   } else if (call.kind == Call::Kind::poll) {
     end_poll(call.queue->line.broker(call.broker));
   } else {
@@ -88,6 +83,22 @@ Receives::Call Receives::end_call(http::CallId id) {
   if (call.at_broker) Line::end_turn(call.queue->line.broker(call.broker), receives_.at(call.receive).wants());
   dirty_.emplace(call.queue->number, call.queue);
   return call;
+}
+
+// Ends a receive's call before its response is whole.
+Receives::Call Receives::abandon(http::CallId id, Now now) {
+  Call call = end_call(id);
+  if (call.streams) {
+    client_.cancel(id);  // A worker that dies of a large message has used an attempt.
+    return call;
+  }
+  if (call.has_head) give_backs_.give_back(source_of(call), client_.head(id), now);
+  give_backs_.adopt(id, source_of(call), now);
+  return call;
+}
+
+GiveBacks::Source Receives::source_of(const Call& call) {
+  return {call.broker, call.queue->topic, call.queue->channel, call.queue->headers};
 }
 
 // --- responses
@@ -99,10 +110,12 @@ void Receives::serve_calls(Now now) {
       on_extension_event(*event);
       continue;
     }
+    if (!is_awaited(event->id, now)) {
+      give_backs_.on_event(*event, now);
+      continue;
+    }
     Call& call = calls_.at(event->id);
-    if (call.receive != http::ExchangeId::none && !server_.alive(call.receive)) {
-      forget(call.receive, now);
-    } else if (event->what == What::head) {
+    if (event->what == What::head) {
       on_head(event->id, call, now);
     } else if (event->what == What::part) {
       on_part(event->id, call, now);
@@ -114,6 +127,14 @@ void Receives::serve_calls(Now now) {
   }
 }
 
+bool Receives::is_awaited(http::CallId id, Now now) {
+  const auto found = calls_.find(id);
+  if (found == calls_.end()) return false;
+  if (found->second.kind != Call::Kind::receive || server_.alive(found->second.receive)) return true;
+  forget(found->second.receive, now);
+  return false;
+}
+
 void Receives::on_extension_event(const http::CallEvent& event) {
   using What = http::CallEvent::What;
   if (event.what == What::part) client_.take_part(event.id);
@@ -123,7 +144,10 @@ void Receives::on_extension_event(const http::CallEvent& event) {
 // A large response leaves its place at the Broker here, because a slow worker must not hold up the others.
 void Receives::on_head(http::CallId id, Call& call, Now now) {
   const http::ResponseHead& head = client_.head(id);
-  if (call.receive == http::ExchangeId::none || (head.status != 200 && head.status != 204)) return;
+  if (call.kind != Call::Kind::receive) return;
+  call.has_head = true;
+  head_deadlines_.erase({call.began + call.head_ns, id});
+  if (head.status != 200 && head.status != 204) return;
   Line::Broker& broker = call.queue->line.broker(call.broker);
   const std::uint64_t waiting = parse_decimal(value_of(head.headers, pull::kWaitingHeader)).value_or(0);
   Line::on_head(broker, now.mono - call.began);
@@ -149,8 +173,8 @@ void Receives::on_part(http::CallId id, Call& call, Now now) {
   }
   call.body += text_of(part.bytes());
   if (call.body.size() <= kGatheredBytesMax) return;
-  client_.cancel(id);
   on_failure(id, {http::CallFailure::Stage::body, http::kAnswerTooLong}, now);
+  client_.cancel(id);
 }
 
 void Receives::on_end(http::CallId id, Now now) {
@@ -178,16 +202,21 @@ void Receives::on_failure(http::CallId id, const http::CallFailure& failure, Now
     server_.cut(call.receive);
     return forget(call.receive, now);
   }
+  if (call.has_head) give_backs_.give_back(source_of(call), client_.head(id), now);
+  on_no_response(call, failure.reason, now);
+}
+
+void Receives::on_no_response(const Call& call, std::string_view reason, Now now) {
   Line& line = call.queue->line;
-  http::Response response = pull::unavailable(fmt::format("no response from {}: {}", call.broker, failure.reason));
-  if (call.receive != http::ExchangeId::none && failure.reason == http::kTimedOut) {
+  http::Response response = pull::unavailable(fmt::format("no response from {}: {}", call.broker, reason));
+  if (call.kind == Call::Kind::receive && reason == http::kTimedOut) {
     RQ_SOMETIMES(true, "proxy.pull: a Broker does not answer a receive");
     ++timeouts_;
     line.on_timeout(line.broker(call.broker), call.head_ns, std::move(response), now.mono);
   } else {
     Line::on_refusal(line.broker(call.broker), std::move(response), now.mono);
   }
-  if (call.receive != http::ExchangeId::none) put_back(call.receive, now);
+  if (call.kind == Call::Kind::receive) put_back(call.receive, now);
 }
 
 void Receives::count_messages(const http::ResponseHead& head) {
