@@ -69,7 +69,7 @@ SUITE = (
           prepare="build dev rustqueued", needs="go"),
     Stage("cluster", Load.WAITS, pytest("tests/cluster -m 'not gate' --ignore tests/cluster/kubernetes_test.py"),
           prepare="build dev rustqueued rustqueue-discovery rustqueue-proxy rustqueue-ledger rustqueue-bench", needs="clients"),
-    Stage("pull", Load.WAITS, pytest("tests/pull"),
+    Stage("pull", Load.WAITS, pytest("tests/pull -m 'not gate'"),
           prepare="build dev rustqueued rustqueue-discovery rustqueue-proxy rustqueuectl", needs="clients"),
     Stage("oncall", Load.WAITS, pytest("tests/oncall -m 'not gate'"),
           prepare="build dev rustqueued rustqueue-discovery rustqueue-proxy rustqueue-console rustqueuectl "
@@ -121,7 +121,7 @@ CPU_SECONDS = {
     "fresh": 140, "sim": 189, "k8s-tools": 147, "cluster": 132, "check": 85, "kill": 81, "chart": 77, "bench": 68, "volume": 62,
     "corpus": 58, "oncall": 50, "image": 38, "fixtures": 34, "applications": 31, "docs": 29, "scaling": 23, "alerts": 23,
     "roundtrip": 21, "search": 17, "runner": 16, "observe": 14, "client": 10, "migration": 10, "disks": 50, "dashboard": 9,
-    "pull": 40, "verify": 7, "openapi": 4, "gaps": 4,
+    "pull": 60, "verify": 7, "openapi": 4, "gaps": 4,
 }
 
 # What plain scripts/test runs. These stages need no more than scripts/setup gives an ordinary user on any Linux.
@@ -150,6 +150,8 @@ GATE = (
                  f"tests/cluster/refusals_test.py {RELEASE} --older build/released/7302b03"),
           prepare="build release rustqueued rustqueue-discovery rustqueue-proxy && build_released e37f51d"
           " && build_released 7302b03", needs="clients debian-12"),
+    Stage("pull-long", Load.WAITS, pytest(f"tests/pull -m gate {RELEASE}"),
+          prepare="build release rustqueued rustqueue-discovery rustqueue-proxy"),
     Stage("as-nsqd", Load.WAITS, ("scripts/compat --as-nsqd",), after=("compat",), needs="clients"),
     Stage("applications-long", Load.WAITS,
           pytest(f"tests/compat/applications {RELEASE} --seed $(($(commit_seed) + 1000)) --rounds 500"),
