@@ -10,7 +10,7 @@ external tries queue.externalAccess, and trial pastes the manual's page of that 
 levels upgrades the last release at level 1, and leaving has a scale-down that cannot end.
 users pastes the recipe of the security page. --without-users names the folder with the older Broker that it rolls back to.
 lost installs by the README on four Nodes, loses some, and pastes the recipes for a dead Node, security and cert-manager.
-pull installs by the README on small volumes, and runs HTTP workers through a rollout, a scale-down and full disks.
+pull installs by the README on small volumes, and runs HTTP workers through rollouts, a scale-down, full disks and a Node drain.
 degraded installs likewise on four Nodes that enforce NetworkPolicies, fills every disk, lets a rollout fail, and sets allowedFrom.
 IPV6=1 starts a cluster without IPv4, and HELM=helm4 uses Helm 4.
 The rows N1 to N8 of multi (incidents.py) can each run alone. `--part incidents` runs only those, and `--part main` only the others.
