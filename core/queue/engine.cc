@@ -240,6 +240,14 @@ Code code_of(Held held) {
   }
   return Code::not_in_flight;
 }
+
+// An HTTP rejection names no delay. If its Channel has no dead letters, the job would otherwise come straight back indefinitely.
+std::int64_t rejection_delay_ms(std::uint16_t attempts) {
+  constexpr std::int64_t kFirstMs = 1'000, kLongestMs = 600'000;
+  constexpr int kDoublingsMax = 10;
+  static_assert((kFirstMs << kDoublingsMax) >= kLongestMs);
+  return std::min(kFirstMs << std::clamp(attempts - 1, 0, kDoublingsMax), kLongestMs);
+}
 }  // namespace
 
 // At its deadline a message is no longer in flight, also before the discard that takes it away.
@@ -293,6 +301,8 @@ Code Engine::requeue(ConsumerId id, MessageId message, std::int64_t delay_ms, No
   if (const Code code = impl_->check_command(id, message, now); code != Code::ok) return code;
   Consumer* consumer = impl_->shared.consumers.find(id);
   std::optional<storage::WalCommand> command;
+  if (rejects && consumer->options.role == Role::lease)
+    delay_ms = rejection_delay_ms(consumer->lane->channel().attempts_in_flight(message));
   const std::int64_t delay = std::clamp<std::int64_t>(delay_ms, 0, impl_->options.max_defer_ms);
   const std::uint64_t dead_before = consumer->lane->channel().dead_count();
   const Held held = consumer->lane->channel().requeue(id, message, delay, now, command, rejects);

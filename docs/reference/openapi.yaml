@@ -179,7 +179,7 @@ paths:
       operationId: rejectMessage
       tags: [workers]
       summary: Make a received message a dead letter
-      description: A Channel without dead letters requeues it.
+      description: A Channel without dead letters requeues it for 1 s, which doubles with each attempt up to ten minutes.
       x-tokens: [admin]
       security: [{bearer: []}, {header: []}, {}]
       parameters:

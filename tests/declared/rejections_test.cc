@@ -103,5 +103,28 @@ TEST_P(Rejection, ARevivalEndsItAlsoAcrossARestart) {
   EXPECT_EQ(receive().header("x-rustqueue-attempts"), "1");
 }
 
+TEST_P(Rejection, WithoutDeadLettersItBacksOffUpToTenMinutes) {
+  rewrite(with_max_deliveries(0));
+  HttpReply job = receive();
+  for (const int seconds : {1, 2, 4, 8, 16, 32, 64, 128, 256, 512, 600, 600}) {
+    ASSERT_EQ(post("/v1/reject?topic=t&channel=c&receipt=" + job.header("x-rustqueue-receipt")), "200");
+    h.run_for(seconds * 1'000 - 200);
+    ASSERT_EQ(receive().status, 204) << seconds;
+    h.run_for(200);
+    job = receive();
+    ASSERT_EQ(job.status, 200) << seconds;
+  }
+}
+
+TEST_P(Rejection, ItsBackoffStaysWithinTheLongestDelay) {
+  h.config().queue.max_defer_ms = 300;
+  h.disk().put("topics.toml", with_max_deliveries(0));
+  ASSERT_TRUE(h.restart());
+  ASSERT_EQ(post("/v1/reject?topic=t&channel=c&receipt=" + receive().header("x-rustqueue-receipt")), "200");
+  EXPECT_EQ(receive().status, 204);
+  h.run_for(300);
+  EXPECT_EQ(receive().status, 200);
+}
+
 }  // namespace
 }  // namespace rq::sim

@@ -62,7 +62,7 @@ class Engine {
   };
   Finished finish(ConsumerId consumer, std::span<const MessageId> ids, Now now);
   // The delay is clamped here. If the consumer `rejects` the message, a Channel that has dead letters sets it aside instead.
-  // The `error` is kept if this delivery makes a dead letter.
+  // The `error` is kept if this delivery makes a dead letter. A lease that rejects gets a backoff instead of `delay_ms`.
   Code requeue(ConsumerId consumer, MessageId id, std::int64_t delay_ms, Now now, bool rejects = false,
                std::string_view error = {});
   Code touch(ConsumerId consumer, MessageId id, Now now, std::optional<std::int64_t> lease_ms = {});  // or else its own timeout

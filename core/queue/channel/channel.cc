@@ -230,6 +230,11 @@ void Channel::cap_lease(MessageId id, Instant limit) {
   if (entry != nullptr && limit < entry->deadline()) state_->outstanding.renew(*entry, limit, kCappedLane);
 }
 
+std::uint16_t Channel::attempts_in_flight(MessageId id) const {
+  const Outstanding::Entry* entry = state_->entry_of(id);
+  return entry == nullptr ? 0 : entry->attempts;
+}
+
 std::optional<std::int64_t> Channel::timestamp_in_flight(MessageId id) const {
   const Outstanding::Entry* entry = state_->entry_of(id);
   if (entry == nullptr) return std::nullopt;

@@ -105,6 +105,7 @@ class Channel {
   Held touch(ConsumerId owner, MessageId id, Now now, std::int64_t timeout_ns, std::int64_t max_timeout_ns);
   // The lease ends at `limit` at the latest. No effect on what is not in flight.
   void cap_lease(MessageId id, Instant limit);
+  std::uint16_t attempts_in_flight(MessageId id) const;                 // 0 unless it is in flight
   std::optional<std::int64_t> timestamp_in_flight(MessageId id) const;  // nanoseconds
   std::optional<Instant> lease_end(MessageId id) const;                 // of a message in flight
   // Finish by position for the Broker's own finishes (sampling). False if already finished.
