@@ -28,6 +28,7 @@ struct Entry {
   std::optional<std::uint64_t> ttl_seconds{};  // 0 declares RELIABLE, and without a value nothing is declared.
   std::vector<Channel> channels{};             // sorted by name
   std::uint64_t max_defer_seconds = 0;         // of a publish; 0 leaves it to the Broker.
+  std::uint64_t max_lease_seconds = 0;         // of an HTTP worker; likewise
   bool operator==(const Entry&) const = default;
 
   bool exact() const { return !name.ends_with('*'); }

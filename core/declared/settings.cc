@@ -34,6 +34,10 @@ constexpr Setting<Entry> kEntrySettings[] = {
     numeric_setting<Entry, &Entry::max_defer_seconds>(
         "max_defer_seconds", "maxDeferSeconds", Kind::duration,
         "The longest delay of a publish, such as 30d. Without it the Broker's limit applies, as it always does to a REQ."),
+    numeric_setting<Entry, &Entry::max_lease_seconds>(
+        "max_lease_seconds", "maxLeaseSeconds", Kind::duration,
+        "How long an HTTP worker may hold a job, such as 4h. Without it the Broker's limit applies, "
+        "as it always does to NSQ consumers."),
     {"channels", "channels", Kind::channels, "The Channels that every Broker creates with the Topic."},
 };
 

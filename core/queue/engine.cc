@@ -317,7 +317,7 @@ Code Engine::touch(ConsumerId id, MessageId message, Now now, std::optional<std:
   if (const Code code = impl_->check_command(id, message, now); code != Code::ok) return code;
   Consumer* consumer = impl_->shared.consumers.find(id);
   const Held held = consumer->lane->channel().touch(id, message, now, lease_ms ? *lease_ms * kMillisecond : consumer->lease_ns(),
-                                                    impl_->options.max_message_timeout_ms * kMillisecond);
+                                                    consumer->lane->topic().dispatcher.lease_cap_ns(*consumer));
   if (held != Held::ok) return code_of(held);
   if (consumer->lane->topic().policy().ttl_discard) {
     if (const auto timestamp_ns = consumer->lane->channel().timestamp_in_flight(message))

@@ -19,6 +19,10 @@ std::int64_t Engine::defer_ms_max(std::string_view topic) const {
   return static_cast<std::int64_t>(std::min<std::uint64_t>(entry->max_defer_seconds, INT64_MAX / 1'000)) * 1'000;
 }
 
+std::int64_t Engine::lease_ms_max(std::string_view topic) const {
+  return impl_->shared.longest_lease(impl_->shared.entry_of(topic)).ms;
+}
+
 void Engine::set_draining(bool draining, bool frozen) {
   Shared& shared = impl_->shared;
   if (std::exchange(shared.draining, draining) && !draining) impl_->sweep.restart();

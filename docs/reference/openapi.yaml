@@ -199,7 +199,7 @@ paths:
       operationId: extendLease
       tags: [workers]
       summary: Start the lease of a received message again
-      description: It ends at most `queue.max_message_timeout_ms` after the receive.
+      description: It ends at most the Topic's `max_lease_seconds`, or else `queue.max_message_timeout_ms`, after the receive.
       x-tokens: [admin]
       security: [{bearer: []}, {header: []}, {}]
       parameters:

@@ -83,6 +83,7 @@ std::vector<std::string> reloadable_settings() {
 // Each key has a Topic of its own.
 void the_topics_file_applies_in_both_directions(BrokerScene& s) {
   s.config.queue.topics_file = "topics.toml";
+  s.config.queue.http_consumers = true;
   const auto row = [](Text key, Text topic, Text with, Text without, std::function<bool()> applies) {
     const std::string entry = fmt::format("[[topics]]\nname = '{}'\n", topic);
     return Reloadable{fmt::format("topics.{}", key), entry + std::string(with), entry + std::string(without), std::move(applies)};
@@ -119,6 +120,9 @@ void the_topics_file_applies_in_both_directions(BrokerScene& s) {
     consumer.close();
     return gone;
   };
+  const auto takes_a_long_lease = [&] {
+    return status_of(s, "broker", "POST", "/v1/receive?topic=slow&channel=c&wait=0&lease=7200000") == 204;
+  };
   // A shortened history stays for another hour, so only the report can show this edit in time.
   const auto keeps = [&] {
     return number_after(s.must("broker", "GET", "/v1/stats?topic=kept"), R"("keep_finished_seconds":)") == 77;
@@ -134,6 +138,7 @@ void the_topics_file_applies_in_both_directions(BrokerScene& s) {
                       row("ttl_seconds", "ttl", "ttl_seconds = 1", "ttl_seconds = 0", expires),
                       row("max_defer_seconds", "far", "max_defer_seconds = '30d'", "",
                           [&] { return succeeds("/pub?topic=far&defer=86400000"); }),
+                      row("max_lease_seconds", "slow", "max_lease_seconds = '2h'", "", takes_a_long_lease),
                       row("channels", "list*", "channels = [{ name = 'd' }]", "", [&] { return new_topic_has_d("list"); }),
                       row("channels.name", "pair*", "channels = [{ name = 'c' }, { name = 'd' }]", "channels = [{ name = 'c' }]",
                           [&] { return new_topic_has_d("pair"); }),

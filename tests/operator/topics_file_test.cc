@@ -28,7 +28,8 @@ TEST(DeclaredInSpec, NothingChangesForAClusterWithoutThem) {
 
 TEST(DeclaredInSpec, EveryFieldReachesTheFile) {
   Scene scene(R"({"topics":[{"name":"orders","maxBacklogBytes":10737418240,"overflow":"drop_oldest","keepFinishedSeconds":"1h30m",
-      "ttlSeconds":0,"maxDeferSeconds":"3d","channels":[{"name":"billing","maxDeliveries":0},{"name":"audit"}]}]})");
+      "ttlSeconds":0,"maxDeferSeconds":"3d","maxLeaseSeconds":"4h",
+      "channels":[{"name":"billing","maxDeliveries":0},{"name":"audit"}]}]})");
   EXPECT_EQ(defect_of(kRustQueue, scene.queue), "");
   scene.settle();
   EXPECT_EQ(topics_text(scene), R"(# Written by the operator from spec.topics.
@@ -38,6 +39,7 @@ max_backlog_bytes = 10737418240
 keep_finished_seconds = 5400
 ttl_seconds = 0
 max_defer_seconds = 259200
+max_lease_seconds = 14400
 overflow = "drop_oldest"
 channels = [{ name = "audit" }, { name = "billing", max_deliveries = 0 }]
 )");

@@ -100,10 +100,12 @@ void HttpApi::act_pull(Exchange& exchange) {
 }
 
 std::optional<http::Response> HttpApi::refuse_pull(const Exchange& exchange, const pull::Request& request) {
-  const std::int64_t lease_ms_max = env_.config.queue.max_message_timeout_ms;
+  const std::int64_t lease_ms_max = env_.engine.lease_ms_max(request.topic);
   if (request.lease_ms > lease_ms_max) {
     return http::error_response(
-        400, "E_BAD_ARGUMENT", fmt::format("lease must be at most {} milliseconds (queue.max_message_timeout_ms)", lease_ms_max));
+        400, "E_BAD_ARGUMENT",
+        fmt::format("lease must be at most {} milliseconds (the Topic's max_lease_seconds, or else queue.max_message_timeout_ms)",
+                    lease_ms_max));
   }
   const http::Request& head = server_.request(exchange.id);
   if (is_from_proxy(head) && head.headers.find(pull::kWorkerHeader) == nullptr) return refusal_of_older_proxy(request);

@@ -27,7 +27,7 @@ constexpr RefusalKey kRefusalKeys[] = {
     {"E_THROTTLED", "limits.max_rdy_count", "limits.max_rdy_count"},
     {"E_THROTTLED", "limits.max_connections", "limits.max_connections"},
     {"E_THROTTLED", "limits.max_channel_consumers", "limits.max_channel_consumers"},
-    {"E_BAD_ARGUMENT", "queue.max_message_timeout_ms", "queue.max_message_timeout_ms"},
+    {"E_BAD_ARGUMENT", "queue.max_message_timeout_ms", "queue.max_message_timeout_ms,max_lease_seconds"},
     {"E_SUB_FAILED", "exceeds limit of", "limits.max_channel_consumers"},
     {"E_BAD_BODY IDENTIFY heartbeat interval", "", "limits.max_heartbeat_interval_ms"},
     {"E_BAD_BODY IDENTIFY output buffer timeout", "", "limits.min_output_buffer_timeout_ms,limits.max_output_buffer_timeout_ms"},

@@ -78,6 +78,7 @@ class Engine {
   ConsumerProgress progress_of(ConsumerId consumer) const;
 
   // --- workers that pull
+  std::int64_t lease_ms_max(std::string_view topic) const;    // with all extensions; the Topic need not exist
   static constexpr std::uint64_t kLeaseBytesMax = 256 << 10;  // of the bodies of one lease, unless it has only one
   // A consumer in the watcher's Channel that gets up to `most` messages at once, and no more while it holds any. Unlike
   // subscribe(), it does not wait for the Topic's files. The result is none if a ConsumerClosed for the watcher is on its way.

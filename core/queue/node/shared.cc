@@ -56,6 +56,12 @@ void Shared::give_back_bytes(Consumer& consumer, std::uint64_t bytes) {
   holds.give_back(bytes);
 }
 
+Shared::LongestLease Shared::longest_lease(const declared::Entry* entry) const {
+  if (entry == nullptr || entry->max_lease_seconds == 0) return {options.max_message_timeout_ms, "queue.max_message_timeout_ms"};
+  constexpr std::uint64_t kSecondsMax = 1ull << 31;  // Sums of such times in nanoseconds cannot overflow.
+  return {static_cast<std::int64_t>(std::min(entry->max_lease_seconds, kSecondsMax)) * 1'000, "the Topic's max_lease_seconds"};
+}
+
 void Shared::give_back_slot(Consumer& consumer, std::uint32_t count) {
   RQ_CHECK(consumer.outstanding >= count && slots_in_use >= count);
   consumer.outstanding -= count;

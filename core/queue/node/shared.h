@@ -164,6 +164,12 @@ struct Shared {
   bool serving() const { return state == EngineState::open && !fault; }
   Outcome check_open() const;  // why no call is accepted now
   const declared::Entry* entry_of(std::string_view topic) const { return declarations.find(topic, options.dead_letters.suffix); }
+  // How long an HTTP worker may hold a job of a Topic with this entry, which may be null.
+  struct LongestLease {
+    std::int64_t ms;
+    std::string_view setting;  // that says so
+  };
+  LongestLease longest_lease(const declared::Entry* entry) const;
   void set_fault(const storage::Fault& why) {
     if (!fault) fault = why;
   }

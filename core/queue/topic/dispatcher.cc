@@ -31,6 +31,8 @@ Consumer& Dispatcher::attach(ChannelLane& lane, const SubscribeOptions& options)
   Consumer& consumer = shared_.consumers.add();
   consumer.lane = &lane;
   consumer.options = options;
+  if (options.role == Role::lease)  // The Broker's default length may exceed the Topic's limit.
+    consumer.options.message_timeout_ms = std::min(options.message_timeout_ms, lease_cap_ns(consumer) / kMillisecond);
   consumer.rdy_since = shared_.host.clock.now();
   if (options.role == Role::connection) consumer.unsynced_max = shared_.options.unsynced_finishes;
   if (options.role == Role::lease) ++lane.pulls.leases;
@@ -43,6 +45,10 @@ Consumer& Dispatcher::attach(ChannelLane& lane, const SubscribeOptions& options)
   if (catches_up && lane.delivers_from == Instant{}) lane.delivers_from = shared_.catch_ups.take(consumer.rdy_since);
   lane.consumers.push_back(consumer.id);
   return consumer;
+}
+
+std::int64_t Dispatcher::lease_cap_ns(const Consumer& consumer) const {
+  return shared_.longest_lease(consumer.options.role == Role::lease ? topic_.declared.entry() : nullptr).ms * kMillisecond;
 }
 
 void Dispatcher::finish_fetches(Now now) {

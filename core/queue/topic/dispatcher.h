@@ -23,6 +23,7 @@ class Dispatcher {
   void expire(ChannelLane& lane, Now now);  // its deadline has come
 
   Consumer& attach(ChannelLane& lane, const SubscribeOptions& options);
+  std::int64_t lease_cap_ns(const Consumer& consumer) const;  // how long it may hold a message, with all extensions
 
   // --- ends
   void take_back(std::span<const Channel::Released> released);

@@ -229,7 +229,7 @@ void Dispatcher::fetch_done(Fetch& fetch, Now now) {
     return mark(lane);
   }
   // The maximum limits TOUCH. It never shortens the first lease.
-  const std::int64_t max_timeout_ns = std::max(shared_.options.max_message_timeout_ms * kMillisecond, consumer->lease_ns());
+  const std::int64_t max_timeout_ns = std::max(lease_cap_ns(*consumer), consumer->lease_ns());
   const std::size_t handed_before = shared_.events.deliveries.size();
   std::uint64_t not_handed = 0;
   Token touched_below = 0;  // tokens rise along the items

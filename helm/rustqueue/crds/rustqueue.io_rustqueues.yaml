@@ -207,6 +207,9 @@ spec:
                       maxDeferSeconds:
                         x-kubernetes-int-or-string: true
                         description: "The longest delay of a publish, such as 30d. Without it the Broker's limit applies, as it always does to a REQ."
+                      maxLeaseSeconds:
+                        x-kubernetes-int-or-string: true
+                        description: "How long an HTTP worker may hold a job, such as 4h. Without it the Broker's limit applies, as it always does to NSQ consumers."
                       channels:
                         type: array
                         description: The Channels that every Broker creates with the Topic.
