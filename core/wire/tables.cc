@@ -58,6 +58,7 @@ constexpr Field<DeclaredFigures> kDeclaredFiguresFields[] = {
     field<&DeclaredFigures::rewindable_since_ms>("rewindable_since_ms"),
     field<&DeclaredFigures::counts_from_position>("counts_from_position", kIfSet),
     field<&DeclaredFigures::counts_from_id>("counts_from_id", kIfSet),
+    field<&DeclaredFigures::max_lease_seconds>("max_lease_seconds", kIfSet),
 };
 Fields<DeclaredFigures> fields_of(const DeclaredFigures&) { return kDeclaredFiguresFields; }
 

@@ -85,6 +85,7 @@ struct DeclaredFigures {
   std::optional<std::uint64_t> counts_from_position{};
   std::string counts_from_id{};
   std::optional<std::uint64_t> dropped_at_ms{};  // the wall time of the latest drop
+  std::optional<std::uint64_t> max_lease_seconds{};
 
   bool exact() const { return !entry.ends_with('*'); }  // Only then is the Topic itself a declared name.
 };

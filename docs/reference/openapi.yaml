@@ -1236,6 +1236,7 @@ components:
         rewindable_since_ms: {type: integer, format: int64}
         counts_from_position: {type: integer, format: int64}
         counts_from_id: {type: string}
+        max_lease_seconds: {type: integer, format: int64}
     ChannelStatistics:
       type: object
       required: [name, depth, message_count, in_flight_count, deferred_count, requeue_count, timeout_count, paused, ephemeral,

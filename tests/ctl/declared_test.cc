@@ -167,6 +167,11 @@ TEST_F(Declared, DeclaredNamesAndTtlsAreRefusedBeforeAnyBrokerChanges) {
   must("topic delete small --yes");  // A prefix declares no name.
 }
 
+TEST_F(Declared, TopicsShowsTheLongestLease) {
+  for (std::size_t i = 0; i < brokers.size(); ++i) rewrite(i, "[[topics]]\nname = 'orders'\nmax_lease_seconds = '4h'");
+  EXPECT_TRUE(has(run_words({"topics", "orders"}, true).out, "\nLongest lease: 4 h\n"));
+}
+
 TEST_F(Declared, TopicsAndDoctorShowTheSettingsAndTheUseOfTheLimit) {
   EXPECT_EQ(run("doctor").status, 0);
   EXPECT_TRUE(has(run_words({"topics", "orders"}, true).out,

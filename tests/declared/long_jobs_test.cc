@@ -90,6 +90,13 @@ TEST(LongestLease, ItBoundsTheParameterAlsoBeforeTheTopicExists) {
   }
 }
 
+TEST(LongestLease, TheStatisticsShowIt) {
+  LongJob b("max_lease_seconds = '1h'");
+  EXPECT_EQ(b.topic("t").declared.value().max_lease_seconds, 3'600u);
+  b.rewrite(topic_with(""));
+  EXPECT_FALSE(b.topic("t").declared.value().max_lease_seconds);
+}
+
 TEST(LongestLease, TheLargestValueDoesNotOverflow) {
   LongJob b("max_lease_seconds = 9223372036");
   b.receive(fmt::format("&lease={}", b.h.broker().engine().lease_ms_max("t")));

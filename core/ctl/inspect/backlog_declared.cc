@@ -35,7 +35,11 @@ std::string Backlog::declared_table(const Topic& topic) {
       channels.back() +=
           fmt::format(" (deliveries: {})", *channel.max_deliveries == 0 ? "no limit" : grouped(*channel.max_deliveries));
   }
-  return "\n" + table.text() + (channels.empty() ? "" : fmt::format("\nDeclared Channels: {}\n", fmt::join(channels, ", ")));
+  std::string text = "\n" + table.text();
+  if (!channels.empty()) text += fmt::format("\nDeclared Channels: {}\n", fmt::join(channels, ", "));
+  if (topic.declared && topic.declared->max_lease_seconds)
+    text += fmt::format("\nLongest lease: {}\n", diagnosis::age_text(*topic.declared->max_lease_seconds));
+  return text;
 }
 
 kube::Json Backlog::declared_json(const Topic& topic) {

@@ -110,6 +110,7 @@ void DeclaredTopic::add_stats(TopicStats& stats) const {
                     .dropped_messages = topic_.limit.dropped_messages(),
                     .keep_finished_seconds = entry_->keep_finished_seconds,
                     .ttl_seconds = entry_->ttl_seconds};
+  if (entry_->max_lease_seconds > 0) stats.declared->max_lease_seconds = entry_->max_lease_seconds;
   const std::int64_t oldest_ns = topic_.log()->stored_since(topic_.retention.rewind_floor());
   if (oldest_ns != std::numeric_limits<std::int64_t>::max()) stats.declared->rewindable_since_ms = oldest_ns / kMillisecond;
   if (topic_.limit.dropped_messages() > 0) stats.declared->dropped_at_ms = topic_.limit.dropped_at().ms();

@@ -69,6 +69,7 @@ export interface Declared {
   refused_publishes: number;
   dropped_messages: number;
   keep_finished_seconds: number;
+  max_lease_seconds?: number;
   rewindable_since_ms?: number | null;
 }
 

@@ -219,6 +219,7 @@ export const en = {
   limitRefused: "Refused publishes",
   limitDropped: "Dropped at the limit",
   maxDeliveries: "Deliveries per message",
+  longestLease: "Longest lease",
   keepsFinished: "Finished messages are kept for",
   rewindReaches: "Oldest message for a rewind",
   policiesDiffer: "differs between the Brokers",

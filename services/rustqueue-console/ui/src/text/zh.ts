@@ -220,6 +220,7 @@ export const zh: Record<keyof typeof en, string> = {
   limitRefused: "被拒绝的发布",
   limitDropped: "因上限而丢弃",
   maxDeliveries: "每条消息的投递次数",
+  longestLease: "最长租约",
   keepsFinished: "已完成消息的保留时间",
   rewindReaches: "可回溯的最早消息",
   policiesDiffer: "各 Broker 不一致",

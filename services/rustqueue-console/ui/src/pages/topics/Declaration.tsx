@@ -27,6 +27,7 @@ export function Declaration({ topic, declared }: { topic: Topic; declared: Decla
           [say("limitRefused"), declared.refused_publishes > 0 ? count(declared.refused_publishes) : null],
           [say("limitDropped"), declared.dropped_messages > 0 ? count(declared.dropped_messages) : null],
           [say("maxDeliveries"), deliveries.join(", ")],
+          [say("longestLease"), declared.max_lease_seconds === undefined ? null : duration(declared.max_lease_seconds)],
           [say("keepsFinished"), declared.keep_finished_seconds > 0 ? duration(declared.keep_finished_seconds) : null],
           [say("rewindReaches"), <Time key="rewind" at={declared.rewindable_since_ms} />],
         ]}
