@@ -28,7 +28,7 @@ namespace rq::queue {
 
 struct Engine::Impl {
   Impl(io::Host& host_ref, EngineOptions options_value) : host(host_ref), options(std::move(options_value)) {
-    topics.listen({&dead_letters, &compaction});
+    topics.listen({&dead_letters, &compaction, &errors});
   }
 
   io::Host& host;

@@ -113,5 +113,37 @@ TEST(LongestLease, NsqConsumersKeepTheBrokersLimit) {
   EXPECT_EQ(b.errors(), Bodies{});
 }
 
+TEST(ExpiredLease, ItIsTheErrorOfItsDeadLetter) {
+  LongJob b("");
+  b.receive();
+  ASSERT_TRUE(b.work_for(kMinuteMs));
+  b.h.run_for(kMinuteMs);
+  EXPECT_EQ(b.errors(), Bodies{"lease expired"});
+  ASSERT_TRUE(b.h.restart());
+  EXPECT_EQ(b.errors(), Bodies{"lease expired"});
+}
+
+TEST(ExpiredLease, ItNamesTheLimitThatItHasReached) {
+  const std::pair<const char*, const char*> rows[] = {
+      {"", "lease expired at its limit of 900 s (queue.max_message_timeout_ms)"},
+      {"max_lease_seconds = '2m'", "lease expired at its limit of 120 s (the Topic's max_lease_seconds)"}};
+  for (const auto& [settings, error] : rows) {
+    LongJob b(settings);
+    b.receive();
+    EXPECT_FALSE(b.work_for(20 * kMinuteMs));
+    EXPECT_EQ(b.errors(), Bodies{error});
+  }
+}
+
+TEST(ExpiredLease, OnlyTheLastAttemptLeavesAnError) {
+  LongJob b("");
+  b.rewrite("[[topics]]\nname = 't'\nchannels = [{name = 'c', max_deliveries = 2}]");
+  b.receive("&lease=1000");
+  b.h.run_for(2'000);
+  b.receive();
+  ASSERT_EQ(b.send("requeue"), 200);
+  EXPECT_EQ(b.errors(), Bodies{"none"});
+}
+
 }  // namespace
 }  // namespace rq::sim

@@ -270,7 +270,7 @@ std::size_t Channel::expire(Now now, std::vector<Released>& released, std::optio
     Outstanding::Entry* entry = s.outstanding.earliest_in_flight();
     if (entry == nullptr || entry->deadline() > now.mono) return nullptr;
     if (entry->timestamp_ns > ttl_cutoff_ns) ++count;
-    released.push_back({entry->owner->id, entry->id});
+    released.push_back({entry->owner->id, entry->id, s.is_spent(*entry), entry->deadline() - entry->delivered});
     return entry;
   });
   if (count == 0) return 0;

@@ -136,6 +136,8 @@ class Channel {
   struct Released {
     ConsumerId owner;
     MessageId id;
+    bool spent = false;        // It has timed out on its last attempt.
+    std::int64_t held_ns = 0;  // from its delivery to the deadline at which it timed out
   };
   // Returns the number of timeouts. A message with a timestamp up to `ttl_cutoff_ns` has expired, and is not one of them.
   std::size_t expire(Now now, std::vector<Released>& released, std::optional<storage::WalCommand>& out,

@@ -1,5 +1,5 @@
-// What a consumer has said of the delivery that made a message a dead letter. A text may quote the body, so it is shown only
-// where bodies are, and is never logged.
+// What a consumer has said of the delivery that made a message a dead letter, or that its lease expired. A text may quote the
+// body, so it is shown only where bodies are, and is never logged.
 //
 //  I1 It keeps the newest kBytesMax of records, however many messages fail and whether or not they can move.
 //  I2 No command and no move waits for its file.
@@ -16,13 +16,13 @@
 
 namespace rq::queue {
 
-class LetterErrors final : public RecordFile {
+class LetterErrors final : public RecordFile, public ErrorKeeper {
  public:
   static constexpr std::size_t kBytesMax = 4 << 20;
 
   explicit LetterErrors(Shared& shared);
 
-  void keep(ChannelLane& lane, MessageId id, std::string_view said);
+  void keep(ChannelLane& lane, MessageId id, std::string_view said) override;
   std::string_view of(const LetterOrigins::Origin& letter) const;  // empty if there is none
 
  private:

@@ -1,5 +1,7 @@
 #include "core/queue/topic/dispatcher.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -180,6 +182,8 @@ void Dispatcher::expire(ChannelLane& lane, Now now) {
   for (const Channel::Released& entry : released)
     if (Consumer* consumer = timeouts > 0 ? shared_.consumers.find(entry.owner) : nullptr)
       consumer->silence_resumes_until = now.mono + consumer->lease_ns();
+  for (const Channel::Released& entry : released)
+    if (entry.spent) note_expired_lease(lane, entry);
   take_back(released);
   RQ_SOMETIMES(timeouts > 0, "delivery: a message times out");
   shared_.metrics.timed_out_messages += timeouts;
@@ -187,6 +191,16 @@ void Dispatcher::expire(ChannelLane& lane, Now now) {
   lane.outcomes.timed_out += timeouts;
   if (command) lane.commit(command, {}, now);
   mark(lane);
+}
+
+// The worker has said nothing, so the Broker gives the dead letter its error.
+void Dispatcher::note_expired_lease(ChannelLane& lane, const Channel::Released& entry) {
+  const Consumer* consumer = shared_.consumers.find(entry.owner);
+  if (consumer == nullptr || consumer->options.role != Role::lease) return;
+  const auto [cap_ms, setting] = shared_.longest_lease(topic_.declared.entry());
+  std::string error = "lease expired";
+  if (entry.held_ns >= cap_ms * kMillisecond) error += fmt::format(" at its limit of {} s ({})", cap_ms / 1'000, setting);
+  topic_.listeners().errors->keep(lane, entry.id, error);
 }
 
 void Dispatcher::take_back(std::span<const Channel::Released> released) {

@@ -43,6 +43,7 @@ class Dispatcher {
   std::uint64_t fair_share(ChannelLane& lane, Now now);
   void refuse_consumers(ChannelLane& lane, Code code);
   void report_supply(ChannelLane& lane, bool delivers, Now now);
+  void note_expired_lease(ChannelLane& lane, const Channel::Released& entry);
   void note_window(ChannelLane& lane, Now now);
 
   struct Batch;

@@ -22,6 +22,14 @@ class LetterMover {
   ~LetterMover() = default;
 };
 
+class ErrorKeeper {
+ public:
+  virtual void keep(ChannelLane& lane, MessageId id, std::string_view said) = 0;  // This message is now dead.
+
+ protected:
+  ~ErrorKeeper() = default;
+};
+
 class SegmentRewriter {
  public:
   virtual void on_rotated(const Topic& topic) = 0;
@@ -34,6 +42,7 @@ class SegmentRewriter {
 struct Listeners {
   LetterMover* letters = nullptr;
   SegmentRewriter* segments = nullptr;
+  ErrorKeeper* errors = nullptr;
 };
 
 }  // namespace rq::queue
