@@ -31,34 +31,40 @@ struct FailedJob : DeclaredBroker {
   std::string id;
 };
 
-// The Console pauses the Topic at every moment of a redrive.
-TEST(RedrivenCopies, AManagedOperationDoesNotMakeARedriveCopyALetterTwice) {
+// The Console pauses the Topic at every moment of a redrive. Returns how often the job was then not delivered exactly once.
+int pause_during_redrives(const char* topic, const char* bug = nullptr) {
   const std::vector<std::pair<std::string, std::string>> console = {{"Content-Type", "application/json"},
                                                                     {"X-RustQueue-Token", "console"}};
   FailedJob b;
   b.h.disk().put("token", "console");
   b.h.config().security.console_token_file = "token";
   b.h.config().security.console_management_enabled = true;
-  ASSERT_TRUE(b.h.restart());
-  ASSERT_EQ(b.h.http("POST", "/v1/manage/fences/sync", "{}", console).status, 200);
-  int operations = 0;
-  const auto managed = [&](std::string_view action, std::string_view topic) {
+  if (bug != nullptr) b.plant(bug);
+  EXPECT_TRUE(b.h.restart());
+  EXPECT_EQ(b.h.http("POST", "/v1/manage/fences/sync", "{}", console).status, 200);
+  int operations = 0, failures = 0;
+  const auto manage = [&](std::string_view action) {
     const std::string json = fmt::format(R"({{"operation_id":"operation-{:08}","expected_revision":{},"topic":"{}"}})",
                                          ++operations, b.h.broker().engine().registry_revision(), topic);
-    return http_request("POST", fmt::format("/v1/manage/topics/{}", action), json, console);
+    EXPECT_EQ(b.h.http("POST", fmt::format("/v1/manage/topics/{}", action), json, console).status, 200);
+    b.h.run_for(500);
   };
+  for (int lead_us = 0; lead_us <= 3'000; lead_us += 100) {
+    b.fail_job();
+    b.begin(http_request("POST", kRedrive, "", {}));
+    b.h.world().run_for(lead_us * kMicrosecond);
+    manage("pause");
+    manage("unpause");
+    EXPECT_EQ(b.post(kRedrive), "200");
+    if (b.consume("t", "c") != "1") ++failures;
+  }
+  return failures;
+}
+
+TEST(RedrivenCopies, AManagedOperationDoesNotMakeARedriveCopyALetterTwice) {
   for (const char* topic : {"t", "t.c.DLQ"}) {
-    for (int lead_us = 0; lead_us <= 3'000; lead_us += 100) {
-      b.fail_job();
-      b.begin(http_request("POST", kRedrive, "", {}));
-      b.h.world().run_for(lead_us * kMicrosecond);
-      b.begin(managed("pause", topic));
-      b.h.run_for(500);
-      b.begin(managed("unpause", topic));
-      b.h.run_for(500);
-      ASSERT_EQ(b.post(kRedrive), "200");
-      ASSERT_EQ(b.consume("t", "c"), "1") << topic << " " << lead_us;
-    }
+    EXPECT_EQ(pause_during_redrives(topic), 0) << topic;
+    EXPECT_GT(pause_during_redrives(topic, "a_managed_operation_ends_a_redrive"), 0) << topic;
   }
 }
 
