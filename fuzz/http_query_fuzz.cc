@@ -1,12 +1,15 @@
-// Any bytes as a request target, a query, and the body of a publish.
+// Any bytes as a request target, a query, and the body of a publish or in a batch.
+#include <boost/json/parse.hpp>
 #include <cstdint>
 #include <string>
 
+#include "core/base/base64.h"
 #include "core/base/check.h"
 #include "core/broker/http/http_arguments.h"
 #include "core/broker/http/http_publish.h"
 #include "core/http/query.h"
 #include "core/nsq/names.h"
+#include "core/pull/batch.h"
 #include "core/pull/request.h"
 #include "core/pull/response.h"
 
@@ -44,6 +47,18 @@ void check_worker(std::string_view query) {
   (void)waiting_of(query);
 }
 
+// Any body comes out of a batch as it went in.
+void check_batch(std::string_view body) {
+  const rq::pull::BatchMessage message{.receipt = {}, .body = body};
+  const boost::json::value batch = boost::json::parse(rq::pull::batch_json(std::span(&message, 1)));
+  const boost::json::object& fields = batch.at("messages").at(0).as_object();
+  if (const boost::json::value* text = fields.if_contains("body")) {
+    RQ_CHECK(std::string_view(text->as_string()) == body);
+  } else {
+    RQ_CHECK(rq::from_base64(fields.at("body_base64").as_string()) == body);
+  }
+}
+
 }  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
@@ -54,6 +69,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   }
   check_arguments(text);
   check_worker(text);
+  check_batch(text);
   const std::size_t cut = text.find('\n');
   if (cut == std::string_view::npos) return 0;
   const rq::broker::PublishLimits limits{64, 4'096, 1'000};
