@@ -131,7 +131,7 @@ struct Broker::Impl {
 
   Phase phase = Phase::idle;
   std::optional<io::End> ended;
-  std::uint64_t released = 0;       // messages that were in flight when the flush began
+  std::uint64_t released = 0;       // in flight when the flush began, without a saved lease
   std::uint64_t letters_told = 0;   // dead letters of which the log knows
   std::uint64_t discards_told = 0;  // likewise, messages that a TTL has discarded
   Instant tell_discards_at{};

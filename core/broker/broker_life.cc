@@ -149,7 +149,9 @@ void Broker::Impl::step_stop(Now at) {
   phase = Phase::flushing;
   grace_at = cut_at = Instant::never();
   released = engine.metrics().in_flight_messages;
-  engine.stop(pulls.release_all(at));
+  std::vector<storage::SavedLease> leases = pulls.release_all(at);
+  for (const storage::SavedLease& lease : leases) released -= lease.jobs.size();
+  engine.stop(std::move(leases));
 }
 
 std::vector<std::pair<const char*, const io::Listener*>> Broker::Impl::listeners() const {
