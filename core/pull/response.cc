@@ -21,7 +21,9 @@ constexpr EndingRow kEndings[] = {
     {"expired", "nothing changed: the lease has run out; ask for a longer lease, or extend it while the job runs"},
     {"limit",
      "nothing changed: the lease reached its limit; raise the Topic's max_lease_seconds or queue.max_message_timeout_ms"},
-    {"removed", "nothing changed: the job was cancelled or its TTL has passed, or its Channel was emptied, rewound or deleted"},
+    {"removed",
+     "nothing changed: the job was cancelled, moved to the dead letters or dropped by its TTL, "
+     "or its Channel was emptied, rewound or deleted"},
     {"unknown", "nothing changed: the receipt belongs to another Channel, or its lease ended long ago or with a restart"},
 };
 
