@@ -1,68 +1,9 @@
-// The proxy's part in pulling, with Brokers that say what a test wants.
-#include "core/pull/response.h"
+// Which Broker a receive goes to, in which order, and when its wait ends.
 #include "sim/plants/planted.h"
-#include "tests/proxy/http_front.h"
+#include "tests/proxy/receiving.h"
 
 namespace rq::proxy::test {
 namespace {
-
-using sim::WebServer;
-
-constexpr std::string_view kReceive = "/v1/receive?topic=t&channel=c";
-
-std::string receipts(std::uint64_t count, std::uint64_t node_id = 1) {
-  std::vector<pull::Receipt> list;
-  for (std::uint64_t i = 1; i <= count; ++i) list.push_back({node_id << 48 | i, 1, 1});
-  return pull::receipts_text(list);
-}
-
-class Receiving : public Forwarding {
- protected:
-  enum class Mood : std::uint8_t { empty, no_topic, backlog, hangs_on_receives, old, off };
-
-  void begin_with(std::vector<Mood> given) {
-    moods = std::move(given);
-    begin(moods.size(), [this](std::size_t broker) { return answer(broker); });
-  }
-  std::string answer(std::size_t broker) const {
-    const std::string& head = servers[broker]->heads.back();
-    const Mood mood = moods[broker];
-    if (mood == Mood::old) return WebServer::status(404, R"({"message":"NOT_FOUND"})");
-    if (mood == Mood::off) return WebServer::status(403, R"({"message":"E_FORBIDDEN"})");
-    const bool has_messages = mood == Mood::backlog || mood == Mood::hangs_on_receives;
-    if (head.starts_with("GET ") && has_messages) return WebServer::document(R"({"waiting":5})");
-    if (head.starts_with("GET ") && head.find("wait=0") == std::string::npos) return "";
-    if (head.starts_with("GET ")) return with(mood == Mood::no_topic ? "X-RustQueue-No-Topic: true\r\n" : "", R"({"waiting":0})");
-    return mood == Mood::backlog ? with("X-RustQueue-Receipt: r\r\nX-RustQueue-Waiting: 5\r\n", std::to_string(broker)) : "";
-  }
-  static std::string with(const std::string& headers, const std::string& body) {
-    return "HTTP/1.1 200 OK\r\nConnection: close\r\n" + headers + "Content-Length: " + std::to_string(body.size()) + "\r\n\r\n" +
-           body;
-  }
-  // Broker 0 says that it has `waiting` messages, and has this response to every receive.
-  void supply(std::uint64_t waiting, const std::string& headers, const std::string& body) {
-    servers[0]->answer = [=](const std::string& head) {
-      if (head.starts_with("GET ")) return with("", pull::watch_response(waiting, false).body);
-      if (!head.starts_with("POST /v1/receive")) return with("", R"({"results":[{"status":200},{"status":410},{"status":200}]})");
-      return with(headers + "X-RustQueue-Waiting: " + std::to_string(waiting) + "\r\n", body);
-    };
-  }
-  static std::string batch_headers(std::uint64_t count) {
-    return "X-RustQueue-Broker: 0001\r\nX-RustQueue-Lease: 1000\r\nX-RustQueue-Receipts: " + receipts(count) + "\r\n";
-  }
-  std::vector<std::string> requests(std::string_view start) const {  // at Broker 0
-    std::vector<std::string> found;
-    for (const std::string& head : servers[0]->heads)
-      if (head.starts_with(start)) found.push_back(head);
-    return found;
-  }
-  Caller& begin_receive(const std::string& more = "") {
-    return begin_request(sim::http_request("POST", std::string(kReceive) + more, "", {}));
-  }
-  sim::HttpReply receive() { return post(std::string(kReceive) + "&wait=0"); }
-
-  std::vector<Mood> moods;
-};
 
 TEST_F(Receiving, OneSlowWorkerReadsEveryBrokerInTurn) {
   begin_with({Mood::backlog, Mood::backlog, Mood::backlog});
@@ -181,116 +122,6 @@ TEST_F(Receiving, WithoutAnyAnswerThereIsNo204) {
   EXPECT_EQ(receive().status, 503);
 }
 
-TEST_F(Receiving, AReceiptGoesToItsBrokerAndWaitsFiveSeconds) {
-  begin_with({Mood::backlog, Mood::hangs_on_receives});
-  const auto finish = [&](char node) {
-    return post(std::string("/v1/finish?topic=t&channel=c&receipt=000") + node +
-                "000000000001-0000000000000001-0000000000000001");
-  };
-  EXPECT_EQ(finish('1').body, "0");
-  const Instant began = world.now();
-  EXPECT_EQ(finish('2').status, 503);
-  EXPECT_NEAR(world.now() - began, 5 * kSecond, kSecond);
-  EXPECT_EQ(forwarder().ambiguous(), 0u);
-  brokers[1].node_id = 1;
-  front().set(brokers, brokers);
-  EXPECT_EQ(finish('1').status, 409);
-  EXPECT_EQ(receive().status, 409);
-}
-
-TEST_F(Receiving, ABatchIsRelayedWithoutItsListOfReceipts) {
-  begin_with({Mood::backlog});
-  for (const std::size_t bytes : {100, 500'000}) {
-    const std::string body(bytes, 'x');
-    supply(500, batch_headers(100), body);
-    const sim::HttpReply reply = begin_receive("&max=100").reply();
-    EXPECT_TRUE(reply.body == body);
-    EXPECT_EQ(reply.header("x-rustqueue-broker"), "0001");
-    EXPECT_EQ(reply.header("x-rustqueue-receipts"), "");
-  }
-  EXPECT_EQ(forwarder().receives().messages(), 200u);
-  EXPECT_EQ(forwarder().receives().batches(), 2u);
-}
-
-TEST_F(Receiving, MaxTravelsInAHeaderThatAnOlderBrokerIgnores) {
-  begin_with({Mood::backlog});
-  const sim::HttpReply reply = begin_receive("&max=7").reply();
-  EXPECT_EQ(reply.body, "0");
-  EXPECT_EQ(reply.header("x-rustqueue-broker"), "");
-  EXPECT_NE(servers[0]->heads.back().find("X-RustQueue-Max: 7\r\n"), std::string::npos);
-  EXPECT_EQ(servers[0]->heads.back().find("max="), std::string::npos);
-  EXPECT_EQ(receive().header("x-rustqueue-broker"), "broker-0:4151");
-  EXPECT_EQ(servers[0]->heads.back().find("X-RustQueue-Max"), std::string::npos);
-}
-
-TEST_F(Receiving, OnlyAsManyBatchesAreAskedForAsTheBacklogFills) {
-  begin_with({Mood::backlog});
-  supply(250, batch_headers(100), "{}");
-  servers[0]->late_ns = [] { return 300 * kMillisecond; };
-  for (int i = 0; i < 8; ++i) begin_receive("&max=100");
-  world.run_for(500 * kMillisecond);
-  EXPECT_EQ(requests("POST ").size(), 3u);
-}
-
-TEST_F(Receiving, TheLeasesOfABatchAreExtendedWhileItArrives) {
-  begin_with({Mood::backlog});
-  supply(500, batch_headers(100), std::string(500'000, 'x'));
-  Caller& caller = begin_receive("&max=100");
-  world.run_until([&] { return !caller.link().inbox.empty(); }, kSecond);
-  process->stand_still(200 * kMillisecond);
-  EXPECT_EQ(caller.reply().body.size(), 500'000u);
-  world.run_for(kSecond);
-  EXPECT_EQ(requests("POST /v1/extend?topic=t&channel=c&receipts=" + receipts(100) + " ").size(), 1u);
-}
-
-TEST_F(Receiving, AHundredReceiptsGoToTheirBrokerInOneRequest) {
-  begin_with({Mood::old, Mood::backlog});
-  std::string escaped;
-  for (const char each : receipts(100, 2)) escaped += each == ',' ? std::string("%2C") : std::string(1, each);
-  for (const std::string& list : {receipts(100, 2), escaped}) {
-    EXPECT_EQ(post("/v1/finish?topic=t&channel=c&receipts=" + list).body, "1");
-    EXPECT_NE(servers[1]->heads.back().find(list), std::string::npos);
-  }
-  EXPECT_EQ(asked(), 2u);
-  EXPECT_EQ(post("/v1/finish?topic=t&channel=c&receipts=" + receipts(2)).body,
-            R"({"results":[{"status":410,"reason":"unknown"},{"status":410,"reason":"unknown"}]})");
-}
-
-TEST_F(Receiving, ReceiptsFollowABrokerThatDiscoveryHasDroppedForAMinute) {
-  begin_with({Mood::backlog, Mood::backlog});
-  front().set(brokers, brokers, 2, world.now());
-  front().set({brokers[1]}, {brokers[1]}, 2, world.now());
-  const std::string finish = "/v1/finish?topic=t&channel=c&receipt=" + receipts(1);
-  world.run_for(Forwarder::kLostBrokerNs - kSecond);
-  EXPECT_EQ(post(finish).body, "0");
-  world.run_for(2 * kSecond);
-  EXPECT_EQ(post(finish).status, 503);
-  EXPECT_EQ(asked(), 1u);
-}
-
-TEST_F(Receiving, OnlyASuccessCountsFromTheAddressOfADroppedBroker) {
-  begin_with({Mood::backlog, Mood::backlog});
-  front().set(brokers, brokers, 2, world.now());
-  front().set({brokers[1]}, {brokers[1]}, 2, world.now());
-  const auto status_after = [&](const std::string& parameter, int status, const std::string& body) {
-    servers[0]->answer = [=](const std::string&) { return WebServer::status(status, body); };
-    return post("/v1/finish?topic=t&channel=c&" + parameter).status;
-  };
-  for (const int status : {400, 403, 404, 410}) EXPECT_EQ(status_after("receipt=" + receipts(1), status, "{}"), 503);
-  const pull::Result stale{.ending = pull::Ending::unknown};
-  EXPECT_EQ(status_after("receipts=" + receipts(2), 200, pull::receipts_response(std::vector{stale, stale}).body), 503);
-  EXPECT_EQ(status_after("receipts=" + receipts(2), 200, pull::receipts_response(std::vector{stale, pull::Result{}}).body), 200);
-}
-
-TEST_F(Receiving, AStoppingBrokerFailsNoOtherRequest) {
-  begin_with({Mood::backlog, Mood::backlog});
-  servers[0]->answer = [](const std::string&) { return WebServer::status(503, R"({"message":"E_DRAINING"})"); };
-  for (int i = 0; i < 4; ++i) EXPECT_EQ(ask(sim::http_request("GET", "/stats", "", {})).status, 200);
-  EXPECT_FALSE(servers[0]->heads.empty());
-  for (int i = 0; i < 4; ++i) EXPECT_EQ(post("/pub?topic=t", "x").body, "1");
-  EXPECT_EQ(receive().body, "1");
-}
-
 TEST_F(Receiving, TheNewestReceiveGoesFirstUnlessThereIsEnoughForAll) {
   begin_with({Mood::empty});
   const auto first_served = [&](std::uint64_t waiting, const std::string& more) {
@@ -322,51 +153,6 @@ TEST_F(Receiving, UnderABacklogTheOldestReceiveGoesFirst) {
   for (std::uint32_t i = 0; i < Line::kInFlightMax + 10; ++i, world.run_for(5 * kMillisecond)) begin_receive();
   EXPECT_EQ(callers.front()->reply(1'500 * kMillisecond).status, 200);
   EXPECT_EQ(callers.back()->reply(100 * kMillisecond).status, 0);
-}
-
-TEST_F(Receiving, JobsThatArriveAfterTheTimeoutAreGivenBack) {
-  begin_with({Mood::backlog, Mood::backlog});
-  supply(500, batch_headers(3), "late");
-  const auto receive_with_token = [&] {
-    return ask(sim::http_request("POST", std::string(kReceive) + "&max=3", "", {{"Authorization", "Bearer secret"}})).body;
-  };
-  while (receive_with_token() != "1" || requests("POST ").empty()) continue;
-  servers[0]->process().stand_still(20 * kSecond);
-  EXPECT_EQ(receive_with_token(), "1");
-  EXPECT_EQ(forwarder().receives().timeouts(), 1u);
-  world.run_for(25 * kSecond);
-  const auto requeues = requests("POST /v1/requeue?topic=t&channel=c&receipts=" + receipts(3) + "&attempt=false ");
-  ASSERT_EQ(requeues.size(), 1u);
-  EXPECT_NE(requeues[0].find("Authorization: Bearer secret"), std::string::npos);
-  EXPECT_EQ(forwarder().receives().given_back(), 2u);
-}
-
-TEST_F(Receiving, AJobIsGivenBackIfItsWorkerHasLeft) {
-  begin_with({Mood::backlog});
-  for (const std::size_t bytes : {1, 500'000}) {
-    supply(5, "X-RustQueue-Receipt: " + receipts(1) + "\r\n", std::string(bytes, 'x'));
-    EXPECT_EQ(receive().status, 200);
-    servers[0]->heads.clear();
-    servers[0]->process().stand_still(500 * kMillisecond);
-    Caller& caller = begin_receive();
-    world.run_for(100 * kMillisecond);
-    caller.end_output();
-    world.run_for(kSecond);
-    EXPECT_EQ(requests("POST /v1/requeue?topic=t&channel=c&receipts=" + receipts(1) + "&attempt=false ").size(), 1u);
-  }
-  EXPECT_EQ(forwarder().receives().messages(), 2u);
-}
-
-TEST_F(Receiving, AJobWhoseBodyBreaksOffIsGivenBack) {
-  begin_with({Mood::backlog});
-  supply(5, "X-RustQueue-Receipt: " + receipts(1) + "\r\n", "whole");
-  servers[0]->answer = [whole = servers[0]->answer](const std::string& head) {
-    const std::string response = whole(head);
-    return response.ends_with("whole") ? response.substr(0, response.size() - 1) : response;
-  };
-  EXPECT_EQ(receive().status, 503);
-  world.run_for(kSecond);
-  EXPECT_EQ(requests("POST /v1/requeue").size(), 1u);
 }
 
 TEST_F(Receiving, ManyDifferentNamesLeaveABoundedNumberOfLines) {
