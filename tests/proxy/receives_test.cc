@@ -45,6 +45,19 @@ TEST_F(Receiving, AShortWaitDoesNotOverlookASlowBroker) {
   EXPECT_EQ(receive().body, "1");
 }
 
+TEST_F(Receiving, AShortWaitEndsAtOnceWhenAnotherConsumerWasFaster) {
+  begin_with({Mood::backlog});
+  servers[0]->late_ns = [] { return 50 * kMillisecond; };
+  servers[0]->answer = [this](const std::string& head) {
+    if (head.starts_with("GET ")) return answer(0);
+    moods[0] = Mood::empty;
+    return WebServer::status(204);
+  };
+  const Instant began = world.now();
+  EXPECT_EQ(receive().status, 204);
+  EXPECT_LT(world.now() - began, 150 * kMillisecond);
+}
+
 TEST_F(Receiving, AShortWaitGivesASilentBrokerOneSecond) {
   begin_with({Mood::empty, Mood::empty});
   servers[1]->answer = [](const std::string&) { return ""; };

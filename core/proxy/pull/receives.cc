@@ -66,7 +66,8 @@ Receives::Queue& Receives::queue_for(const http::Request& head, const pull::Requ
 }
 
 void Receives::put_back(http::ExchangeId id, Now now) {
-  const Receive& receive = receives_.at(id);
+  Receive& receive = receives_.at(id);
+  receive.due = std::min(receive.wait_ends, receive.deadline);
   receive.queue->waiting.insert(id);
   receive.queue->short_waits += receive.waits_shortly ? 1 : 0;
   receive.queue->wanted += receive.wants();

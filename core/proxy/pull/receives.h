@@ -90,8 +90,8 @@ class Receives {
     pull::Request request;  // as the Broker gets it, without a wait and a `max`
     std::optional<std::uint32_t> max;
     bool waits_shortly;  // less than kPatienceNs
-    Instant due;         // in deadlines_: the end of its wait, and then its deadline
-    Instant deadline;
+    Instant wait_ends, deadline;
+    Instant due{};  // in deadlines_: first the one, and then the other
     http::CallId call = http::CallId::none;
 
     std::uint32_t wants() const { return max.value_or(1); }
