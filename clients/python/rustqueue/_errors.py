@@ -1,0 +1,48 @@
+"""The errors that the library raises, and the two that a handler can raise."""
+
+import math
+from collections.abc import Sequence
+
+
+class Error(Exception):
+    """A request failed, or a worker can't go on.
+
+    Attributes:
+        status: The HTTP status, or None if there was no response.
+        code: The server's error code, such as "E_UNAUTHORIZED", or "" if there is none.
+        retryable: Whether the same request may succeed later.
+    """
+
+    def __init__(self, message: str, *, status: int | None = None, code: str = "", retryable: bool = False) -> None:
+        super().__init__(message)
+        self.status = status
+        self.code = code
+        self.retryable = retryable
+
+
+class PartialPublish(Error):
+    """`publish_many` failed after it had stored some of the jobs.
+
+    Attributes:
+        ids: The IDs of the stored jobs, which are the first `len(ids)` of the input.
+    """
+
+    ids: Sequence[str] = ()
+
+
+class Permanent(Exception):
+    """Raise this in a handler when retrying won't help. The job becomes a dead letter with this message."""
+
+
+class RetryAfter(Exception):
+    """Raise this in a handler to choose the delay before the next attempt. It counts as a failed attempt."""
+
+    def __init__(self, seconds: float, reason: str = "") -> None:
+        if not math.isfinite(seconds):
+            raise ValueError(f"the delay must be a number of seconds, not {seconds}")
+        super().__init__(seconds, reason)
+        self.seconds = max(0, seconds)
+        self.reason = reason
+
+    def __str__(self) -> str:
+        return self.reason or f"the handler asked for a retry after {self.seconds:g} s"

@@ -1,0 +1,36 @@
+"""A worker's arguments."""
+
+from collections.abc import Callable
+from dataclasses import dataclass
+from typing import Any
+
+BATCH_LIMIT = 100  # The most jobs in one response, and the most receipts in one request.
+
+
+@dataclass(frozen=True)
+class Settings:
+    topics: tuple[str, ...]
+    channel: str
+    handler: Callable[[Any], object]
+    concurrency: int
+    timeout: float
+    grace: float
+    batch_size: int | None = None  # None if the handler takes a single job
+
+    def __post_init__(self) -> None:
+        if not self.topics or not all(isinstance(name, str) for name in (*self.topics, self.channel)):
+            raise ValueError("a worker needs the names of at least one Topic and of a Channel")
+        if not callable(self.handler):
+            raise TypeError(f"the handler must be a function, not {type(self.handler).__name__}")
+        if not isinstance(self.concurrency, int) or self.concurrency < 1:
+            raise ValueError(f"concurrency must be a whole number of at least 1, not {self.concurrency!r}")
+        if not self.timeout > 0:
+            raise ValueError(f"timeout must be a positive number of seconds, not {self.timeout}")
+        if not self.grace >= 0:
+            raise ValueError(f"grace must be zero or more seconds, not {self.grace}")
+        if not isinstance(self.jobs_per_call, int) or not 1 <= self.jobs_per_call <= BATCH_LIMIT:
+            raise ValueError(f"size must be a whole number from 1 to {BATCH_LIMIT}, not {self.batch_size!r}")
+
+    @property
+    def jobs_per_call(self) -> int:
+        return 1 if self.batch_size is None else self.batch_size
