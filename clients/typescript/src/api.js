@@ -1,0 +1,83 @@
+// The types of the public API.
+
+/**
+ * @typedef {object} ClientOptions
+ * @property {string | undefined} [url] The HTTP address of the proxy, or of your only Broker. Defaults to RUSTQUEUE_URL,
+ *   and then to http://127.0.0.1:4151.
+ * @property {string | undefined} [token] Your user's token. Defaults to RUSTQUEUE_TOKEN.
+ * @property {string | undefined} [caFile] The PEM certificates to trust for an https URL, instead of Node's. Defaults to
+ *   RUSTQUEUE_CA_FILE.
+ * @property {number} [timeoutMs] How long a publish or a cancellation is retried before it fails. Defaults to 70 seconds.
+ * @property {Logger} [logger] Where warnings go. Defaults to the console.
+ */
+
+/**
+ * @typedef {object} Logger
+ * @property {(message: string) => void} warn Logs a failed job, a lost lease or an outage.
+ */
+
+/**
+ * What a cancellation found.
+ * - `cancelled`: The job won't be delivered again. A worker may already have started it.
+ * - `finished`: It has already run, or was already cancelled.
+ * - `dead_letter`: It is a dead letter, so a redrive would still run it.
+ * - `finished_or_letter`: It is either finished or a dead letter.
+ * - `unknown`: The Topic doesn't store this job, which is normal a few minutes after it has finished.
+ *
+ * @typedef {'cancelled' | 'finished' | 'dead_letter' | 'finished_or_letter' | 'unknown'} CancelResult
+ */
+
+/**
+ * @typedef {object} WorkerOptions
+ * @property {string | readonly string[]} topics One Topic, or several with the most urgent first.
+ * @property {string} channel The Channel to read in each of them. Workers with the same Channel share its jobs.
+ * @property {number} [concurrency] How many handlers run at once. Defaults to 8.
+ * @property {number} [timeoutMs] When a handler's signal is aborted. Defaults to ten minutes.
+ * @property {number} [graceMs] How long running handlers get when the worker stops. Defaults to 20 seconds.
+ */
+
+/**
+ * `size` is the most jobs in one call of the handler. It defaults to 100, which is also the limit.
+ *
+ * @typedef {WorkerOptions & { size?: number }} BatchWorkerOptions
+ */
+
+/**
+ * One delivery of a message.
+ *
+ * @typedef {object} Job
+ * @property {string} id The ID that the publish returned. A redriven job has a new one.
+ * @property {string} topic The Topic that the job came from.
+ * @property {Uint8Array} body The bytes that were published.
+ * @property {number} attempts 1 for the first delivery.
+ * @property {number} deadline When the handler times out, on the clock of `Date.now()`.
+ * @property {AbortSignal} signal Aborted when the handler should stop, because it has timed out, its lease is lost, or the
+ *   worker is shutting down. A handler that stops early must throw, since returning means success.
+ * @property {() => string} text Decodes the body as UTF-8.
+ * @property {<T = unknown>() => T} json Decodes the body. Throws `Permanent` if it isn't JSON.
+ */
+
+/**
+ * The job is done when the handler returns. If it throws, the job is retried with a growing delay, unless the error is
+ * `Permanent` or `RetryAfter`. A job can arrive twice, so the handler must be safe to repeat.
+ *
+ * @typedef {(job: Job) => unknown} Handler
+ */
+
+/**
+ * Returns nothing, or a Map with an error for each job ID that failed. If it throws, all its jobs fail.
+ *
+ * @typedef {(jobs: Job[]) => void | Map<string, unknown> | Promise<void | Map<string, unknown>>} BatchHandler
+ */
+
+/**
+ * @typedef {object} Worker
+ * @property {(options?: { signal?: AbortSignal }) => Promise<void>} run Handles jobs until `signal` is aborted or, without
+ *   one, until SIGTERM or SIGINT. Running handlers then get `graceMs`. Those that need longer are aborted, and their jobs go
+ *   back to the queue without using an attempt. Reporting the last outcomes can take another five seconds.
+ *
+ *   It rejects with a `QueueError` if the queue refuses the worker at startup, or if `concurrency` handlers are stuck. A
+ *   stuck handler can hold a socket or a timer open, so call `process.exit()` when you're done.
+ */
+
+export {};

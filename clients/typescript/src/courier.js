@@ -1,0 +1,142 @@
+// The main thread's side of network/thread.js, which makes all of a worker's requests.
+// A handler that blocks the event loop therefore can't make leases expire.
+import { Worker as Thread } from 'node:worker_threads';
+
+import { QueueError } from './errors.js';
+import { Condition } from './waiting.js';
+
+const HEARTBEAT_MS = 1000;
+
+/** @typedef {import('./network/thread.js').Command} Command */
+/** @typedef {import('./network/thread.js').Report} Report */
+/** @typedef {import('./network/receipts.js').Action} Action */
+
+/**
+ * A job whose lease the thread renews.
+ *
+ * @typedef {{ delivery: import('./network/receiver.js').Delivery, lost: boolean, onLost?: () => void }} Held
+ */
+
+export class Courier {
+  #thread;
+  #heartbeat;
+  #log;
+  #fail;
+  #changed = new Condition();
+  /** @type {Map<string, Held>} */
+  #held = new Map();
+  /** @type {[receipt: string, outcome: Action][]} */
+  #outcomes = [];
+  /** @type {Held[] | undefined} */
+  #received;
+  #flushed = false;
+  #exited = false;
+
+  /**
+   * @param {import('./endpoint.js').Endpoint} endpoint
+   * @param {import('./settings.js').Settings} settings
+   * @param {(message: string) => void} log
+   * @param {(error: unknown) => void} fail Stops the worker.
+   */
+  constructor(endpoint, { topics, channel, concurrency, size, timeoutMs }, log, fail) {
+    this.#log = log;
+    this.#fail = fail;
+    /** @type {import('./network/thread.js').Setup} */
+    const workerData = { endpoint, topics, channel, capacity: concurrency * size, timeoutMs };
+    // The thread runs none of the application's code, so it needs none of its loaders and flags.
+    this.#thread = new Thread(new URL('./network/thread.js', import.meta.url), { workerData, execArgv: [] });
+    this.#thread.on('message', (report) => this.#onReport(report));
+    this.#thread.on('error', fail);
+    this.#thread.on('exit', () => {
+      this.#exited = true;
+      this.#changed.notify();
+    });
+    this.#heartbeat = setInterval(() => this.#send({ kind: 'heartbeat' }), HEARTBEAT_MS);
+  }
+
+  /**
+   * Resolves to at most `count` jobs, and often to none.
+   *
+   * @param {number} count
+   * @returns {Promise<Held[]>}
+   */
+  async receive(count) {
+    this.#sendOutcomes();
+    this.#send({ kind: 'receive', count });
+    await this.#changed.until(() => this.#received !== undefined || this.#exited);
+    const held = this.#received ?? [];
+    this.#received = undefined;
+    return held;
+  }
+
+  /**
+   * Queues a job's outcome. Those of one turn of the event loop travel together.
+   *
+   * @param {Held} held
+   * @param {Action} outcome
+   */
+  settle({ delivery: { receipt } }, outcome) {
+    if (!this.#held.delete(receipt)) return;
+    if (this.#outcomes.push([receipt, outcome]) === 1) setImmediate(() => this.#sendOutcomes());
+  }
+
+  /** A receive that is already open still completes, because its jobs may be on their way. */
+  stopReceiving() {
+    this.#send({ kind: 'stop' });
+  }
+
+  /** Resolves when every outcome is acknowledged. */
+  async flush() {
+    this.#sendOutcomes();
+    this.#send({ kind: 'flush' });
+    await this.#changed.until(() => this.#flushed || this.#exited);
+  }
+
+  async close() {
+    clearInterval(this.#heartbeat);
+    this.#send({ kind: 'close' });
+    await this.#changed.until(() => this.#exited);
+  }
+
+  /** @param {Report} report */
+  #onReport(report) {
+    switch (report.kind) {
+      case 'received':
+        this.#received = report.deliveries.map((delivery) => ({ delivery, lost: false }));
+        for (const held of this.#received) this.#held.set(held.delivery.receipt, held);
+        break;
+      case 'refused':
+        this.#received = [];
+        this.#fail(new QueueError(report.message, report));
+        break;
+      case 'lost':
+        this.#onLost(report.receipt);
+        break;
+      case 'flushed':
+        this.#flushed = true;
+        break;
+      case 'log':
+        this.#log(report.message);
+        break;
+    }
+    this.#changed.notify();
+  }
+
+  /** @param {string} receipt */
+  #onLost(receipt) {
+    const held = this.#held.get(receipt);
+    if (!held) return;
+    this.#held.delete(receipt);
+    held.lost = true;
+    held.onLost?.();
+  }
+
+  #sendOutcomes() {
+    if (this.#outcomes.length > 0) this.#send({ kind: 'settle', outcomes: this.#outcomes.splice(0) });
+  }
+
+  /** @param {Command} command */
+  #send(command) {
+    this.#thread.postMessage(command);
+  }
+}

@@ -1,0 +1,61 @@
+// The errors that the library throws, and the two that a handler can throw.
+
+/** A request failed, or a worker can't go on. */
+export class QueueError extends Error {
+  /**
+   * @param {string} message
+   * @param {{ status?: number | undefined, code?: string, retryable?: boolean, cause?: unknown }} [details]
+   */
+  constructor(message, { status, code = '', retryable = false, cause } = {}) {
+    super(message, cause === undefined ? {} : { cause });
+    this.name = 'QueueError';
+    /** The HTTP status, if there was a response. */
+    this.status = status;
+    /** The server's error code, such as `E_UNAUTHORIZED`, or '' if there is none. */
+    this.code = code;
+    /** Whether the same request may succeed later. */
+    this.retryable = retryable;
+  }
+}
+
+/** `publishMany` failed after it had stored some of the jobs. */
+export class PartialPublish extends QueueError {
+  /**
+   * @param {string[]} ids
+   * @param {QueueError} cause
+   */
+  constructor(ids, cause) {
+    const { status, code, retryable } = cause;
+    super(`after ${ids.length} stored jobs, ${cause.message}`, { status, code, retryable, cause });
+    this.name = 'PartialPublish';
+    /** The IDs of the stored jobs, which are the first `ids.length` of the input. */
+    this.ids = ids;
+  }
+}
+
+/** Throw this in a handler when retrying won't help. The job becomes a dead letter with this message. */
+export class Permanent extends Error {
+  /**
+   * @param {string} message
+   * @param {{ cause?: unknown }} [options]
+   */
+  constructor(message, options) {
+    super(message, options);
+    this.name = 'Permanent';
+  }
+}
+
+/** Throw this in a handler to choose the delay before the next attempt. It counts as a failed attempt. */
+export class RetryAfter extends Error {
+  /**
+   * @param {number} delayMs
+   * @param {string} [message]
+   */
+  constructor(delayMs, message = `the handler asked for a retry after ${delayMs} ms`) {
+    if (!Number.isFinite(delayMs)) throw new RangeError(`the delay must be a number of milliseconds, not ${delayMs}`);
+    super(message);
+    this.name = 'RetryAfter';
+    /** The delay before the next attempt. */
+    this.delayMs = Math.max(0, delayMs);
+  }
+}

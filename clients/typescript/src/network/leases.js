@@ -1,0 +1,268 @@
+// Renews each job's lease until the Broker has acknowledged the job's outcome.
+// Every Topic on every Broker has a lane with loops of its own, so a silent Broker doesn't delay the others.
+import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
+
+import { QueueError } from '../errors.js';
+import { Backoff, Warnings } from '../retry.js';
+import { Condition } from '../waiting.js';
+import { Receipts, equalActions } from './receipts.js';
+
+const RENEWAL_TICK_MS = 100;
+const RENEWAL_RETRY_MS = 1000;
+const REQUEST_TIMEOUT_MS = 7000;
+const REPORT_MS = 15 * 60_000; // How long an outcome is retried.
+const REPORTERS_PER_LANE = 8;
+const CAP_ADVICE = "For longer jobs, raise the Topic's max_lease_seconds or the Broker's queue.max_message_timeout_ms";
+
+/** @type {Record<string, string>} */
+const EXPLANATIONS = {
+  expired: 'expired (it was not renewed in time, so the job may run again)',
+  limit: `limit (it reached the longest lease, so the job may run again). ${CAP_ADVICE}`,
+  removed: 'removed (the job was cancelled, or its Channel was emptied or rewound)',
+};
+
+/** @typedef {import('./receipts.js').Action} Action */
+/** @typedef {import('./receipts.js').Result} Result */
+/** @typedef {{ id: string, receipt: string, lengthMs: number, lane: Lane, renewAt: number, capped: boolean }} Lease */
+/** @typedef {{ lease: Lease, outcome: Action, giveUpAt: number }} Settled */
+/** @typedef {{ receipts: Receipts, held: Set<Lease>, unsent: Settled[], renewing: boolean, reporters: number }} Lane */
+
+export class Leases {
+  #transport;
+  #channel;
+  #log;
+  #onLost;
+  #warnings;
+  #changed = new Condition();
+  /** @type {Map<string, Lane>} */
+  #lanes = new Map();
+  /** @type {Map<string, Lease>} The leases that have no outcome yet, by receipt. */
+  #open = new Map();
+  #unreported = 0;
+
+  /**
+   * @param {import('../transport.js').Transport} transport
+   * @param {string} channel
+   * @param {(message: string) => void} log
+   * @param {(receipt: string) => void} onLost
+   */
+  constructor(transport, channel, log, onLost) {
+    this.#transport = transport;
+    this.#channel = channel;
+    this.#log = log;
+    this.#onLost = onLost;
+    this.#warnings = new Warnings(log);
+  }
+
+  /**
+   * Starts renewing a job's lease.
+   *
+   * @param {import('./receiver.js').Delivery} delivery
+   */
+  hold({ topic, id, receipt, leaseMs }) {
+    const lane = this.#laneOf(topic, id);
+    const lease = { id, receipt, lengthMs: leaseMs, lane, renewAt: performance.now() + leaseMs / 3, capped: false };
+    lane.held.add(lease);
+    this.#open.set(receipt, lease);
+    if (!lane.renewing) void this.#keepRenewing(lane);
+  }
+
+  /**
+   * Queues a job's outcome, unless its lease is lost.
+   *
+   * @param {string} receipt
+   * @param {Action} outcome
+   */
+  settle(receipt, outcome) {
+    const lease = this.#open.get(receipt);
+    if (!lease) return;
+    this.#open.delete(receipt);
+    lease.lane.unsent.push({ lease, outcome, giveUpAt: performance.now() + REPORT_MS });
+    this.#unreported += 1;
+    if (lease.lane.reporters === 0) void this.#keepReporting(lease.lane);
+  }
+
+  /** The receipts of the jobs that have no outcome yet. */
+  receipts() {
+    return [...this.#open.keys()];
+  }
+
+  /**
+   * Resolves when at most `backlog` outcomes are unacknowledged, or when `signal` is aborted.
+   *
+   * @param {number} backlog
+   * @param {AbortSignal} [signal]
+   */
+  reported(backlog, signal) {
+    return this.#changed.until(() => this.#unreported <= backlog, signal);
+  }
+
+  warnOfUnreported() {
+    if (this.#unreported)
+      this.#log(`stopping with ${this.#unreported} unreported outcomes, so those jobs may run again`);
+  }
+
+  /**
+   * @param {string} topic
+   * @param {string} id It starts with the number of its Broker.
+   */
+  #laneOf(topic, id) {
+    const key = id.slice(0, 4) + topic;
+    let lane = this.#lanes.get(key);
+    if (!lane) {
+      const receipts = new Receipts(this.#transport, topic, this.#channel);
+      lane = { receipts, held: new Set(), unsent: [], renewing: false, reporters: 0 };
+      this.#lanes.set(key, lane);
+    }
+    return lane;
+  }
+
+  /** @param {Lane} lane */
+  async #keepRenewing(lane) {
+    lane.renewing = true;
+    while (lane.held.size > 0) {
+      await sleep(RENEWAL_TICK_MS);
+      const nextTick = performance.now() + RENEWAL_TICK_MS;
+      let due = [...lane.held].filter((lease) => lease.renewAt < nextTick);
+      while (due.length > 0) due = await this.#renew(lane, due);
+    }
+    lane.renewing = false;
+  }
+
+  /**
+   * Sends one request, and returns the leases that need another.
+   *
+   * @param {Lane} lane
+   * @param {Lease[]} due
+   */
+  async #renew(lane, due) {
+    const sentAt = performance.now();
+    const results = await this.#send(lane, { verb: 'extend' }, due);
+    if (results.length === 0) {
+      // The handlers keep running, because a lease survives a planned restart of its Broker.
+      for (const lease of due) lease.renewAt = sentAt + Math.min(RENEWAL_RETRY_MS, lease.lengthMs / 3);
+      return [];
+    }
+    results.forEach((result, index) => {
+      const lease = /** @type {Lease} */ (due[index]);
+      if (result.status === 200) this.#noteExtension(lease, sentAt, result.lease_ms || 0);
+      else this.#noteLoss(lease, result);
+    });
+    return due.slice(results.length);
+  }
+
+  /**
+   * @param {Lease} lease
+   * @param {number} sentAt
+   * @param {number} remainingMs
+   */
+  #noteExtension(lease, sentAt, remainingMs) {
+    lease.renewAt = sentAt + Math.min(lease.lengthMs / 3, remainingMs);
+    if (remainingMs >= 0.9 * lease.lengthMs || lease.capped || !this.#open.has(lease.receipt)) return;
+    lease.capped = true;
+    const seconds = (remainingMs / 1000).toFixed(1);
+    this.#log(`the lease of job ${lease.id} ends in ${seconds} s and cannot be extended. ${CAP_ADVICE}`);
+  }
+
+  /**
+   * @param {Lease} lease
+   * @param {Result} result
+   */
+  #noteLoss(lease, result) {
+    lease.lane.held.delete(lease);
+    // If the job has an outcome, our own report may have ended the lease, and its response will tell.
+    if (!this.#open.delete(lease.receipt)) return;
+    this.#log(`job ${lease.id} lost its lease, so its handler is cancelled: ${explain(result)}`);
+    this.#onLost(lease.receipt);
+  }
+
+  /** @param {Lane} lane */
+  async #keepReporting(lane) {
+    const backoff = new Backoff();
+    lane.reporters += 1;
+    await nextTurn(); // Outcomes that arrive together share a request.
+    while (lane.unsent[0]) {
+      const { outcome } = lane.unsent[0];
+      const taken = takeUnsent(lane, outcome);
+      if (lane.unsent.length > 0 && lane.reporters < REPORTERS_PER_LANE) void this.#keepReporting(lane);
+
+      const leases = taken.map(({ lease }) => lease);
+      const results = await this.#send(lane, outcome, leases);
+      if (results.length > 0) backoff.reset();
+      else await sleep(backoff.nextPauseMs());
+      this.#endReport(lane, taken, results);
+    }
+    lane.reporters -= 1;
+  }
+
+  /**
+   * @param {Lane} lane
+   * @param {Settled[]} taken
+   * @param {Result[]} results
+   */
+  #endReport(lane, taken, results) {
+    const now = performance.now();
+    const again = [];
+    for (const [index, settled] of taken.entries()) {
+      const { lease, outcome, giveUpAt } = settled;
+      const result = results[index];
+      if (!result && now < giveUpAt) {
+        again.push(settled);
+        continue;
+      }
+      if (!result) {
+        this.#log(`giving up on the ${outcome.verb} of job ${lease.id} after 15 minutes, so it may run again`);
+      } else if (result.status !== 200 && result.reason !== 'answered') {
+        // "answered" would mean that an earlier try arrived, and only its response was lost.
+        this.#log(`job ${lease.id} lost its lease before its ${outcome.verb}: ${explain(result)}`);
+      }
+      lane.held.delete(lease);
+      this.#unreported -= 1;
+    }
+    lane.unsent.unshift(...again);
+    this.#changed.notify();
+  }
+
+  /**
+   * Returns no results if the request failed.
+   *
+   * @param {Lane} lane
+   * @param {Action} action
+   * @param {Lease[]} leases
+   */
+  async #send(lane, action, leases) {
+    // A request that hangs must leave time for another before the lease ends.
+    const timeoutMs = leases.reduce((ms, lease) => Math.min(ms, lease.lengthMs / 3), REQUEST_TIMEOUT_MS);
+    const receipts = leases.map((lease) => lease.receipt);
+    try {
+      return await lane.receipts.send(action, receipts, timeoutMs);
+    } catch (error) {
+      if (!(error instanceof QueueError)) throw error;
+      this.#warnings.retrying(action.verb, error);
+      return [];
+    }
+  }
+}
+
+/**
+ * Takes as many leases with this outcome as fit in a request.
+ *
+ * @param {Lane} lane
+ * @param {Action} outcome
+ */
+function takeUnsent(lane, outcome) {
+  const { limit } = lane.receipts;
+  const taken = [];
+  const left = [];
+  for (const settled of lane.unsent) {
+    if (taken.length < limit && equalActions(settled.outcome, outcome)) taken.push(settled);
+    else left.push(settled);
+  }
+  lane.unsent = left;
+  return taken;
+}
+
+/** @param {Result} result */
+function explain({ reason = 'unknown' }) {
+  return EXPLANATIONS[reason] ?? `${reason} (the job may run again)`;
+}

@@ -1,0 +1,94 @@
+// The thread that receives jobs, renews their leases and reports their outcomes. ../courier.js commands it.
+import { writeSync } from 'node:fs';
+import { parentPort, workerData } from 'node:worker_threads';
+
+import { QueueError } from '../errors.js';
+import { STUCK_MS } from '../settings.js';
+import { Transport } from '../transport.js';
+import { LONGEST_TIMER_MS } from '../waiting.js';
+import { Leases } from './leases.js';
+import { Receiver } from './receiver.js';
+
+// With more unacknowledged outcomes than this and one for each slot, receiving pauses.
+const OUTCOME_BACKLOG = 1000;
+
+/**
+ * @typedef {object} Setup
+ * @property {import('../endpoint.js').Endpoint} endpoint
+ * @property {string[]} topics
+ * @property {string} channel
+ * @property {number} capacity How many jobs the worker can run at once.
+ * @property {number} timeoutMs
+ */
+
+/**
+ * @typedef {{ kind: 'receive', count: number }
+ *   | { kind: 'settle', outcomes: [receipt: string, outcome: import('./receipts.js').Action][] }
+ *   | { kind: 'heartbeat' | 'stop' | 'flush' | 'close' }} Command
+ */
+
+/**
+ * @typedef {{ kind: 'received', deliveries: import('./receiver.js').Delivery[] }
+ *   | { kind: 'refused', message: string, status: number | undefined, code: string }
+ *   | { kind: 'lost', receipt: string }
+ *   | { kind: 'log', message: string }
+ *   | { kind: 'flushed' }} Report
+ */
+
+const { endpoint, topics, channel, capacity, timeoutMs } = /** @type {Setup} */ (workerData);
+const port = /** @type {import('node:worker_threads').MessagePort} */ (parentPort);
+const report = (/** @type {Report} */ message) => port.postMessage(message);
+const log = (/** @type {string} */ message) => report({ kind: 'log', message });
+
+const stopping = new AbortController();
+const transport = new Transport(endpoint);
+const receiver = new Receiver(transport, topics, channel, log, stopping.signal);
+const leases = new Leases(transport, channel, log, (receipt) => report({ kind: 'lost', receipt }));
+const watchdog = setTimeout(onBlockedLoop, Math.min(timeoutMs + STUCK_MS, LONGEST_TIMER_MS));
+
+/** @param {number} count */
+async function receive(count) {
+  await leases.reported(OUTCOME_BACKLOG + capacity, stopping.signal);
+  try {
+    const deliveries = stopping.signal.aborted ? [] : await receiver.receive(count);
+    for (const delivery of deliveries) leases.hold(delivery);
+    report({ kind: 'received', deliveries });
+  } catch (error) {
+    if (!(error instanceof QueueError)) throw error;
+    report({ kind: 'refused', message: error.message, status: error.status, code: error.code });
+  }
+}
+
+// An endless loop in a handler also stops the timers that would time it out, and the logger.
+function onBlockedLoop() {
+  const error = `timed out after ${timeoutMs / 1000} s: the event loop is blocked`;
+  for (const receipt of leases.receipts()) {
+    leases.settle(receipt, { verb: 'requeue', error });
+    report({ kind: 'lost', receipt });
+  }
+  writeSync(2, `rustqueue: ${error}, so this worker's jobs have failed. Restart it if it doesn't recover\n`);
+}
+
+port.on('message', async (/** @type {Command} */ command) => {
+  switch (command.kind) {
+    case 'receive':
+      await receive(command.count);
+      break;
+    case 'settle':
+      for (const [receipt, outcome] of command.outcomes) leases.settle(receipt, outcome);
+      break;
+    case 'heartbeat':
+      watchdog.refresh();
+      break;
+    case 'stop':
+      stopping.abort();
+      break;
+    case 'flush':
+      await leases.reported(0);
+      report({ kind: 'flushed' });
+      break;
+    case 'close':
+      leases.warnOfUnreported();
+      process.exit(); // In a thread, this ends only the thread.
+  }
+});

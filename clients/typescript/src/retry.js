@@ -1,0 +1,73 @@
+// What every retry loop needs: growing pauses, warnings that don't flood the log, and a fallback for older servers.
+import { QueueError } from './errors.js';
+
+const FIRST_PAUSE_MS = 100;
+const LONGEST_PAUSE_MS = 5000;
+const WARNING_INTERVAL_MS = 60_000;
+const FALLBACK_MS = 60_000;
+
+/** Pauses that double. They are jittered, so that workers don't all come back at once after an outage. */
+export class Backoff {
+  #ceilingMs = FIRST_PAUSE_MS;
+
+  nextPauseMs() {
+    const pauseMs = (this.#ceilingMs * (1 + Math.random())) / 2;
+    this.#ceilingMs = Math.min(2 * this.#ceilingMs, LONGEST_PAUSE_MS);
+    return pauseMs;
+  }
+
+  reset() {
+    this.#ceilingMs = FIRST_PAUSE_MS;
+  }
+}
+
+/** Logs each kind of warning at most once a minute. */
+export class Warnings {
+  #log;
+  /** @type {Map<string, number>} */
+  #quietUntil = new Map();
+
+  /** @param {(message: string) => void} log */
+  constructor(log) {
+    this.#log = log;
+  }
+
+  /**
+   * @param {string} kind
+   * @param {string} message
+   */
+  warn(kind, message) {
+    const now = performance.now();
+    if (now < (this.#quietUntil.get(kind) ?? 0)) return;
+    this.#quietUntil.set(kind, now + WARNING_INTERVAL_MS);
+    this.#log(message);
+  }
+
+  /**
+   * @param {string} action
+   * @param {QueueError} error
+   */
+  retrying(action, error) {
+    this.warn(`${action} ${error.status}`, `${error.message} (retrying)`);
+  }
+}
+
+/** Remembers for a minute that a server refused a parameter which 0.15.0 doesn't have. */
+export class Fallback {
+  #until = 0;
+
+  get active() {
+    return performance.now() < this.#until;
+  }
+
+  /**
+   * Returns whether the error is such a refusal.
+   *
+   * @param {unknown} error
+   */
+  activateFor(error) {
+    if (!(error instanceof QueueError) || error.code !== 'E_BAD_ARGUMENT') return false;
+    this.#until = performance.now() + FALLBACK_MS;
+    return true;
+  }
+}

@@ -1,0 +1,76 @@
+// A worker's options, checked and with their defaults.
+
+/** The most jobs in one response, and the most receipts in one request. */
+export const BATCH_LIMIT = 100;
+
+/** How long a handler may ignore its timeout. */
+export const STUCK_MS = 10_000;
+
+/** @typedef {import('./api.js').Job} Job */
+
+/**
+ * @typedef {object} Settings
+ * @property {string[]} topics
+ * @property {string} channel
+ * @property {number} concurrency
+ * @property {number} timeoutMs
+ * @property {number} graceMs
+ * @property {number} size The most jobs in one call of the handler.
+ * @property {(jobs: Job[]) => unknown} handler A handler of single jobs is wrapped to look like one of batches.
+ */
+
+/**
+ * @param {import('./api.js').WorkerOptions} options
+ * @param {import('./api.js').Handler} handler
+ */
+export function singleSettings(options, handler) {
+  const settings = checked(options, 1, handler);
+  return { ...settings, handler: async (/** @type {Job[]} */ [job]) => void (await handler(/** @type {Job} */ (job))) };
+}
+
+/**
+ * @param {import('./api.js').BatchWorkerOptions} options
+ * @param {import('./api.js').BatchHandler} handler
+ */
+export function batchSettings({ size = BATCH_LIMIT, ...options }, handler) {
+  return { ...checked(options, size, handler), handler };
+}
+
+/**
+ * @param {import('./api.js').WorkerOptions} options
+ * @param {number} size
+ * @param {unknown} handler
+ * @returns {Omit<Settings, 'handler'>}
+ */
+function checked(options, size, handler) {
+  refuseUnknown(options, ['topics', 'channel', 'concurrency', 'timeoutMs', 'graceMs']);
+  const { channel, concurrency = 8, timeoutMs = 600_000, graceMs = 20_000 } = options;
+  const topics = [options.topics].flat();
+  if (topics.length === 0 || topics.some((topic) => typeof topic !== 'string')) {
+    throw new TypeError('topics must name at least one Topic');
+  }
+  if (typeof channel !== 'string') throw new TypeError('channel must name a Channel');
+  if (typeof handler !== 'function') throw new TypeError(`the handler must be a function, not ${typeof handler}`);
+  if (!Number.isInteger(concurrency) || concurrency < 1) {
+    throw new RangeError(`concurrency must be a whole number of at least 1, not ${concurrency}`);
+  }
+  if (typeof timeoutMs !== 'number' || !(timeoutMs > 0)) throw new RangeError('timeoutMs must be a positive number');
+  if (typeof graceMs !== 'number' || !(graceMs >= 0))
+    throw new RangeError('graceMs must be a number, and not negative');
+  if (!Number.isInteger(size) || size < 1 || size > BATCH_LIMIT) {
+    throw new RangeError(`size must be a whole number from 1 to ${BATCH_LIMIT}, not ${size}`);
+  }
+  return { topics, channel, concurrency, timeoutMs, graceMs, size };
+}
+
+/**
+ * JavaScript has no compiler to catch `{ delay: 1000 }`, which would otherwise run the job at once.
+ *
+ * @param {object} options
+ * @param {string[]} known
+ */
+export function refuseUnknown(options, known) {
+  if (typeof options !== 'object') throw new TypeError(`expected an object with the options ${known.join(', ')}`);
+  const unknown = Object.keys(options).find((key) => !known.includes(key));
+  if (unknown) throw new TypeError(`there is no option "${unknown}", only ${known.join(', ')}`);
+}

@@ -1,0 +1,11 @@
+export { Client } from "./client.js";
+export type BatchHandler = import("./api.js").BatchHandler;
+export type BatchWorkerOptions = import("./api.js").BatchWorkerOptions;
+export type CancelResult = import("./api.js").CancelResult;
+export type ClientOptions = import("./api.js").ClientOptions;
+export type Handler = import("./api.js").Handler;
+export type Job = import("./api.js").Job;
+export type Logger = import("./api.js").Logger;
+export type Worker = import("./api.js").Worker;
+export type WorkerOptions = import("./api.js").WorkerOptions;
+export { PartialPublish, Permanent, QueueError, RetryAfter } from "./errors.js";
