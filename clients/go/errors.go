@@ -1,0 +1,73 @@
+package rustqueue
+
+import (
+	"errors"
+	"fmt"
+	"time"
+)
+
+// ErrStuck means that a worker gave up because as many handlers as its Concurrency ignore their timeout. Let the
+// process exit, because only a restart gets rid of their goroutines.
+var ErrStuck = errors.New("handlers are stuck after their timeout, so this process needs a restart")
+
+// Error describes a failed request.
+type Error struct {
+	// Status is the HTTP status, or 0 if there was no response.
+	Status int
+	// Code is the server's error code, such as "E_UNAUTHORIZED", if there is one.
+	Code string
+	// Retryable says whether the same request may succeed later.
+	Retryable bool
+
+	message string
+	cause   error
+}
+
+// Error says what failed, and what to check.
+func (e *Error) Error() string { return e.message }
+
+// Unwrap returns the network's or the context's error, if that was the cause.
+func (e *Error) Unwrap() error { return e.cause }
+
+// BatchError is how a [BatchHandler] fails only some of its jobs. It maps their IDs to their errors, and the other jobs
+// are done.
+type BatchError map[string]error
+
+// Error says how many jobs failed.
+func (e BatchError) Error() string { return fmt.Sprintf("%d jobs of the batch failed", len(e)) }
+
+// Permanent marks a handler's error as one that retrying won't fix. The job becomes a dead letter with the error's
+// text. Permanent(nil) is nil.
+func Permanent(err error) error {
+	if err == nil {
+		return nil
+	}
+	return &permanentError{err}
+}
+
+// RetryAfter lets a handler choose the delay before the job's next attempt. It counts as a failed attempt, even if err
+// is nil.
+func RetryAfter(delay time.Duration, err error) error {
+	if err == nil {
+		err = fmt.Errorf("the handler asked for a retry after %v", delay)
+	}
+	return &retryError{err, delay}
+}
+
+type permanentError struct{ error }
+
+func (e *permanentError) Unwrap() error { return e.error }
+
+type retryError struct {
+	error
+	delay time.Duration
+}
+
+func (e *retryError) Unwrap() error { return e.error }
+
+// requestError returns the details of a failed request. For any other error, they are all zero.
+func requestError(err error) *Error {
+	details := &Error{}
+	errors.As(err, &details)
+	return details
+}

@@ -1,0 +1,3 @@
+module rustqueue.example/client
+
+go 1.19

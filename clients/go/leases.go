@@ -1,0 +1,99 @@
+package rustqueue
+
+import (
+	"context"
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+// lease is our hold on one job. Its lane's mutex guards the fields that change.
+type lease struct {
+	id, receipt string
+	length      time.Duration
+	lane        *lane
+
+	renewAt  time.Time
+	capped   bool
+	lost     bool
+	onLost   func()
+	settled  bool
+	outcome  action
+	giveUpAt time.Time
+}
+
+// leases renews each job's lease until the Broker has acknowledged the job's outcome.
+//
+// Every Topic on every Broker has a lane with goroutines of its own, so a silent Broker doesn't delay the others.
+type leases struct {
+	client  *Client
+	channel string
+	ctx     context.Context // ends all requests
+	cancel  context.CancelFunc
+	lanes   map[laneKey]*lane // Only the goroutine that receives uses this.
+
+	goroutines sync.WaitGroup
+	unreported atomic.Int64
+	progress   chan struct{} // yields after outcomes were acknowledged
+}
+
+type laneKey struct{ topic, broker string }
+
+func newLeases(client *Client, channel string) *leases {
+	ctx, cancel := context.WithCancel(context.Background())
+	return &leases{
+		client:   client,
+		channel:  channel,
+		ctx:      ctx,
+		cancel:   cancel,
+		lanes:    map[laneKey]*lane{},
+		progress: make(chan struct{}, 1),
+	}
+}
+
+// hold starts renewing a job's lease.
+func (l *leases) hold(d delivery) *lease {
+	key := laneKey{d.job.Topic, d.job.ID[:least(len(d.job.ID), 4)]} // An ID starts with the number of its Broker.
+	if l.lanes[key] == nil {
+		l.lanes[key] = newLane(l, key.topic)
+	}
+	return l.lanes[key].hold(d)
+}
+
+// waitForReports returns true once at most backlog outcomes are unacknowledged, or false if the context ends first.
+// Only one goroutine may wait at a time.
+func (l *leases) waitForReports(ctx context.Context, backlog int) bool {
+	for l.unreported.Load() > int64(backlog) {
+		select {
+		case <-l.progress:
+		case <-ctx.Done():
+			return false
+		}
+	}
+	return true
+}
+
+func (l *leases) noteReported(count int) {
+	l.unreported.Add(-int64(count))
+	select {
+	case l.progress <- struct{}{}:
+	default:
+	}
+}
+
+func (l *leases) spawn(loop func()) {
+	l.goroutines.Add(1)
+	go func() {
+		defer l.goroutines.Done()
+		loop()
+	}()
+}
+
+// close abandons whatever is still unacknowledged. Nothing may be held or settled afterwards.
+func (l *leases) close() {
+	l.cancel()
+	l.goroutines.Wait()
+	if count := l.unreported.Load(); count > 0 {
+		l.client.logger.warn("stopping with %d unreported outcomes, so those jobs may run again", count)
+	}
+}

@@ -1,0 +1,219 @@
+package rustqueue
+
+import (
+	"bytes"
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/url"
+	"os"
+	"path"
+	"strings"
+	"time"
+)
+
+const (
+	version        = "0.16.0"
+	connectTimeout = 2 * time.Second
+	urlAdvice      = "Check that the URL names the HTTP port of a running proxy or Broker"
+)
+
+// The server sends these codes without an explanation.
+var adviceFor = map[string]string{
+	"INVALID_TOPIC": "A name has 1 to 64 letters, digits, '.', '_' or '-'",
+	"INVALID_DEFER": "For longer delays, raise the Topic's max_defer_seconds",
+	"BAD_MESSAGE":   "A body must not be empty, or exceed the Broker's queue.max_message_bytes",
+	"MSG_TOO_BIG":   "A body must not exceed the Broker's queue.max_message_bytes",
+}
+
+var errSilence = errors.New("timed out")
+
+// transport sends HTTP requests over a pool of connections. Every failure becomes an *Error that says what to check.
+type transport struct {
+	url    string
+	header http.Header
+	pool   *http.Transport
+}
+
+type request struct {
+	path    string
+	query   url.Values
+	body    []byte
+	timeout time.Duration // how long the server may be silent
+}
+
+type response struct {
+	status int
+	header http.Header
+	body   []byte
+}
+
+func newTransport(address, token, caFile string) (*transport, error) {
+	if strings.Contains(address, "@") {
+		return nil, errors.New("the URL must not contain credentials. Pass them as Token or RUSTQUEUE_TOKEN")
+	}
+	u, err := url.Parse(address)
+	if err != nil || (u.Scheme != "http" && u.Scheme != "https") || u.Hostname() == "" || strings.ContainsAny(address, "?#") {
+		return nil, fmt.Errorf("the URL must look like http://HOST:4151 or https://HOST:PORT, not %q", address)
+	}
+	header, err := commonHeader(token)
+	if err != nil {
+		return nil, err
+	}
+	pool := &http.Transport{
+		DialContext:         (&net.Dialer{Timeout: connectTimeout}).DialContext,
+		TLSHandshakeTimeout: connectTimeout,
+		MaxIdleConnsPerHost: 256,
+		IdleConnTimeout:     time.Minute,
+		DisableCompression:  true,
+	}
+	if u.Scheme == "https" && caFile != "" {
+		roots, err := readCertificates(caFile)
+		if err != nil {
+			return nil, fmt.Errorf("cannot read PEM certificates from the CA file %s: %w", caFile, err)
+		}
+		pool.TLSClientConfig = &tls.Config{RootCAs: roots}
+	}
+	return &transport{url: strings.TrimRight(address, "/"), header: header, pool: pool}, nil
+}
+
+func commonHeader(token string) (http.Header, error) {
+	if strings.IndexFunc(token, func(r rune) bool { return r < ' ' || r > '~' }) >= 0 {
+		return nil, errors.New("the token must be one line of ASCII text")
+	}
+	host, _ := os.Hostname() // It tells operators which worker holds a job.
+	header := http.Header{
+		"Accept":     {"application/json"},
+		"User-Agent": {fmt.Sprintf("rustqueue-go/%s (%s)", version, url.PathEscape(host))},
+		// This is not sent, but lets net/http repeat a POST if the server had closed the idle connection.
+		"Idempotency-Key": nil,
+	}
+	if token != "" {
+		header.Set("Authorization", "Bearer "+token)
+	}
+	return header, nil
+}
+
+func readCertificates(file string) (*x509.CertPool, error) {
+	pem, err := os.ReadFile(file)
+	if err != nil {
+		return nil, err
+	}
+	roots := x509.NewCertPool()
+	if !roots.AppendCertsFromPEM(pem) {
+		return nil, errors.New("it has none")
+	}
+	return roots, nil
+}
+
+// post returns an error unless the status is 200, 204 or 410.
+func (t *transport) post(ctx context.Context, r request) (*response, error) {
+	reply, err := t.exchange(ctx, r)
+	if err != nil {
+		if ctx.Err() == nil {
+			t.pool.CloseIdleConnections() // Whatever broke this connection has probably broken the idle ones too.
+		}
+		return nil, t.unreachable(r, err)
+	}
+	switch reply.status {
+	case http.StatusOK, http.StatusNoContent, http.StatusGone:
+		return reply, nil
+	default:
+		return nil, refusal(r, reply)
+	}
+}
+
+func (t *transport) exchange(parent context.Context, r request) (*response, error) {
+	ctx, cancel := context.WithCancel(parent)
+	defer cancel()
+	silence := time.AfterFunc(r.timeout, cancel)
+	defer silence.Stop()
+
+	reply, err := t.roundTrip(ctx, r, func() { silence.Reset(r.timeout) })
+	switch {
+	case err == nil:
+		return reply, nil
+	case parent.Err() != nil:
+		return nil, parent.Err()
+	case ctx.Err() != nil:
+		return nil, fmt.Errorf("%w after %v", errSilence, r.timeout.Round(time.Millisecond))
+	default:
+		return nil, err
+	}
+}
+
+func (t *transport) roundTrip(ctx context.Context, r request, onProgress func()) (*response, error) {
+	target := t.url + r.path + "?" + r.query.Encode()
+	post, err := http.NewRequestWithContext(ctx, http.MethodPost, target, bytes.NewReader(r.body))
+	if err != nil {
+		return nil, err
+	}
+	post.Header = t.header
+	reply, err := t.pool.RoundTrip(post)
+	if err != nil {
+		return nil, err
+	}
+	defer reply.Body.Close()
+	body, err := io.ReadAll(progressReader{reply.Body, onProgress})
+	return &response{status: reply.StatusCode, header: reply.Header, body: body}, err
+}
+
+// progressReader lets a large response take as long as it needs, provided that it keeps coming.
+type progressReader struct {
+	reader     io.Reader
+	onProgress func()
+}
+
+func (p progressReader) Read(buffer []byte) (int, error) {
+	p.onProgress()
+	return p.reader.Read(buffer)
+}
+
+func (t *transport) unreachable(r request, cause error) *Error {
+	if errors.As(cause, &x509.UnknownAuthorityError{}) || errors.As(cause, &x509.HostnameError{}) ||
+		errors.As(cause, &x509.CertificateInvalidError{}) {
+		const advice = "Check the URL's host name, and CAFile or RUSTQUEUE_CA_FILE"
+		message := fmt.Sprintf("%s: cannot verify the certificate of %s (%v). %s", r.failed(), t.url, cause, advice)
+		return &Error{message: message, cause: cause}
+	}
+	message := fmt.Sprintf("%s: no response from %s (%v). %s", r.failed(), t.url, cause, urlAdvice)
+	return &Error{Retryable: true, message: message, cause: cause}
+}
+
+// unexpected describes a response that could not be decoded.
+func (t *transport) unexpected(cause error) error {
+	return &Error{message: fmt.Sprintf("unexpected response from %s (%v). %s", t.url, cause, urlAdvice), cause: cause}
+}
+
+func (r request) failed() string {
+	return fmt.Sprintf("%s failed for the Topic %q", path.Base(r.path), r.query.Get("topic"))
+}
+
+func refusal(r request, reply *response) *Error {
+	var body struct{ Message, Detail string }
+	if json.Unmarshal(reply.body, &body) != nil { // A load balancer's error page isn't JSON.
+		body.Detail = strings.Join(strings.Fields(string(reply.body[:least(len(reply.body), 200)])), " ")
+	}
+	status, code := reply.status, body.Message
+	retryable := status == http.StatusRequestTimeout || status == http.StatusTooManyRequests || status >= 500
+
+	message := strings.TrimSpace(fmt.Sprintf("%s: HTTP %d %s", r.failed(), status, code))
+	if body.Detail != "" {
+		message += " (" + body.Detail + ")"
+	}
+	switch {
+	case status == http.StatusUnauthorized:
+		message += ". Check Token or RUSTQUEUE_TOKEN"
+	case adviceFor[code] != "" && body.Detail == "":
+		message += ". " + adviceFor[code]
+	case !retryable && (code == "" || code == "NOT_FOUND" || code == "METHOD_NOT_ALLOWED"):
+		message += ". " + urlAdvice
+	}
+	return &Error{Status: status, Code: code, Retryable: retryable, message: message}
+}

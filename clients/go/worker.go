@@ -1,0 +1,205 @@
+package rustqueue
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+const (
+	// With more unacknowledged outcomes than this and one for each slot, receiving pauses.
+	outcomeBacklog = 1000
+	flushPeriod    = 5 * time.Second
+)
+
+// WorkConfig describes a worker. Topics and Channel are required.
+type WorkConfig struct {
+	// Topics has the most urgent Topic first.
+	Topics []string
+	// Channel is read in each Topic. Workers with the same Channel share its jobs.
+	Channel string
+	// Concurrency is how many handlers run at once. It defaults to 8.
+	Concurrency int
+	// Timeout is when a handler's context ends. It defaults to ten minutes.
+	Timeout time.Duration
+	// Grace is how long running handlers get when the worker stops. It defaults to 20 seconds.
+	Grace time.Duration
+	// BatchSize is the most jobs in one call of a [BatchHandler]. It defaults to 100, which is also the limit.
+	BatchSize int
+}
+
+// Work calls the handler for each job until ctx ends, and then returns nil. Use [os/signal.NotifyContext] to stop at
+// SIGTERM.
+//
+// Handlers get the values of ctx, but keep running for the grace period after it ends. Those that need longer are
+// cancelled, and their jobs go back to the queue without using an attempt. Reporting the last outcomes can take another
+// five seconds.
+//
+// Work rides out outages. It returns an error only if the queue refuses it at startup, or with [ErrStuck].
+func (c *Client) Work(ctx context.Context, config WorkConfig, handler Handler) error {
+	if handler == nil {
+		return errors.New("the handler must not be nil")
+	}
+	config.BatchSize = 1
+	return c.WorkBatches(ctx, config, func(ctx context.Context, jobs []*Job) error { return handler(ctx, jobs[0]) })
+}
+
+// WorkBatches is like [Client.Work], but the handler gets up to BatchSize jobs at once. It never waits for a batch to
+// fill. Jobs that have failed before arrive one at a time, so a bad job can't make dead letters of the others.
+func (c *Client) WorkBatches(ctx context.Context, config WorkConfig, handler BatchHandler) error {
+	if handler == nil {
+		return errors.New("the handler must not be nil")
+	}
+	config = config.withDefaults()
+	if err := config.check(); err != nil {
+		return err
+	}
+	w := &worker{
+		config:   config,
+		handler:  handler,
+		logger:   c.logger,
+		receiver: newReceiver(c, config.Topics, config.Channel),
+		leases:   newLeases(c, config.Channel),
+		slots:    make(chan struct{}, config.Concurrency),
+	}
+	w.stopping, w.stop = context.WithCancel(ctx)
+	w.handlers, w.interrupt = context.WithCancel(valuesOnly{ctx})
+	return w.work()
+}
+
+func (c WorkConfig) withDefaults() WorkConfig {
+	c.Topics = append([]string(nil), c.Topics...)
+	c.Concurrency = firstOf(c.Concurrency, 8)
+	c.Timeout = firstOf(c.Timeout, 10*time.Minute)
+	c.Grace = firstOf(c.Grace, 20*time.Second)
+	c.BatchSize = firstOf(c.BatchSize, batchLimit)
+	return c
+}
+
+func (c WorkConfig) check() error {
+	switch {
+	case len(c.Topics) == 0 || c.Channel == "":
+		return errors.New("a worker needs Topics and a Channel")
+	case c.Concurrency < 0 || c.Timeout < 0 || c.Grace < 0:
+		return errors.New("a worker's Concurrency, Timeout and Grace must not be negative")
+	case c.BatchSize < 0 || c.BatchSize > batchLimit:
+		return fmt.Errorf("BatchSize must be from 1 to %d, not %d", batchLimit, c.BatchSize)
+	default:
+		return nil
+	}
+}
+
+// worker moves jobs from the receiver to free slots, and shuts down in order.
+type worker struct {
+	config   WorkConfig
+	handler  BatchHandler
+	logger   *logger
+	receiver *receiver
+	leases   *leases
+
+	stopping  context.Context // ends when the worker should stop receiving
+	stop      context.CancelFunc
+	handlers  context.Context // ends when the grace period is over
+	interrupt context.CancelFunc
+
+	slots   chan struct{} // has a value for each running call
+	running sync.WaitGroup
+	stuck   atomic.Int32
+
+	failOnce sync.Once
+	failure  error
+}
+
+func (w *worker) work() error {
+	drained := make(chan struct{})
+	go func() {
+		defer close(drained)
+		w.keepReceiving()
+		w.running.Wait()
+	}()
+	<-w.stopping.Done()
+	waitFor(drained, w.config.Grace)
+
+	w.interrupt()
+	flush, cancel := context.WithTimeout(context.Background(), flushPeriod)
+	defer cancel()
+	if waitFor(drained, flushPeriod) {
+		w.leases.waitForReports(flush, 0)
+	}
+	w.leases.cancel() // This also ends a receive that is still open.
+	<-drained
+	w.leases.close()
+	return w.failure
+}
+
+func (w *worker) fail(err error) {
+	w.failOnce.Do(func() { w.failure = err })
+	w.stop()
+}
+
+func (w *worker) keepReceiving() {
+	size := w.config.BatchSize
+	backlog := outcomeBacklog + w.config.Concurrency*size
+	for w.waitForSlot() && w.leases.waitForReports(w.stopping, backlog) {
+		free := cap(w.slots) - len(w.slots)
+		deliveries, err := w.receiver.receive(w.leases.ctx, w.stopping, least(free*size, batchLimit))
+		if err != nil {
+			w.fail(err)
+			return
+		}
+		held := make([]heldJob, len(deliveries))
+		for i, d := range deliveries {
+			held[i] = heldJob{d.job, w.leases.hold(d)}
+		}
+		for _, group := range split(held, size) {
+			w.start(group)
+		}
+	}
+}
+
+// waitForSlot returns false if the worker is stopping. Nobody else takes slots, so a free one stays free.
+func (w *worker) waitForSlot() bool {
+	select {
+	case w.slots <- struct{}{}:
+		<-w.slots
+	case <-w.stopping.Done():
+	}
+	return w.stopping.Err() == nil
+}
+
+func (w *worker) start(group []heldJob) {
+	w.slots <- struct{}{}
+	w.running.Add(1)
+	go func() {
+		defer w.running.Done()
+		w.run(group)
+		<-w.slots
+	}()
+}
+
+// split groups jobs into handler calls. One that has been delivered before runs alone, in case it's the bad one.
+func split(held []heldJob, size int) [][]heldJob {
+	var fresh []heldJob
+	var groups, retried [][]heldJob
+	for i, one := range held {
+		if one.job.Attempts > 1 {
+			retried = append(retried, held[i:i+1])
+		} else {
+			fresh = append(fresh, one)
+		}
+	}
+	for start := 0; start < len(fresh); start += size {
+		groups = append(groups, fresh[start:least(start+size, len(fresh))])
+	}
+	return append(groups, retried...)
+}
+
+// valuesOnly is context.WithoutCancel, which Go 1.19 lacks.
+type valuesOnly struct{ context.Context }
+
+func (valuesOnly) Deadline() (time.Time, bool) { return time.Time{}, false }
+func (valuesOnly) Done() <-chan struct{}       { return nil }
+func (valuesOnly) Err() error                  { return nil }
