@@ -7,7 +7,7 @@ import argparse, gzip, hashlib, pathlib, platform, re, subprocess, sys, tarfile,
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "k8s" / "images"))
-import archive, debian, libraries
+import archive, clients, debian, libraries
 import version as versions
 
 PROGRAMS = ("rustqueued", "rustqueue-discovery", "rustqueue-proxy", "rustqueue-bench", "rustqueuectl", "rustqueue-console", "rustqueue-operator", "rustqueue-ledger")
@@ -109,16 +109,28 @@ def joined_images(out: pathlib.Path, version: str) -> dict[str, bytes]:
     return made
 
 
+def committed(folder: str) -> dict[str, bytes]:
+    """The files that git knows in a folder, by their paths inside it."""
+    names = git("ls-files", "-z", folder).decode().split("\0")[:-1]
+    return {name.removeprefix(folder): (ROOT / name).read_bytes() for name in names}
+
+
+def client_libraries(version: str) -> dict[str, bytes]:
+    return {clients.WHEEL % version: clients.wheel(version, committed("clients/python/")),
+            clients.TARBALL % version: packed(clients.npm_tar(committed("clients/typescript/")))}
+
+
 def chart() -> bytes:
     layer = archive.Layer()
-    for name in git("ls-files", "-z", CHART).decode().split("\0")[:-1]:
+    for name, content in committed(CHART).items():
         if not name.rpartition("/")[2].startswith("."):      # as its .helmignore has it
-            layer.add("rustqueue/" + name.removeprefix(CHART), tarfile.REGTYPE, 0o644, (ROOT / name).read_bytes())
+            layer.add("rustqueue/" + name, tarfile.REGTYPE, 0o644, content)
     return layer.finish()
 
 
 def sums(out: pathlib.Path, version: str) -> None:
     wanted = ["rustqueue-%s%s" % (version, end) for end in ("-linux-x86_64.tar.gz", "-linux-aarch64.tar.gz", "-source.tar.gz", ".tgz")]
+    wanted += [clients.WHEEL % version, clients.TARBALL % version]
     there = [name for name in wanted if (out / name).is_file()]
     further = sorted(path.name for pattern in ("rustqueue_%s_*.deb", "rustqueue*-%s-image*.tar") for path in out.glob(pattern % version))
     write(out, "SHA256SUMS-" + version, "".join("%s  %s\n" % (hashlib.sha256((out / name).read_bytes()).hexdigest(), name) for name in there + further).encode())
@@ -155,7 +167,7 @@ def assets(line: argparse.Namespace) -> dict[str, bytes]:
     if line.mode == "common":
         source = git("-c", "tar.umask=0022", "archive", "--format=tar", "--prefix=rustqueue-%s/" % line.version, "HEAD")
         return {"rustqueue-%s-source.tar.gz" % line.version: packed(source), "rustqueue-%s.tgz" % line.version: packed(chart()),
-                **joined_images(line.out, line.version)}
+                **client_libraries(line.version), **joined_images(line.out, line.version)}
     cross = platform.machine() != line.processor
     if line.programs is None and cross and line.processor != "aarch64":
         fail("programs for %s are built on such a machine, not on %s; --programs takes them from a folder" % (line.processor, platform.machine()))

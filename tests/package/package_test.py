@@ -13,7 +13,7 @@ pytestmark = pytest.mark.steps
 
 UI = "services/rustqueue-console/ui"
 READ = ("CMakeLists.txt", "README.md", "rustqueued.example.toml", "helm", "k8s/operator.yaml", "k8s/flux.yaml", "k8s/images/archive.py", "docs/operations/kubernetes.md", "CHANGELOG.md", "scripts", "packaging",
-        "docs/operations/rustqueued.service", "docs/install.md", "docs/from-nsqd.md", "version.txt",
+        "docs/operations/rustqueued.service", "docs/install.md", "docs/from-nsqd.md", "version.txt", "clients",
         UI + "/package.json", UI + "/package-lock.json")
 VERSION = (ROOT / "version.txt").read_text().strip()
 SEVEN = ("rustqueued", "rustqueue-discovery", "rustqueue-proxy", "rustqueue-bench", "rustqueuectl", "rustqueue-console", "rustqueue-operator")
@@ -53,7 +53,7 @@ class Bench:
         for path in READ:
             (tree / path).parent.mkdir(parents=True, exist_ok=True)
             if (ROOT / path).is_dir():
-                shutil.copytree(ROOT / path, tree / path, ignore=shutil.ignore_patterns("__pycache__"))
+                shutil.copytree(ROOT / path, tree / path, ignore=shutil.ignore_patterns("__pycache__", "node_modules"))
             else:
                 shutil.copy2(ROOT / path, tree / path)
         (tree / ".gitignore").write_text("__pycache__/\n")
@@ -84,9 +84,10 @@ def test_l24_the_assets(bench):
         assert status == 0 and "still missing" in said, "%s: %s" % (processor, said)
     assert bench.package("common", VERSION, out) == (0, ""), "common"
     archives = ["rustqueue-%s-linux-%s.tar.gz" % (VERSION, name) for name in MACHINES]
-    names = sorted([*archives, "rustqueue-%s-source.tar.gz" % VERSION, "rustqueue-%s.tgz" % VERSION, "SHA256SUMS-" + VERSION])
+    names = sorted([*archives, "rustqueue-%s-source.tar.gz" % VERSION, "rustqueue-%s.tgz" % VERSION, "SHA256SUMS-" + VERSION,
+                    "rustqueue-%s-py3-none-any.whl" % VERSION, "rustqueue-node-%s.tgz" % VERSION])
     assert sorted(os.listdir(out)) == names, "made %s" % sorted(os.listdir(out))
-    assert good(["sha256sum", "--check", "--strict", names[0]], out).count(": OK") == 4, "four checksums"
+    assert good(["sha256sum", "--check", "--strict", names[0]], out).count(": OK") == 6, "six checksums"
     for archive, processor in zip(archives, MACHINES):
         with tarfile.open(out / archive) as tar:
             files = {entry.name.removeprefix(top): entry for entry in tar if entry.isfile()}
