@@ -1,29 +1,24 @@
 """Tests the shop against a throwaway Broker. Run `python3 shop_test.py` with rustqueued and rustqueuectl on the PATH."""
+import contextlib
 import json
+import logging
 import os
 import subprocess
 import tempfile
+import threading
 import time
 import unittest
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
+import rustqueue.testing
 import shop
 
 TOPICS = Path(__file__).resolve().with_name("topics.toml")
 DAY = 86400
 
-
-def start_broker() -> tuple[subprocess.Popen[bytes], str]:
-    settings = {"RUSTQUEUE_TCP_ADDRESS": "127.0.0.1:0", "RUSTQUEUE_HTTP_ADDRESS": "127.0.0.1:0",
-                "RUSTQUEUE_TOPICS_FILE": str(TOPICS), "RUSTQUEUE_LOG_FORMAT": "json", "RUST_LOG": "info"}
-    broker = subprocess.Popen(["rustqueued", "--dev"], env=os.environ | settings, stdout=subprocess.PIPE)
-    for line in broker.stdout or ():
-        fields = json.loads(line)["fields"]
-        if fields["message"] == "serving":
-            return broker, "127.0.0.1:" + fields["http"]
-    raise RuntimeError(f"rustqueued exited with status {broker.wait()}")
+logging.getLogger("rustqueue").setLevel(logging.ERROR)  # These tests make jobs fail on purpose.
 
 
 class ShopTest(unittest.TestCase):
@@ -38,13 +33,13 @@ class ShopTest(unittest.TestCase):
         self.start_queue()
 
     def start_queue(self) -> None:
-        self.broker, self.address = start_broker()
-        self.addCleanup(self.broker.communicate)
-        self.addCleanup(self.broker.terminate)
-        shop.QUEUE_URL = "http://" + self.address
+        self.broker = contextlib.ExitStack()
+        self.addCleanup(self.broker.close)
+        self.queue = self.broker.enter_context(rustqueue.testing.broker(topics_file=TOPICS))
 
     def ctl(self, *words: str) -> Any:
-        return json.loads(subprocess.check_output(["rustqueuectl", "--brokers", self.address, "-o", "json", *words]))
+        address = self.queue.url.removeprefix("http://")
+        return json.loads(subprocess.check_output(["rustqueuectl", "--brokers", address, "-o", "json", *words]))
 
     def unfinished(self) -> list[str]:
         return [json.loads(job["body"])["key"] for job in self.ctl("peek", "emails", "sender")["messages"]]
@@ -53,14 +48,21 @@ class ShopTest(unittest.TestCase):
         return self.ctl("dead-letters", "list", "emails", "sender")["messages"]
 
     def work_until(self, condition: Callable[[], Any]) -> None:
-        deadline = time.monotonic() + 60
-        while not condition():
-            self.assertLess(time.monotonic(), deadline)
-            shop.work(self.db)
+        worker = self.queue.worker("emails", "sender", shop.send_email)
+        thread = threading.Thread(target=worker.run)
+        thread.start()
+        try:
+            deadline = time.monotonic() + 60
+            while not condition():
+                self.assertLess(time.monotonic(), deadline)
+                time.sleep(0.05)
+        finally:
+            worker.stop()
+            thread.join()
 
     def order(self, email: str = "ada@example.com", remind_in: float = 3 * DAY) -> int:
         order = shop.place_order(self.db, email, remind_in)
-        shop.publish_outbox(self.db)
+        shop.publish_outbox(self.db, self.queue)
         return order
 
     def test_an_unpaid_order_gets_a_reminder(self) -> None:
@@ -72,7 +74,7 @@ class ShopTest(unittest.TestCase):
         order = self.order()
         self.work_until(lambda: self.unfinished() == ["reminder-1"])
         shop.pay(self.db, order)
-        shop.cancel_reminders(self.db)
+        shop.cancel_reminders(self.db, self.queue)
         self.assertEqual(self.unfinished(), [])
         self.assertEqual(os.listdir("sent"), ["confirmation-1"])
 
@@ -80,20 +82,20 @@ class ShopTest(unittest.TestCase):
         order = self.order(remind_in=0)
         with self.db:  # This is what a crash between the publish and the UPDATE leaves behind.
             self.db.execute("UPDATE outbox SET message_id = NULL")
-        shop.publish_outbox(self.db)
+        shop.publish_outbox(self.db, self.queue)
         shop.pay(self.db, order)
-        shop.cancel_reminders(self.db)
+        shop.cancel_reminders(self.db, self.queue)
         self.assertCountEqual(self.unfinished(), ["confirmation-1", "confirmation-1", "reminder-1"])
         self.work_until(lambda: not self.unfinished())
         self.assertEqual(os.listdir("sent"), ["confirmation-1"])
 
     def test_the_outbox_keeps_jobs_while_the_queue_is_down(self) -> None:
-        self.broker.terminate()
-        self.broker.wait()
-        with self.assertRaises(OSError):
+        self.broker.close()
+        self.queue = rustqueue.Client(self.queue.url, timeout=1)
+        with self.assertRaises(rustqueue.Error):
             self.order()
         self.start_queue()
-        shop.publish_outbox(self.db)
+        shop.publish_outbox(self.db, self.queue)
         self.assertCountEqual(self.unfinished(), ["confirmation-1", "reminder-1"])
 
     def test_a_failing_job_is_retried_and_then_redriven(self) -> None:
@@ -114,7 +116,7 @@ class ShopTest(unittest.TestCase):
         self.work_until(lambda: len(self.dead_letters()) == 2)
         self.ctl("dead-letters", "redrive", "emails", "sender", "--yes")
         shop.pay(self.db, order)
-        shop.cancel_reminders(self.db)
+        shop.cancel_reminders(self.db, self.queue)
         self.assertEqual(self.unfinished(), ["confirmation-1"])
 
     def test_a_bad_address_is_rejected_and_its_dead_letter_survives_a_cancellation(self) -> None:
@@ -123,7 +125,7 @@ class ShopTest(unittest.TestCase):
         self.assertEqual({(dead["deliveries"], dead["error"]) for dead in self.dead_letters()}, {(1, "invalid address: nobody")})
         shop.pay(self.db, order)
         with self.assertLogs(level="WARNING") as log:
-            shop.cancel_reminders(self.db)
+            shop.cancel_reminders(self.db, self.queue)
         self.assertIn("reminder-1 may still be among the dead letters", log.output[0])
 
 

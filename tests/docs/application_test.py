@@ -49,6 +49,8 @@ def test_a_job_is_published_received_and_finished(tree, queue):
     sandbox.screen(sandbox.block("docs/guides/publishing.md", "/pub?") + sandbox.block("docs/guides/workers.md", "/v1/finish"), tree)
     sandbox.screen(sandbox.block("docs/guides/publishing.md", "/mpub"), tree)
     assert [each["body"] for each in messages(tree, "peek emails sender")] == ['{"order": 8}', '{"order": 9}']
+    assert sandbox.screen(sandbox.block("docs/guides/workers.md", "while "), tree) == '{"order": 8}OK\n{"order": 9}OK\n'
+    assert messages(tree, "peek emails sender") == []
 
 
 def test_a_delayed_job_is_cancelled_or_run_early(tree, queue):
@@ -91,12 +93,12 @@ def test_webhooks_are_sent_retried_and_rejected(tree, queue, workspace):
     site = Site(customer)
     workspace.callback(site.close)
     sends = "".join(f"enqueueWebhook('key-{name}', 'http://{site.address}/', '{name}').then(console.log);\n" for name in statuses)
-    (tree / "enqueue.js").write_text(sandbox.listing("docs/guides/webhooks.md", "js", "enqueueWebhook") + sends)
-    assert re.fullmatch(r"([0-9a-f]{16}\n){3}", sandbox.paste("node enqueue.js", tree))
-    # The later of two functions with one name wins.
-    handler = sandbox.listing("docs/guides/webhooks.md", "js", "function handle")
-    (tree / "worker.js").write_text((ROOT / "examples/node/worker.js").read_text() + handler)
-    with sandbox.terminal("node worker.js webhooks sender http://127.0.0.1:4151", tree, "HTTP 503"):
+    (tree / "node_modules").mkdir()
+    (tree / "node_modules/rustqueue").symlink_to(tree / "clients/typescript")
+    (tree / "enqueue.mjs").write_text(sandbox.listing("docs/guides/webhooks.md", "js", "enqueueWebhook") + sends)
+    assert re.fullmatch(r"([0-9a-f]{16}\n){3}", sandbox.paste("node enqueue.mjs", tree))
+    (tree / "worker.mjs").write_text(sandbox.listing("docs/guides/webhooks.md", "js", "function handle"))
+    with sandbox.terminal("node worker.mjs", tree, "HTTP 503"):
         until("every job has ended", lambda: not messages(tree, "peek webhooks sender"))
     assert sorted(calls) == ["flaky", "flaky", "gone", "good"]
     assert [each["error"] for each in messages(tree, "dead-letters list webhooks sender")] == [f"http://{site.address}/ is gone"]

@@ -21,6 +21,7 @@ def enter(workspace, *more_programs):
         del os.environ[name]
     for folder in ("scripts", "examples", "packaging"):
         shutil.copytree(ROOT / folder, tree / folder)
+    shutil.copytree(ROOT / "clients", tree / "clients", ignore=shutil.ignore_patterns("node_modules"))
     shutil.copy(ROOT / "rustqueued.example.toml", tree)
     # scripts/cluster would build a missing web page with npm. No command here opens it.
     (tree / "build" / "ui").mkdir(parents=True)

@@ -29,7 +29,7 @@ def test_long_jobs_run_side_by_side_keep_their_leases_and_outlast_sigterm(shop, 
 def test_failures_become_dead_letters_with_their_errors(workspace, commands, language):
     shop = Shop(workspace, commands, {"queue": {"max_delivery_attempts": 3}})
     shop.order(["bad luck"], fail=True)
-    shop.brokers[0].publish("orders", ["no JSON"])
+    shop.brokers[0].publish("orders", ['{"no": "text"}'])
     shop.start_worker(language)
 
     def letters():

@@ -1,0 +1,37 @@
+# A worker for the Channel orders/billing that uses one of the client libraries. The chart needs queue.httpConsumers=true.
+# Change the image, the command and the namespace. To scale it by its backlog, add the ScaledObject from worker.yaml.
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: billing
+  namespace: prod
+spec:
+  # It has no `replicas`, so that applying it again does not undo the scaling.
+  selector:
+    matchLabels: {app: billing}
+  template:
+    metadata:
+      labels: {app: billing}
+    spec:
+      # The worker's grace period of 20 s, 5 s for its last reports, and some slack. Raise both if your jobs need longer.
+      terminationGracePeriodSeconds: 30
+      automountServiceAccountToken: false
+      containers:
+        # It needs no probes: it rides out outages, and exits if its handlers are stuck.
+        - name: worker
+          image: registry.example/billing:1
+          # Start it without a shell, which would not pass SIGTERM on.
+          command: [python3, worker.py, orders, billing, $(RUSTQUEUE_URL)]
+          env:
+            - name: RUSTQUEUE_URL
+              value: http://rustqueue-proxy:4151
+            # Only a secured cluster needs this: kubectl create secret generic billing-queue --from-file=token=billing.token
+            - name: RUSTQUEUE_TOKEN
+              valueFrom:
+                secretKeyRef: {name: billing-queue, key: token, optional: true}
+          resources:
+            requests: {cpu: 100m, memory: 128Mi}
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
