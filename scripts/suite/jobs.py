@@ -13,7 +13,7 @@ from stages import Stage
 SHARED = {
     "suite": (*(stage.name for stage in stages.SUITE), "as-nsqd", "screenshots", "workflows"),
     "load": ("soak", "sick-broker", "volume-long", "applications-long", "oncall-scale", "migration-scale", "pull-long"),
-    "releases": ("gaps-full", "channel-cuts", "producers", "upgrade"),
+    "releases": ("gaps-full", "channel-cuts", "producers", "upgrade", "library-trials"),
     "simulator": ("sim-long", "hashes"),
     "assets": ("install", "package", "harmless"),
 }

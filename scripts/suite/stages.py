@@ -71,6 +71,11 @@ SUITE = (
           prepare="build dev rustqueued rustqueue-discovery rustqueue-proxy rustqueue-ledger rustqueue-bench", needs="clients"),
     Stage("pull", Load.WAITS, pytest("tests/pull -m 'not gate'"),
           prepare="build dev rustqueued rustqueue-discovery rustqueue-proxy rustqueuectl", needs="clients"),
+    Stage("python-library", Load.WAITS, pytest("tests/clients -m 'not gate' -k python --ignore tests/clients/install_test.py"),
+          prepare="build dev rustqueued rustqueue-discovery rustqueue-proxy"),
+    Stage("libraries", Load.WAITS,
+          ("python3 -m tests.lint.libraries", *pytest("tests/clients -m 'not gate' -k 'install_test or not python'")),
+          prepare="build dev rustqueued rustqueue-discovery rustqueue-proxy", needs="go node"),
     Stage("oncall", Load.WAITS, pytest("tests/oncall -m 'not gate'"),
           prepare="build dev rustqueued rustqueue-discovery rustqueue-proxy rustqueue-console rustqueuectl "
                   "rustqueue-operator rustqueue-ledger"),
@@ -121,11 +126,11 @@ CPU_SECONDS = {
     "fresh": 140, "sim": 189, "k8s-tools": 147, "cluster": 132, "check": 85, "kill": 81, "chart": 77, "bench": 68, "volume": 62,
     "corpus": 58, "oncall": 50, "image": 38, "fixtures": 34, "applications": 31, "docs": 29, "scaling": 23, "alerts": 23,
     "roundtrip": 21, "search": 17, "runner": 16, "observe": 14, "client": 10, "migration": 10, "disks": 50, "dashboard": 9,
-    "pull": 60, "verify": 7, "openapi": 4, "gaps": 4,
+    "libraries": 110, "python-library": 35, "pull": 60, "verify": 7, "openapi": 4, "gaps": 4,
 }
 
 # What plain scripts/test runs. These stages need no more than scripts/setup gives an ordinary user on any Linux.
-DEFAULT = ("build", "unit", "client", "kill", "fixtures", "roundtrip", "verify", "disks", "sim")
+DEFAULT = ("build", "unit", "client", "python-library", "kill", "fixtures", "roundtrip", "verify", "disks", "sim")
 # It has its own name, so that a resumed gate never takes it for the whole stage `unit`.
 UNIT_QUICK = Stage("unit-quick", Load.WAITS, (f"scripts/suite/unit {seeds.PROPERTIES} quick",), prepare="build dev")
 QUICK = ("check", "build", UNIT_QUICK.name, "fixtures", "verify")
@@ -185,6 +190,10 @@ GATE = (
     # It compares the CPU time of two imports, which other load on the machine would change by different amounts.
     Stage("migration-scale", Load.ALONE, pytest(f"tests/migration/scale_test.py {RELEASE}"),
           prepare="build release rustqueued", needs="go"),
+    # It judges the libraries' rates, and how long an urgent job waits.
+    Stage("library-trials", Load.ALONE, pytest(f"tests/clients -m gate {RELEASE} --older build/released/c3b8329c"),
+          prepare="build release rustqueued rustqueue-discovery rustqueue-proxy && build_released c3b8329c",
+          needs="go node debian-12"),
     # It judges how long producers are blocked, and their rates.
     Stage("sick-broker", Load.ALONE, pytest(f"tests/cluster/sick_broker_test.py {RELEASE} --full"), prepare="build release",
           needs="clients"),

@@ -63,7 +63,7 @@ new = new_files()
 report = Report()
 if len(sys.argv) == 1:
     shell, python = [n for n in new if is_shell(n)], [n for n in new if n.endswith(".py")]
-    typed = [n for n in python if not n.startswith("tests/")]
+    typed = [n for n in python if not n.startswith(("tests/", "clients/"))]  # libraries.py checks the latter.
     report.check("released_files.txt names only files that exist", sorted(RELEASED.difference(tracked())))
     if report.has("shellcheck"):
         report.check("shellcheck: %d new scripts" % len(shell), findings(["shellcheck", "-x", "-P", "scripts", "-f", "gcc", *shell]) if shell else [])

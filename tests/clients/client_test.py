@@ -1,0 +1,232 @@
+"""Publishing, connections, credentials, and what a user is told about a mistake."""
+import base64, contextlib, json, socket, subprocess, time
+
+import pytest
+
+from tests.clients.relay import CUT, LOSE_RESPONSE
+from tests.clients.rig import NAMES, numbered
+from tests.support import ROOT
+from tests.support.ports import free_port
+from tests.support.waiting import until
+from tests.support.web import Site, get
+
+pytestmark = pytest.mark.side_by_side(6)
+
+TOKEN, WRONG_TOKEN = "the-right-token-0123456789", "a-wrong-token-9876543210"
+
+
+def waiting(rig):
+    return get(rig.broker.address, "/v1/peek" + NAMES)["messages"]
+
+
+def test_rule_10_jobs_are_published_delayed_and_cancelled(start):
+    rig = start()
+    producer = rig.producer()
+    now = producer.value("publish_json", value={"to": "é", "n": [1]})
+    later = producer.value("publish", bodies=[b"later"], delay=1800.5)
+    found = {each["id"]: each for each in waiting(rig)}
+    assert json.loads(base64.b64decode(found[now]["body_base64"])) == {"to": "é", "n": [1]} and found[later]["state"] == "deferred"
+    assert rig.relay.requests("pub")[1].query["defer"] == "1800500"
+    assert producer.value("cancel", id=later, channel="workers") == "cancelled"
+    assert producer.value("cancel", id=later) == "finished"
+    assert producer.value("cancel", id=f"{int(later, 16) + 1000:016x}") == "unknown"
+    assert producer.call("cancel", id=now, channel="nobody")["code"] == "CHANNEL_NOT_FOUND"
+    assert [each["id"] for each in waiting(rig)] == [now]
+
+
+def test_rule_10_a_publish_retries_only_what_may_pass(start):
+    rig = start()
+    producer = rig.producer()
+    rig.relay.mistreat("pub", CUT, 429, 503, 502, LOSE_RESPONSE)
+    id = producer.value("publish", bodies=[b"twice"])
+    assert len(rig.relay.requests("pub")) == 6 and [each["id"] for each in waiting(rig)][1:] == [id]
+    refused = producer.call("publish", bodies=[b"too late"], delay=10 ** 6)
+    assert (refused["status"], refused["code"], len(rig.relay.requests("pub"))) == (400, "INVALID_DEFER", 7)
+    assert "max_defer_seconds" in refused["error"]
+
+    rig.relay.fault = lambda request: 503
+    assert rig.producer(patience=2).call("publish", bodies=[b"never"])["error"]
+    assert len(rig.relay.requests("pub")) > 8
+
+
+@pytest.mark.parametrize("proxy", [True, False], ids=["proxy", "broker"])
+def test_rule_10_a_body_that_is_too_large_is_refused_at_once(start, proxy):
+    rig = start(proxy=proxy, max_message_bytes=1000)
+    producer = rig.producer(url="http://" + (rig.proxy if proxy else rig.broker).address)
+    assert producer.call("publish", bodies=[b"x" * (20 << 20)])["status"] == 413
+
+
+def test_rule_10_publish_many_splits_its_input_and_reports_what_was_stored(start):
+    rig = start()
+    producer = rig.producer()
+    assert producer.value("publish_many", bodies=[]) == []
+    ids = producer.value("publish_many", bodies=[b"x"] * 70_000)
+    assert len(set(ids)) == rig.total("depth") == 70_000
+    assert {each.query["binary"] for each in rig.relay.requests("mpub")} == {"true"}
+
+    rig.relay.mistreat("mpub", None, 503, None, 403)
+    partial = producer.call("publish_many", bodies=[b"x" * 100_000] * 50)
+    assert partial["status"] == 403 and 0 < len(partial["value"]) == rig.total("depth") - 70_000 < 50
+    assert producer.value("cancel", id=partial["value"][-1]) == "cancelled"
+
+
+def test_rule_11_connections_are_reused_and_a_stale_one_is_replaced_silently(start):
+    rig = start()
+    producer = rig.producer()
+    for _ in range(3):
+        producer.value("publish", bodies=[b"one connection"])
+    rig.relay.close_connections()
+    producer.value("publish", bodies=[b"a second"])
+    rig.relay.mistreat("pub", CUT)  # The server closes it just as the request arrives.
+    producer.value("publish", bodies=[b"a third"])
+    assert [each.connection for each in rig.relay.log] == [0, 0, 0, 1, 1, 2] and producer.warnings() == ""
+
+
+@pytest.mark.parametrize("language", ["python"])  # The others can't fork.
+def test_rule_11_a_forked_child_opens_its_own_connection(start):
+    rig = start()
+    producer = rig.producer()
+    producer.value("publish", bodies=[b"parent"])
+    assert producer.value("publish_in_child", bodies=[b"child"]) == 0
+    producer.value("publish", bodies=[b"parent"])
+    assert [each.connection for each in rig.relay.log] == [0, 1, 0]
+
+
+@pytest.mark.parametrize("language", ["python"])
+def test_a_child_that_a_handler_forks_still_ends_at_sigterm(start):
+    rig = start()
+    rig.put("parent fork")
+    rig.worker().wait_for("done")
+
+
+@pytest.mark.parametrize("language", ["typescript"])
+def test_rule_11_promise_all_over_many_publishes_shares_connections(start):
+    rig = start()
+    producer = rig.producer()
+    assert len(set(producer.value("publish_at_once", bodies=[b"x"] * 600))) == 600
+    assert len({each.connection for each in rig.relay.log}) < 300
+
+
+@pytest.mark.parametrize("language", ["typescript"])
+def test_a_misspelled_option_is_refused(start):
+    rig = start(proxy=False)
+    assert 'no option "delay", only delayMs' in rig.producer().value("publish_misspelled", bodies=[b"x"], delay=5)
+    assert not rig.relay.log
+
+
+def test_rule_11_connecting_times_out(start, workspace):
+    rig = start(proxy=False)
+    deaf = workspace.enter_context(socket.create_server(("127.0.0.1", 0), backlog=0))
+    with contextlib.suppress(TimeoutError):  # Once its backlog is full, the kernel ignores further connections.
+        for _ in range(10):
+            workspace.enter_context(socket.create_connection(deaf.getsockname(), 0.3))
+    producer = rig.producer(url="http://127.0.0.1:%d" % deaf.getsockname()[1], patience=9)
+    assert "no response" in producer.call("publish", bodies=[b"lost"])["error"]
+    assert "retrying" in producer.warnings(), "the first try used up all the time"
+
+
+def test_rule_12_tls_verifies_the_certificate_and_the_host_name(start, workspace):
+    for name in ("ours", "theirs"):
+        subprocess.run([ROOT / "scripts/dev-certs", workspace.folder / name], check=True, capture_output=True)
+    ours, port = workspace.folder / "ours", free_port()
+
+    def secured(address):
+        return {"network": {"https_address": f"{address}:{port}"},
+                "security.tls": {"certificate_file": str(ours / "node-1.pem"), "private_key_file": str(ours / "node-1.key")}}
+    rig = start(proxy=False, config=secured("127.0.0.1"))
+    # The certificate names 127.0.0.1, so this Broker has the wrong one for its address.
+    workspace.broker(secured("127.0.0.2"), data="misnamed", name="misnamed").wait_ready()
+    url, ca_file = f"https://127.0.0.1:{port}", str(ours / "ca.pem")
+
+    rig.producer(url=url, ca_file=ca_file).value("publish", bodies=[b"secret"])
+    rig.worker(url=None, env={"RUSTQUEUE_URL": url, "RUSTQUEUE_CA_FILE": ca_file}).wait_for("done")
+    rig.wait_until_empty()
+    for wrong in ({"url": url}, {"url": url, "ca_file": str(workspace.folder / "theirs/ca.pem")},
+                  {"url": f"https://127.0.0.2:{port}", "ca_file": ca_file}):
+        careless = {"NODE_TLS_REJECT_UNAUTHORIZED": "0", "PYTHONHTTPSVERIFY": "0"}
+        for error in (rig.worker(careless, **wrong).fatal(), rig.producer(careless, **wrong).call("publish", bodies=[b"x"])["error"]):
+            assert "cannot verify the certificate" in error and "RUSTQUEUE_CA_FILE" in error
+    for file in ("missing.pem", str(ours / "node-1.key")):
+        assert f"cannot read PEM certificates from the CA file {file}" in rig.worker(url=url, ca_file=file).fatal()
+
+
+def test_rule_13_a_wrong_token_fails_a_worker_only_at_startup_and_is_never_logged(start, workspace):
+    rig = start(admin_token=TOKEN, config={"security": {"publish_token_file": workspace.file("publish.token", TOKEN)}})
+    for token in (None, WRONG_TOKEN):
+        assert "RUSTQUEUE_TOKEN" in rig.worker(token=token).fatal()
+    refused = rig.producer(token=WRONG_TOKEN).call("publish", bodies=[b"x"])
+    assert refused["status"] == 401 and "RUSTQUEUE_TOKEN" in refused["error"]
+    assert "one line" in rig.worker(token=WRONG_TOKEN + "\nmore").fatal()
+    assert "credentials" in rig.worker(url=rig.relay.url.replace("//", f"//user:{WRONG_TOKEN}@")).fatal()
+
+    worker, producer = rig.worker(env={"RUSTQUEUE_TOKEN": TOKEN + "\n"}), rig.producer(token=TOKEN)
+    producer.value("publish", bodies=[b"before"])
+    worker.wait_for("done")
+    rig.relay.mistreat("receive", 401, 403)
+    worker.wait_for_warning("HTTP 403")
+    producer.value("publish", bodies=[b"after"])
+    worker.wait_for("done", 2)
+    assert "HTTP 401" in worker.warnings()
+    assert not [driver.name for driver in rig.drivers if TOKEN in driver.output() or WRONG_TOKEN in driver.output()]
+
+
+def test_rule_13_a_missing_topic_is_named_once(start):
+    rig = start()
+    worker = rig.worker(topics=["jbos"])
+    worker.wait_for_warning('the Topic "jbos" does not exist')
+    asked = len(rig.relay.requests("receive"))
+    until("it asks twice more", lambda: len(rig.relay.requests("receive")) > asked + 2)
+    assert worker.warnings().count("jbos") == 1
+    rig.put("found", topic="jbos")
+    worker.wait_for("done")
+
+
+def test_a_bad_name_or_setting_says_what_to_fix(start):
+    rig = start()
+    for error in (rig.worker(topics=["my jobs"]).fatal(), rig.producer().call("publish", "my jobs", [b"x"])["error"]):
+        assert '"my jobs"' in error and "letters, digits" in error
+    assert "empty" in rig.producer().call("publish_many", bodies=[b"x", b""])["error"]
+    assert "INVALID_ARG_CHANNEL" in rig.worker(channel="a/b").fatal()
+    assert "Topic" in rig.worker(topics=[]).fatal()
+    assert "concurrency" in rig.worker(concurrency=-1).fatal().lower()
+    assert "100" in rig.worker(size=101).fatal()
+    rig.broker.restart({"queue": {"http_consumers": False}})
+    assert "http_consumers" in rig.worker(url="http://" + rig.broker.address).fatal()
+
+
+def test_a_wrong_url_says_what_to_fix(start, workspace):
+    rig = start()
+    stranger = Site(lambda *_: (200, b"<html>Welcome</html>", "text/html"))
+    workspace.callback(stranger.close)
+    for url in (rig.proxy.address, "ftp://" + rig.proxy.address, "http://127.0.0.1:port"):
+        assert "the URL must look like" in rig.worker(url=url).fatal()
+    for url in ("http://" + rig.lookup, "http://" + stranger.address, f"http://{rig.broker.address}/v1"):
+        assert "Check that the URL" in rig.worker(url=url).fatal()
+        assert "Check that the URL" in rig.producer(url=url).call("publish", bodies=[b"x"])["error"]
+    # These look like an outage, so the worker keeps trying.
+    for url in (f"http://127.0.0.1:{free_port()}", "http://" + rig.broker.tcp_address, "https://" + rig.proxy.address):
+        worker = rig.worker(url=url)
+        worker.wait_for_warning("Check that the URL")
+        assert url in worker.warnings()
+        worker.stop()
+
+
+@pytest.mark.gate
+def test_rule_10_a_publish_gives_up_after_70_seconds(start):
+    rig = start()
+    rig.relay.fault = lambda request: 503
+    began = time.monotonic()
+    assert rig.producer().call("publish", bodies=[b"never"])["status"] == 503
+    assert 64 <= time.monotonic() - began < 90
+
+
+@pytest.mark.gate
+def test_rules_13_and_15_warnings_and_newer_parameters_return_after_a_minute(start):
+    rig = start()
+    rig.relay.mistreat("receive", 400)
+    worker = rig.worker(topics=["jbos"])
+    until("it warns twice", lambda: worker.warnings().count("does not exist") == 2)
+    refused, again, *_ = until("it asks for a batch", lambda: len(found := [each for each in rig.relay.log if "max" in each.query]) > 1 and found)
+    assert again.began - refused.began >= 60
+    rig.put(*numbered("job", 2), topic="jbos")
+    worker.wait_for("done", 2)

@@ -1,0 +1,7 @@
+module driver
+
+go 1.19
+
+require rustqueue.example/client v0.0.0
+
+replace rustqueue.example/client => ../../../../clients/go
