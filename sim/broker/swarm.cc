@@ -357,6 +357,8 @@ broker::Config Swarm::config() const {
   }
   config.queue.max_message_bytes = positive(body_bytes);
   config.queue.max_ack_gap = positive(ack_gap);
+  // Without dead letters, a rejection backs off up to this limit. Ten minutes would outlast the end of a run.
+  config.queue.max_defer_ms = positive(std::max<std::int64_t>({dpub_ms, req_ms, 60'000}));
   config.limits.node_gap_bytes = positive(gap_bytes);
   config.queue.http_consumers = pullers > 0;
   config.queue.unsynced_finishes = static_cast<std::uint64_t>(unsynced_finishes);
