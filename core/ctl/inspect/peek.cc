@@ -233,7 +233,7 @@ void Peek::explain_missing_fields() const {
   if (without_error_ > 0)
     session_.terminal.complain(fmt::format(
         "No error is known for {} of these dead letters. A dead letter has one only if the worker sent it with the final "
-        "attempt, and a Broker keeps only the newest 4 MiB of errors.",
+        "attempt or let an HTTP lease expire, and a Broker keeps only the newest 4 MiB of errors.",
         grouped(without_error_)));
   if (without_origin_ > 0)
     session_.terminal.complain(
