@@ -28,10 +28,10 @@ def test_a_push_runs_every_stage_in_a_job_with_those_that_it_comes_after(tmp_pat
         assert {earlier for name in names for earlier in GATE[name].after} <= set(names), job
 
 
-def test_only_the_optional_acceptances_are_outside_the_gate():
+def test_only_quick_and_the_optional_acceptances_are_outside_the_gate():
     values = (each for value in vars(stages).values() for each in (value if isinstance(value, tuple) else [value]))
     outside = {each for each in values if isinstance(each, Stage)} - set(GATE.values())
-    assert outside == {*stages.K8S_ACCEPTANCE, stages.KODO, stages.KODO_REPLAY, stages.KODO_K8S}
+    assert outside == {stages.UNIT_QUICK, *stages.K8S_ACCEPTANCE, stages.KODO, stages.KODO_REPLAY, stages.KODO_K8S}
 
 
 def test_the_shared_jobs_name_existing_stages_once():
