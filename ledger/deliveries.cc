@@ -21,7 +21,7 @@ bool Ledger::lease_certain(const Consumer& consumer, const Held& held, Instant n
     return false;
   for (const Topic::Policy& policy : topics_[publish.topic].policies)
     if (policy.until + settings_.transit_ns >= held.at && expires(publish, policy.ttl_ns) <= now) return false;
-  return now < held.at + (consumer.lease_ns - settings_.transit_ns);
+  return now + settings_.transit_ns < std::max(held.at + consumer.lease_ns, consumer.extended_until);
 }
 
 // A delivery just arrived and is in `held`: if the connection now holds more than RDY allows, its oldest commands must have been
@@ -72,7 +72,7 @@ void Ledger::delivered(ConsumerRef ref, std::string_view id, std::int64_t timest
   }
   MessageRef message = known->second;
   if (topics_[channel.topic].letters) message = letter(channel, message, id, timestamp_ns, now);
-  check_identity(channel, message, id, timestamp_ns, now);
+  check_identity(consumers_[ref], message, id, timestamp_ns, now);
   check_deadline(consumers_[ref], message, now);
   check_pause(consumers_[ref], message, now);
   check_cancelled(consumers_[ref], message, now);
@@ -95,24 +95,30 @@ void Ledger::delivered(ConsumerRef ref, std::string_view id, std::int64_t timest
 }
 
 // L1, L2, L7 for DPUB.
-void Ledger::check_identity(const Channel& channel, MessageRef ref, std::string_view id, std::int64_t timestamp_ns, Now now) {
+void Ledger::check_identity(const Consumer& consumer, MessageRef ref, std::string_view id, std::int64_t timestamp_ns, Now now) {
+  const Channel& channel = channels_[consumer.channel];
   Record& record = messages_[ref];
   const Publish& publish = publishes_[record.publish];
   if (publish.topic != channel.topic)
     find("L1", describe(channel, ref) + " was published on " + topics_[publish.topic].name, now);
   if (publish.answer == Answer::refused) find("L1", describe(channel, ref) + " was refused, but is delivered", now);
+  const std::int64_t unit_ns = consumer.in_batch || record.coarse ? kMillisecond : 1;
   if (record.id.empty()) {
+    record.coarse = consumer.in_batch;
     record.id = id;
     record.timestamp_ns = timestamp_ns;
     if (const auto [other, fresh] = by_id_.emplace(std::string(id), ref); !fresh)
       find("L2", fmt::format("id {} belongs to {} and to {}", id, describe(channel, other->second), describe(channel, ref)), now);
-  } else if (record.id != id || record.timestamp_ns != timestamp_ns) {
+  } else if (record.id != id || record.timestamp_ns / unit_ns != timestamp_ns / unit_ns) {
     find("L2",
          fmt::format("{} had id {} and timestamp {}, now {} and {}", describe(channel, ref), record.id, record.timestamp_ns, id,
                      timestamp_ns),
          now);
+  } else if (!consumer.in_batch) {
+    record.coarse = false;
+    record.timestamp_ns = timestamp_ns;
   }
-  if (settings_.wall_is_steady && (timestamp_ns < publish.sent.wall.ns || timestamp_ns > now.wall.ns))
+  if (settings_.wall_is_steady && (timestamp_ns / unit_ns < publish.sent.wall.ns / unit_ns || timestamp_ns > now.wall.ns))
     find("L2",
          fmt::format("{} has timestamp {}, sent at {}, delivered at {}", describe(channel, ref), timestamp_ns,
                      publish.sent.wall.ns, now.wall.ns),
@@ -164,7 +170,7 @@ void Ledger::check_copy(ConsumerRef ref, MessageRef message, std::uint16_t attem
   if (attempts < kAttemptsMax && std::find(copy.seen.begin(), copy.seen.end(), attempts) != copy.seen.end())
     find("L6", fmt::format("{} shows attempts {} twice", describe(channel, message), attempts), now);
   copy.seen.push_back(attempts);
-  std::uint64_t most = 1 + copy.deliveries + channel.hidden;
+  std::uint64_t most = 1 + copy.deliveries - copy.given_back + channel.hidden;
   for (ConsumerRef open : channel.open)
     most += hidden_deliveries(now.mono - consumers_[open].opened.mono, consumers_[open].lease_ns);
   if (attempts > most)

@@ -197,6 +197,8 @@ void Ledger::broker_stopped(Stop how, Now now, bool served) {
   // No timestamp of this run is higher, however the Broker's clock was stepped.
   run_ends_.push_back({{now.mono, WallTime{now.wall.ns + jumps_ns_}}, how != Stop::clean});
   last_stop_ = how;
+  saved_leases_.clear();
+  if (how == Stop::clean) save_leases(now);
   for (Channel& channel : channels_)
     for (ConsumerRef ref : std::vector<ConsumerRef>(channel.open)) {
       Consumer& consumer = consumers_[ref];

@@ -10,7 +10,7 @@
 //      there)
 //  L5  one consumer at a time per (Channel, message) within its lease
 //  L6  attempts: different for each delivery of one Broker run, never more than there can have been deliveries, kept by REQ and
-//      by a clean stop
+//      by a clean stop; a delivery that is given back does not count
 //  L7  nothing before its delay: DPUB, REQ
 //  L8  ids ascend from one answered publish to the next one sent; consecutive inside a request; requests are whole
 //  L9  what was acknowledged before Empty is not delivered after its answer
@@ -25,7 +25,8 @@
 //  L17 a search by id calls a message settled only after a FIN, unfinished only before a final one, and in flight while it is
 //      held
 //  L18 what a cancel has answered for is neither delivered nor moved afterwards, and a message that is owed is not called unknown
-//  L19 a receipt that is spent, forged, of another Channel or of an earlier start is refused, and changes nothing
+//  L19 a receipt that is spent, forged, of another Channel or from before a crash is refused, and changes nothing
+//  L20 a receipt is taken for as long as its lease lasts, also after clean stops with a healthy disk
 //
 // The owner reports events in the order of time. Bodies must be unique over the whole history.
 #pragma once
@@ -125,6 +126,13 @@ class Ledger {
 
   // --- pulling. Each receive is a consumer with RDY 1, which also uses the calls above.
   ConsumerRef receive_sent(std::string_view topic, std::string_view channel, std::int64_t lease_ns, Now now);
+  // Each message of a batch has its own lease, and so its own consumer. Their timestamps are whole milliseconds.
+  std::vector<ConsumerRef> split_batch(ConsumerRef receive, std::size_t messages);
+  void give_back_sent(ConsumerRef consumer, std::string_view id, std::int64_t delay_ns, Now now);
+  void extension_sent(ConsumerRef consumer, std::int64_t lease_ns);  // 0: the lease keeps its length
+  void extension_confirmed(ConsumerRef consumer, Instant until);     // No other extension of it can still arrive.
+  void receipt_refused(ConsumerRef consumer, std::string_view id, std::string_view reason, Now now);  // No answer went before.
+  void leases_restored(Now now);  // The Broker serves after a clean stop, and no disk call has failed since before that stop.
   void answer_confirmed(ConsumerRef consumer, std::string_view id, Now now);  // Its finish or requeue is durable.
   void receive_ended(ConsumerRef consumer, Now now);  // As closed(), but the worker has seen the whole response.
   void stale_receipt_taken(std::string_view why, Now now);
@@ -224,11 +232,12 @@ class Ledger {
     std::string label;
     std::string id;
     std::int64_t timestamp_ns = 0;
+    bool coarse = false;                  // Only batches have shown its timestamp.
     std::optional<MessageRef> letter_of;  // the message whose dead letter this is
   };
   // What is known about one message in one Channel.
   struct Copy {
-    std::uint32_t deliveries = 0;
+    std::uint32_t deliveries = 0, given_back = 0;
     std::uint32_t fins_open = 0;  // sent and not refused: it may be finished
     std::uint32_t run = 0;        // of `seen`
     std::vector<std::uint16_t> seen;
@@ -322,6 +331,7 @@ class Ledger {
     std::int64_t delay_ns = 0;
     std::uint64_t order = 0;
     std::uint32_t commands = 0;   // FINs and REQs sent since it arrived
+    bool given_back = false;      // `attempts` is already one less than the delivery has shown.
     bool answered_early = false;  // a command for the delivery before this one may have been taken for this one
     bool elsewhere = false;       // the FIN went out while another connection held the message
   };
@@ -344,6 +354,8 @@ class Ledger {
     std::uint32_t run = 0;
     std::uint32_t rdy_bound = 0;
     bool open = true, doubtful = false;
+    bool pulls = false, in_batch = false;
+    Instant extended_until{};                       // Its lease lasts until then, if that is later than `lease_ns` says.
     bool saw_all = false;                           // It has ended, and no delivery to it was lost on its way.
     Instant cut_until{};                            // its network, not a removal, made it doubtful: frames may be late until then
     std::map<std::string, Held> held;               // by id
@@ -389,6 +401,7 @@ class Ledger {
   bool held_elsewhere(ConsumerRef ref, const std::string& id, const Held& held, Now now) const;
   void check_deadline(const Consumer& consumer, MessageRef message, Now now);
   bool lease_certain(const Consumer& consumer, const Held& held, Instant now) const;
+  void save_leases(Now now);
   void take_credit(Consumer& consumer, Now now);
   MessageRef letter(const Channel& channel, MessageRef source, std::string_view id, std::int64_t timestamp_ns, Now now);
   void settle_fins(Consumer& consumer, Now now);
@@ -401,7 +414,7 @@ class Ledger {
   void audit_causes(const Channel& channel, Now now);
   std::size_t further_lives(const Channel& channel, MessageRef message) const;
   bool untouched(const Channel& channel, MessageRef message) const;
-  void check_identity(const Channel& channel, MessageRef ref, std::string_view id, std::int64_t timestamp_ns, Now now);
+  void check_identity(const Consumer& consumer, MessageRef ref, std::string_view id, std::int64_t timestamp_ns, Now now);
   void check_copy(ConsumerRef ref, MessageRef message, std::uint16_t attempts, Now now);
   void check_holders(ConsumerRef ref, MessageRef message, std::uint16_t attempts, Now now);
   bool owed(const Channel& channel, const Publish& publish) const;
@@ -419,6 +432,7 @@ class Ledger {
   std::vector<Topic> topics_;
   std::vector<Channel> channels_;
   std::vector<Consumer> consumers_;
+  std::vector<ConsumerRef> saved_leases_;  // by the latest stop
   std::vector<RemovalRecord> removals_;
   std::vector<CancelRecord> cancels_;
   std::uint32_t run_ = 0;

@@ -22,7 +22,7 @@ void Ledger::move_sent(MessageRef message, std::string_view channel) {
 // frame, once for each lease.
 std::uint64_t Ledger::deliveries_at_most(const Channel& channel, MessageRef message, Instant until) const {
   const auto copy = channel.copies.find(message);
-  std::uint64_t most = copy == channel.copies.end() ? 0 : copy->second.deliveries;
+  std::uint64_t most = copy == channel.copies.end() ? 0 : copy->second.deliveries - copy->second.given_back;
   const Instant sent = publishes_[messages_[message].publish].sent.mono;
   for (const Consumer& consumer : consumers_) {
     if (&channels_[consumer.channel] != &channel || consumer.saw_all || (consumer.open && consumer.run == run_)) continue;

@@ -29,9 +29,10 @@ struct Stage {  // shared by all actors of one run; set by the runner
   Instant quiesced_at = Instant::never();
   std::string token = "console-secret";  // of the control plane, since then in its file
   Instant token_since{};
-  std::uint64_t broker_ends = 0;    // a drain does not survive them
-  std::uint64_t misdeeds = 0;       // connections of clients that misbehave
-  std::uint64_t feed_messages = 0;  // read by live feeds
+  std::uint64_t broker_ends = 0;     // a drain does not survive them
+  std::uint64_t broker_crashes = 0;  // unclean ends of runs that have served
+  std::uint64_t misdeeds = 0;        // connections of clients that misbehave
+  std::uint64_t feed_messages = 0;   // read by live feeds
   // Where a crash may hurt: a batch is on its way, a Topic was just paused. Empty in plans without such crashes.
   enum class Moment : std::uint8_t { batch, pause };
   std::function<void(Moment)> exposed;

@@ -11,12 +11,22 @@ BrokerLife::BrokerLife(Stage& stage, SimDisk& disk)
       rot_(disk),
       draws_(stage.world.random("faults")) {
   process_.on_end = [this](const io::End& end) { on_end(end); };
+  process_.on_serving = [this] {
+    const Swarm& swarm = stage_.swarm;
+    const bool may_be_full = swarm.pressure_ms + swarm.crowded + swarm.evicts > 0;  // A stop then saves no leases.
+    if (!may_be_full && disk_troubles() == troubles_at_stop_) stage_.ledger.leases_restored(stage_.now());
+  };
   process_.process().bulk_wait_ns = stage.swarm.bulk_ms * kMillisecond;
 }
 
 std::uint64_t BrokerLife::injected() const {
   const FaultCounts& counts = stage_.world.counts();
   return counts.sync_failures + counts.no_space + counts.io_errors + std::min(counts.full, full_max_);
+}
+
+std::uint64_t BrokerLife::disk_troubles() const {
+  const FaultCounts& counts = stage_.world.counts();
+  return counts.sync_failures + counts.no_space + counts.io_errors + counts.full + counts.no_handles + rot_.flipped();
 }
 
 void BrokerLife::publishing_ends() { full_max_ = stage_.world.counts().full; }
@@ -41,6 +51,7 @@ void BrokerLife::gone() {
 void BrokerLife::on_end(const io::End& end) {
   const bool clean = end.status == 0, served = process_.served();
   gone();
+  if (served && !clean) ++stage_.broker_crashes;
   ++(clean ? ends_.clean_exits : ends_.failed_exits);
   stage_.ledger.broker_stopped(clean && served ? ledger::Stop::clean : ledger::Stop::crash, stage_.now(), served);
   stage_.world.note(end.reason);
@@ -70,7 +81,7 @@ void BrokerLife::crash(bool power, std::uint64_t within_ms) {
 
 void BrokerLife::kill(bool power) {
   const bool served = process_.served();
-  if (!served) ++ends_.while_opening;
+  ++(served ? stage_.broker_crashes : ends_.while_opening);
   process_.kill();
   gone();
   stopping_ = false;
@@ -81,6 +92,7 @@ void BrokerLife::kill(bool power) {
 
 void BrokerLife::request_stop() {
   if (!process_.running()) return;
+  if (!stopping_) troubles_at_stop_ = disk_troubles();
   stopping_ = true;
   process_.request_stop();
 }

@@ -42,6 +42,7 @@ class BrokerLife {
   void on_end(const io::End& end);
   void restart_later(std::uint64_t within_ms = kAwayMs);
   std::uint64_t injected() const;
+  std::uint64_t disk_troubles() const;
 
   Stage& stage_;
   SimDisk& disk_;
@@ -50,6 +51,7 @@ class BrokerLife {
   Random draws_;
   Ends ends_;
   std::uint64_t injected_at_boot_ = 0, handles_at_boot_ = 0, stalls_at_boot_ = 0, full_max_ = UINT64_MAX;
+  std::uint64_t troubles_at_stop_ = 0;
   bool stopping_ = false;  // SIGTERM was sent
   bool holding_ = false;
 };

@@ -30,7 +30,7 @@ void BrokerProcess::boot() {
 }
 
 void BrokerProcess::after_turn(Now now) {
-  served_ = served_ || broker().serving();
+  if (broker().serving() && !std::exchange(served_, true) && on_serving) on_serving();
   if (program_.idle_turns_max == idle_turns_seen_) return;
   idle_turns_seen_ = program_.idle_turns_max;
   idle_cause_ = broker().engine().next_deadline(now) <= now.mono ? "the engine" : "the sessions or the HTTP server";

@@ -33,6 +33,7 @@ class BrokerProcess {
   const char* idle_cause() const { return idle_cause_; }  // who asked for the longest row of idle turns
 
   broker::Config config;                       // used by the next boot()
+  std::function<void()> on_serving;            // called after the first turn in which a start serves
   std::function<void(const io::End&)> on_end;  // called after the process is gone
 
  private:

@@ -1,3 +1,4 @@
+// The puller's requests, and what it tells the ledger about their responses.
 #include "sim/broker/puller.h"
 
 #include <fmt/format.h>
@@ -24,7 +25,8 @@ Puller::Puller(Stage& stage, io::Host& host, std::string address, std::string to
 void Puller::doubt() {
   doubted_ = true;
   asked_in_doubt_ = false;
-  if (consumer_) stage_.ledger.doubtful(*consumer_);
+  if (receive_) stage_.ledger.doubtful(*receive_);
+  for (const auto& [receipt, job] : jobs_) stage_.ledger.doubtful(job.consumer);
 }
 
 // --- requests
@@ -41,55 +43,61 @@ void Puller::on_time(Now now) {
   if (may_ask() && now.mono >= steps_.front().at) ask(steps_.front(), now);
 }
 
-bool Puller::may_ask() const {
-  return !asking_ && ready() && (stage_.pull || (steps_.front().deed != Deed::receive && steps_.front().deed != Deed::watch));
-}
+bool Puller::may_ask() const { return !asking_ && ready() && (stage_.pull || !steps_.front().waits()); }
 
 Instant Puller::next_time() const {
   const Instant next = std::min(leave_at_, requeued_.empty() ? Instant::never() : requeued_.front().judged_at);
   return may_ask() ? std::min(next, steps_.front().at) : next;
 }
 
-std::string Puller::target(std::string_view verb, std::string_view receipt, std::string_view channel) const {
-  return fmt::format("/v1/{}?topic={}&channel={}{}{}", verb, topic_, channel.empty() ? channel_ : channel,
-                     receipt.empty() ? "" : "&receipt=", receipt);
+std::string Puller::target(const Step& step) const {
+  constexpr std::string_view kVerbs[] = {"receive", "waiting", "finish", "requeue", "requeue", "reject", "extend"};  // by Deed
+  return fmt::format("/v1/{}?topic={}&channel={}", kVerbs[static_cast<int>(step.deed)], topic_,
+                     step.channel.empty() ? channel_ : step.channel);
 }
 
 void Puller::ask(const Step& step, Now now) {
   asking_ = true;
+  asked_at_ = now.mono;
   asked_in_doubt_ = doubted_;
-  asked_after_ends_ = stage_.broker_ends;
-  const bool waits = step.deed == Deed::receive || step.deed == Deed::watch;
-  const std::string line = step.deed == Deed::misuse ? step.target
-                           : waits                   ? begin_wait(step.deed, now)
-                                                     : begin_answer(step.deed, now);
+  asked_after_crashes_ = stage_.broker_crashes;
+  const std::string line = target(step) + (step.waits() ? begin_wait(step, now) : begin_receipts(step, now));
   const bool has_error = step.deed == Deed::requeue || step.deed == Deed::reject;
   link_->send(http_request(step.deed == Deed::watch ? "GET" : "POST", line, has_error ? "it has failed" : "",
                            {{"Connection", "keep-alive"}}));
 }
 
-std::string Puller::begin_wait(Deed deed, Now now) {
-  constexpr std::int64_t kWaitsMs[] = {0, 50, 1'000, 20'000};
+std::string Puller::begin_wait(const Step& step, Now now) {
+  constexpr std::int64_t kWaitsMs[] = {0, 5, 50, 1'000, 20'000};
+  const Swarm& swarm = stage_.swarm;
   const std::int64_t wait_ms = stage_.calm ? 20'000 : kWaitsMs[random_.below(std::size(kWaitsMs))];
-  if (chance(4 * stage_.swarm.hang_up)) leave_at_ = now.mono + up_to(200 * kMillisecond);
-  if (deed == Deed::watch) return fmt::format("{}&wait={}", target("waiting", {}), wait_ms);
-  consumer_ = stage_.ledger.receive_sent(topic_, channel_, stage_.swarm.timeout_ms * kMillisecond, now);
-  if (doubted_) stage_.ledger.doubtful(*consumer_);
-  return fmt::format("{}&wait={}&lease={}", target("receive", {}), wait_ms, stage_.swarm.timeout_ms);
+  if (chance(4 * swarm.hang_up)) leave_at_ = now.mono + up_to(200 * kMillisecond);
+  if (step.deed == Deed::watch) return fmt::format("&wait={}", wait_ms);
+  receive_ = stage_.ledger.receive_sent(topic_, channel_, swarm.timeout_ms * kMillisecond, now);
+  if (doubted_) stage_.ledger.doubtful(*receive_);
+  // The ledger needs the exact timestamp of a dead letter, and a batch has only milliseconds.
+  const bool batches = swarm.pull_max > 0 && !topic_.ends_with(swarm.config().queue.dead_letter_suffix) && !chance(150);
+  max_ = batches ? 1 + random_.below(static_cast<std::uint64_t>(swarm.pull_max)) : 0;
+  return fmt::format("&wait={}&lease={}{}", wait_ms, swarm.timeout_ms, batches ? fmt::format("&max={}", max_) : "");
 }
 
-std::string Puller::begin_answer(Deed deed, Now now) {
+// The ledger is not told of stale receipts, so it also notices whatever they change.
+std::string Puller::begin_receipts(const Step& step, Now now) {
   ledger::Ledger& ledger = stage_.ledger;
-  if (deed == Deed::extend) return target("extend", job_->receipt);
-  if (deed == Deed::finish) {
-    ledger.fin_sent(*consumer_, job_->id, now);
-    if (stage_.exposed) stage_.exposed(Stage::Moment::batch);
-    return target("finish", job_->receipt);
+  const std::int64_t ns = step.ms * kMillisecond;
+  for (const std::string& receipt : step.receipts) {
+    if (step.stale.contains(receipt)) continue;
+    const Job& job = jobs_.at(receipt);
+    if (step.deed == Deed::finish) ledger.fin_sent(job.consumer, job.id, now);
+    if (step.deed == Deed::requeue) ledger.req_sent(job.consumer, job.id, ns, now);
+    if (step.deed == Deed::give_back) ledger.give_back_sent(job.consumer, job.id, ns, now);
+    if (step.deed == Deed::reject) ledger.rejection_sent(job.consumer, job.id, 0, now);
+    if (step.deed == Deed::extend) ledger.extension_sent(job.consumer, ns);
   }
-  deed == Deed::reject ? ledger.rejection_sent(*consumer_, job_->id, job_->defer_ns, now)
-                       : ledger.req_sent(*consumer_, job_->id, job_->defer_ns, now);
-  if (deed == Deed::reject) return target("reject", job_->receipt);
-  return fmt::format("{}&defer={}", target("requeue", job_->receipt), job_->defer_ns / kMillisecond);
+  if (step.deed == Deed::finish && stage_.exposed) stage_.exposed(Stage::Moment::batch);
+  std::string query = receipts_query(step.receipts, step.listed);
+  if (step.ms > 0) query += fmt::format("&{}={}", step.deed == Deed::extend ? "lease" : "defer", step.ms);
+  return step.deed == Deed::give_back ? query + "&attempt=false" : query;
 }
 
 // --- responses
@@ -108,17 +116,15 @@ void Puller::on_closed(Now now) { on_reply({}, now); }
 void Puller::on_reply(const HttpReply& reply, Now now) {
   if (!std::exchange(asking_, false)) return;
   leave_at_ = Instant::never();
-  const Step step = std::move(steps_.front());
+  Step step = std::move(steps_.front());
   steps_.pop_front();
-  const int expected = step.deed == Deed::receive ? 204 : step.deed == Deed::watch ? 200 : 410;
+  const int expected = step.deed == Deed::receive ? 204 : step.deed == Deed::watch || step.listed ? 200 : 410;
   if (reply.status != 200 && reply.status != expected && !is_passing(reply.status))
     stage_.complain(fmt::format("a worker got {} {}", reply.status, reply.body));
   if (step.deed == Deed::receive) {
     on_received(reply, now);
-  } else if (step.deed == Deed::misuse) {
-    if (reply.status == 200) stage_.ledger.stale_receipt_taken(step.stale, now);
   } else if (step.deed != Deed::watch) {
-    on_answered(step.deed, reply, now);
+    is_passing(reply.status) ? on_failure(std::move(step), reply.status, now) : on_results(step, reply, now);
   }
   if (!steps_.empty()) return;
   const Instant at = now.mono + (reply.status == 200 ? 0 : up_to(kRetryNs));
@@ -127,63 +133,74 @@ void Puller::on_reply(const HttpReply& reply, Now now) {
 }
 
 void Puller::on_received(const HttpReply& reply, Now now) {
-  if (reply.status != 200) {
-    const ledger::ConsumerRef consumer = *std::exchange(consumer_, std::nullopt);
-    return reply.status == 0 ? stage_.ledger.closed(consumer, now) : stage_.ledger.receive_ended(consumer, now);
-  }
-  job_ = {reply.header("x-rustqueue-message-id"), reply.header("x-rustqueue-receipt"), asked_after_ends_};
-  const auto attempts = static_cast<std::uint16_t>(std::stoul(reply.header("x-rustqueue-attempts")));
-  stage_.ledger.delivered(*consumer_, job_->id, std::stoll(reply.header("x-rustqueue-timestamp")), attempts, reply.body, now);
-  plan_job(attempts, now);
-}
-
-void Puller::plan_job(std::uint16_t attempts, Now now) {
-  const Swarm& swarm = stage_.swarm;
-  if (chance(swarm.ignore)) return stage_.ledger.receive_ended(*std::exchange(consumer_, std::nullopt), now);
-  const std::int64_t lease_ns = swarm.timeout_ms * kMillisecond;
-  std::int64_t work_ns = stage_.calm ? 0 : up_to(2 * swarm.think_ms * kMillisecond);
-  if (chance(swarm.late)) work_ns = attempts > 1 ? lease_ns / 10 + up_to(lease_ns / 4) : lease_ns + up_to(lease_ns / 8);
-  if (chance(150)) plan_misuse(now.mono);
-  if (chance(swarm.touch)) steps_.push_back({Deed::extend, now.mono + up_to(work_ns)});
-  Deed deed = chance(swarm.req) ? Deed::requeue : Deed::finish;
-  if (deed == Deed::requeue && swarm.has_letters() && chance(swarm.rejects)) deed = Deed::reject;
-  if (deed == Deed::requeue) job_->defer_ns = up_to(swarm.req_ms) * kMillisecond;
-  steps_.push_back({deed, now.mono + work_ns});
-}
-
-// The ledger is not told, so it also notices whatever such a request changes.
-void Puller::plan_misuse(Instant at) {
-  constexpr std::string_view kVerbs[] = {"finish", "requeue", "reject", "extend"};
-  constexpr std::size_t kLastDigitOfId = 15, kLastDigitOfStart = 32;
-  const std::string_view verb = kVerbs[random_.below(std::size(kVerbs))];
-  std::string forged = job_->receipt;
-  char& digit = forged[random_.chance(512) ? kLastDigitOfId : kLastDigitOfStart];
-  digit = digit == '0' ? '1' : '0';
-  if (!spent_.empty() && random_.chance(400)) {
-    steps_.push_back({Deed::misuse, at, target(verb, spent_[random_.below(spent_.size())]), "it is spent"});
-  } else if (random_.chance(512)) {
-    steps_.push_back({Deed::misuse, at, target(verb, forged), "it is forged"});
-  } else {
-    steps_.push_back({Deed::misuse, at, target(verb, job_->receipt, "elsewhere"), "it belongs to another Channel"});
-  }
-}
-
-void Puller::on_answered(Deed deed, const HttpReply& reply, Now now) {
   ledger::Ledger& ledger = stage_.ledger;
-  if (reply.status == 200 && asked_after_ends_ != job_->broker_ends) ledger.stale_receipt_taken("the Broker has restarted", now);
-  if (deed == Deed::extend) return;
-  if (is_passing(reply.status)) {
-    ledger.command_failed(*consumer_, job_->id);
-    if (reply.status != 409) return steps_.push_back({deed, now.mono + up_to(kRetryNs)});
-    return ledger.closed(*std::exchange(consumer_, std::nullopt), now);
+  const ledger::ConsumerRef receive = *std::exchange(receive_, std::nullopt);
+  if (reply.status != 200) return reply.status == 0 ? ledger.closed(receive, now) : ledger.receive_ended(receive, now);
+  const PulledJobs pulled = read_jobs(reply, max_);
+  if (!pulled.defect.empty()) return stage_.fail("BP1: " + pulled.defect);
+  if (max_ > 0 && !pulled.is_batch && reply.body.size() <= PulledJobs::kBatchBytesMax)
+    stage_.fail(fmt::format("BP1: a job of {} bytes comes in the raw form", reply.body.size()));
+  received_after_crashes_ = asked_after_crashes_;
+  batch_.clear();
+  std::vector<ledger::ConsumerRef> consumers{receive};
+  if (pulled.is_batch) consumers = ledger.split_batch(receive, pulled.jobs.size());
+  for (std::size_t i = 0; i < pulled.jobs.size(); ++i) {
+    const PulledJob& job = pulled.jobs[i];
+    ledger.delivered(consumers[i], job.id, job.timestamp_ns, job.attempts, job.body, now);
+    if (!batch_.insert(job.receipt).second) return stage_.fail("BP1: a batch has the same receipt twice");
+    jobs_.emplace(job.receipt, Job{job.id, consumers[i]});
   }
-  const ledger::ConsumerRef consumer = *std::exchange(consumer_, std::nullopt);
+  plan_jobs(pulled.jobs, now);
+}
+
+// An answer is repeated until it has a result, also across a restart. An extension is not.
+void Puller::on_failure(Step step, int status, Now now) {
+  const bool gives_up = status == 409;
+  for (const std::string& receipt : step.receipts) {
+    if (step.stale.contains(receipt)) continue;
+    Job& job = jobs_.at(receipt);
+    (step.deed == Deed::extend ? job.extension_lost : job.answer_lost) = true;
+    if (step.deed == Deed::extend) continue;
+    stage_.ledger.command_failed(job.consumer, job.id);
+    if (gives_up) stage_.ledger.closed(jobs_.extract(receipt).mapped().consumer, now);
+  }
+  if (gives_up || step.deed == Deed::extend || step.stale.size() == step.receipts.size()) return;
+  step.at = now.mono + up_to(kRetryNs);
+  steps_.push_front(std::move(step));
+}
+
+void Puller::on_results(const Step& step, const HttpReply& reply, Now now) {
+  const std::vector<ReceiptResult> results = read_results(reply, step.listed);
+  if (results.size() != step.receipts.size())
+    return stage_.complain(fmt::format("{} receipts have the results {}", step.receipts.size(), reply.body));
+  for (std::size_t i = 0; i < results.size(); ++i) {
+    const auto stale = step.stale.find(step.receipts[i]);
+    if (stale == step.stale.end()) {
+      on_result(step.deed, step.receipts[i], results[i], now);
+    } else if (results[i].taken) {
+      stage_.ledger.stale_receipt_taken(stale->second, now);
+    }
+  }
+}
+
+void Puller::on_result(Deed deed, const std::string& receipt, const ReceiptResult& result, Now now) {
+  ledger::Ledger& ledger = stage_.ledger;
+  const Job job = jobs_.at(receipt);
+  const bool was_answered = result.reason == "answered";
+  if (was_answered && !job.answer_lost) stage_.fail("BP2: a receipt that was never used is called answered");
+  if (result.taken && asked_after_crashes_ != received_after_crashes_) ledger.stale_receipt_taken("the Broker has crashed", now);
+  if (!result.taken && !job.answer_lost) ledger.receipt_refused(job.consumer, job.id, result.reason, now);
+  if (deed == Deed::extend) {
+    if (result.taken && !job.extension_lost) ledger.extension_confirmed(job.consumer, asked_at_ + result.lease_ms * kMillisecond);
+    return;
+  }
+  jobs_.erase(receipt);
   if (spent_.size() == kSpentReceiptsKept) spent_.erase(spent_.begin());
-  spent_.push_back(job_->receipt);
-  reply.status == 200 ? ledger.answer_confirmed(consumer, job_->id, now)
-                      : ledger.command_refused(consumer, job_->id, deed == Deed::finish, now);
-  if (reply.status != 200 || deed != Deed::requeue) return ledger.receive_ended(consumer, now);
-  requeued_.push_back({consumer, now.mono + (stage_.swarm.req_ms * kMillisecond + stage_.swarm.transit_ns() + kMillisecond)});
+  spent_.push_back(receipt);
+  result.taken || was_answered ? ledger.answer_confirmed(job.consumer, job.id, now)
+                               : ledger.command_refused(job.consumer, job.id, deed == Deed::finish, now);
+  if (!result.taken || (deed != Deed::requeue && deed != Deed::give_back)) return ledger.receive_ended(job.consumer, now);
+  requeued_.push_back({job.consumer, now.mono + (stage_.swarm.req_ms * kMillisecond + stage_.swarm.transit_ns() + kMillisecond)});
 }
 
 }  // namespace rq::sim

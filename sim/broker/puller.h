@@ -1,14 +1,20 @@
-// A worker that pulls over HTTP, one job at a time on a kept connection. It finishes, requeues, extends, answers late or not at
-// all, leaves while it waits, repeats requests that have failed, and tries receipts that must not count.
+// A worker that pulls over HTTP on a kept connection, one job or one batch at a time. It finishes, requeues, gives back, extends,
+// answers late or not at all, leaves while it waits, repeats requests that have failed, and tries receipts that must not count.
+// It names its receipts one by one or in lists, and each result must be what a request of its own would get.
+//
+//  BP1 A batch has at most `max` jobs and 256 KiB of bodies. With `max`, only a larger job comes in the raw form.
+//  BP2 A 410 says `answered` only after a finish, requeue or reject of that receipt, which is durable then.
 #pragma once
 
 #include <deque>
+#include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "sim/broker/actor.h"
-#include "sim/kit/http_text.h"
+#include "sim/kit/pull_replies.h"
 
 namespace rq::sim {
 
@@ -18,17 +24,22 @@ class Puller final : public Actor {
   void doubt();  // The network is cut, so nothing can be said about times until a later request has its response.
 
  private:
-  enum class Deed : std::uint8_t { receive, watch, finish, requeue, reject, extend, misuse };
+  enum class Deed : std::uint8_t { receive, watch, finish, requeue, give_back, reject, extend };
   struct Step {
     Deed deed;
     Instant at;
-    std::string target{};      // of a misuse
-    std::string_view stale{};  // why that must be refused
+    std::vector<std::string> receipts{};
+    bool listed = false;
+    std::int64_t ms = 0;                              // its `defer`, or the `lease` of an extension; 0: none
+    std::map<std::string, std::string_view> stale{};  // the receipts that must be refused, and why
+    std::string channel{};                            // if it names another one
+
+    bool waits() const { return deed == Deed::receive || deed == Deed::watch; }
   };
   struct Job {
-    std::string id, receipt;
-    std::uint64_t broker_ends;  // before its receive
-    std::int64_t defer_ns = 0;
+    std::string id;
+    ledger::ConsumerRef consumer;
+    bool answer_lost = false, extension_lost = false;  // Such a request has failed, and may have had its effect.
   };
   struct Requeued {
     ledger::ConsumerRef consumer;
@@ -45,26 +56,38 @@ class Puller final : public Actor {
 
   bool chance(std::int64_t per_1024) { return !stage_.calm && random_.chance(static_cast<std::uint32_t>(per_1024)); }
   std::int64_t up_to(std::int64_t ns) { return static_cast<std::int64_t>(random_.below(static_cast<std::uint64_t>(ns) + 1)); }
-  std::string target(std::string_view verb, std::string_view receipt, std::string_view channel = {}) const;
+
+  // puller.cc
   bool may_ask() const;
+  std::string target(const Step& step) const;
   void ask(const Step& step, Now now);
-  std::string begin_wait(Deed deed, Now now);
-  std::string begin_answer(Deed deed, Now now);
+  std::string begin_wait(const Step& step, Now now);
+  std::string begin_receipts(const Step& step, Now now);
   void on_reply(const HttpReply& reply, Now now);
   void on_received(const HttpReply& reply, Now now);
-  void plan_job(std::uint16_t attempts, Now now);
-  void plan_misuse(Instant at);
-  void on_answered(Deed deed, const HttpReply& reply, Now now);
+  void on_results(const Step& step, const HttpReply& reply, Now now);
+  void on_failure(Step step, int status, Now now);
+  void on_result(Deed deed, const std::string& receipt, const ReceiptResult& result, Now now);
+
+  // puller_plans.cc
+  void plan_jobs(const std::vector<PulledJob>& jobs, Now now);
+  std::int64_t draw_work_ns(std::uint16_t attempts);
+  Deed draw_answer();
+  void plan_requests(Deed deed, const std::vector<std::string>& receipts, Instant at);
+  void plan_misuse(const std::string& receipt, Instant at);
+  void add_stale_receipt(Step& step, const std::string& live);
 
   const std::string topic_, channel_;
   std::deque<Step> steps_;  // The first is under way while `asking_`.
   bool asking_ = false, doubted_ = false, asked_in_doubt_ = false;
-  std::uint64_t asked_after_ends_ = 0;
-  Instant leave_at_ = Instant::never();
-  std::optional<ledger::ConsumerRef> consumer_;
-  std::optional<Job> job_;
-  std::vector<std::string> spent_;  // receipts
-  std::deque<Requeued> requeued_;   // The ledger watches them until their delay is over.
+  Instant asked_at_{}, leave_at_ = Instant::never();
+  std::uint64_t asked_after_crashes_ = 0, received_after_crashes_ = 0;
+  std::size_t max_ = 0;                         // of the latest receive; 0: none
+  std::optional<ledger::ConsumerRef> receive_;  // that is under way
+  std::set<std::string> batch_;                 // all receipts of the latest response
+  std::map<std::string, Job> jobs_;             // those that it will still answer
+  std::vector<std::string> spent_;              // receipts
+  std::deque<Requeued> requeued_;               // The ledger watches them until their delay is over.
 };
 
 }  // namespace rq::sim

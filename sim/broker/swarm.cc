@@ -55,6 +55,9 @@ constexpr Swarm::Key kKeys[] = {
     {"producers", &Swarm::producers},
     {"consumers", &Swarm::consumers},
     {"pullers", &Swarm::pullers},
+    {"pull_max", &Swarm::pull_max},
+    {"give_backs", &Swarm::give_backs},
+    {"long_jobs", &Swarm::long_jobs},
     {"late_channel_ms", &Swarm::late_channel_ms},
     {"unsynced_finishes", &Swarm::unsynced_finishes},
     {"ephemeral", &Swarm::ephemeral},
@@ -184,6 +187,20 @@ void lean_to_bulk(Swarm& s, const PlanDraws& draws) {
   s.net_us = std::min<std::int64_t>(s.net_us, 200);
   s.buggify = s.rude = s.damages = 0;
   s.pullers = draws.one_of("bulk pullers", {0, 1});  // Only such large messages are sent in parts.
+}
+
+void draw_pulling(Swarm& s, const PlanDraws& draws) {
+  s.pull_max = draws.one_of("pull_max", {0, 2, 8, 100});
+  s.give_backs = s.pull_max > 0 ? draws.maybe("give_backs", 4, 20, 300) : 0;
+  s.long_jobs = draws.maybe("long_jobs", 4, 50, 500);
+  if (s.late > 0 || s.forced != 0 || draws.maybe("planned restarts", 3, 1, 1) == 0) return;
+  // A lease outlasts a stop only if nothing else ends that run of the Broker, or the next start.
+  s.ambush = s.crash_step = s.aimed = s.chain_ms = s.sync_fail = s.no_space = s.write_error = s.read_error = s.no_handles = 0;
+  s.kill_ms = s.power_loss_ms = draws.one_of("planned kill_ms", {0, 0, 20'000});
+  s.stop_ms = draws.one_of("planned stop_ms", {1'000, 3'000});
+  s.timeout_ms = draws.one_of("planned timeout_ms", {10'000, 60'000});
+  s.long_jobs = 500;
+  s.safety_ms = 15'000;
 }
 
 // An acknowledgement has to reach its client before the next sync ends, and each copy has to be small.
@@ -328,6 +345,7 @@ Swarm Swarm::draw(const Random& random, std::string_view overrides) {
   if (s.journal != 0 && sparse) lean_to_compaction(s, draws);
   if (s.evicts != 0) lean_to_eviction(s, draws);
   if (s.bulk_ms != 0) lean_to_bulk(s, draws);
+  if (s.pullers > 0) draw_pulling(s, draws);
   if (s.forced != 0) lean_to_rare_path(s);
   if (s.rehearsals != 0) lean_to_rehearsals(s);
   if (s.busy != 0) make_busy(s, draws);
