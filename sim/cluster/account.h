@@ -37,6 +37,7 @@ class Account {
   void may_be_cancelled(const std::string& body, const std::string& channel);
 
   const std::string& topic_of(const std::string& body) const { return messages_.at(body).topic; }
+  bool is_delayed(const std::string& body) const { return messages_.contains(body) && messages_.at(body).delayed; }
   std::uint64_t cancels() const { return cancels_; }
   std::uint64_t sends() const { return sends_; }
   std::uint64_t acknowledgements() const { return acknowledgements_; }

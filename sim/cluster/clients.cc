@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <type_traits>
 
+#include "sim/cluster/crowd.h"
 #include "sim/cluster/intruder.h"
 #include "sim/cluster/kodo_actors.h"
 #include "sim/cluster/py_producer.h"
@@ -20,6 +21,7 @@ Client* Clients::add(const std::string& name, Args... args) {
   process.poke();
   if (name.starts_with("intruder")) intruders_.push_back(&process);
   if (std::is_same_v<Client, PullWorker>) workers_.push_back(&process);
+  if (std::is_same_v<Client, Crowd>) crowd_ = &process;
   return static_cast<Client*>(process.shard());
 }
 
@@ -62,7 +64,8 @@ void Clients::begin() {
   if (plan.workers > 0) stage_.account.add_channel(topic_name(0), "pulled");
   for (std::uint64_t i = 0; i < count(plan.workers); ++i)
     add<PullWorker>("worker-" + std::to_string(i),
-                    PullWorker::Role{topic_name(0), "pulled", &pulls_, plan.job_ms * kMillisecond});
+                    PullWorker::Role{topic_name(0), "pulled", &pulls_, plan.job_ms * kMillisecond, nullptr, plan.pull_max});
+  if (plan.crowd > 0) add<Crowd>("crowd");
   if (plan.auth == 0) return;
   for (const Credentials* credentials : {&stage_.leaver, &stage_.stranger}) {
     const std::string name = "intruder-" + std::to_string(number++);
@@ -72,7 +75,7 @@ void Clients::begin() {
       add<Follower>(name + "-reads", topic_name(0), name + "#ephemeral", credentials);
     if (plan.workers > 0)
       add<PullWorker>(name + "-pulls",
-                      PullWorker::Role{topic_name(0), "pulled", &pulls_, plan.job_ms * kMillisecond, credentials});
+                      PullWorker::Role{topic_name(0), "pulled", &pulls_, plan.job_ms * kMillisecond, credentials, plan.pull_max});
   }
 }
 
@@ -82,6 +85,10 @@ void Clients::dismiss_intruders() {
 
 void Clients::dismiss_workers() {
   for (Process* worker : workers_) worker->kill();
+}
+
+void Clients::dismiss_crowd() {
+  if (crowd_ != nullptr) crowd_->kill();
 }
 
 bool Clients::idle() const {

@@ -20,6 +20,7 @@ class Clients {
   bool idle() const;  // no publish is under way
   void dismiss_intruders();
   void dismiss_workers();
+  void dismiss_crowd();
 
   struct Serial {
     std::string name;
@@ -39,6 +40,7 @@ class Clients {
   std::unique_ptr<Canceller> canceller_;
   PullRecord pulls_{stage_};
   std::vector<Process*> intruders_, workers_;
+  Process* crowd_ = nullptr;
 };
 
 }  // namespace rq::sim::cluster

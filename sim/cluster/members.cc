@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/gateway/gateway.h"
+#include "sim/cluster/crowd.h"
 #include "sim/cluster/held_fault.h"
 
 namespace rq::sim::cluster {
@@ -30,6 +31,7 @@ broker::Config broker_config(const Plan& plan, std::uint64_t number) {
   const std::int64_t kib = plan.budget_kib + clients * (plan.auth > 0 ? 9 : 4 * plan.tls);
   if (plan.budget_kib > 0) config.limits.node_publish_inflight_bytes = static_cast<std::uint64_t>(kib) * 1'024;
   if (leaks_into_brokers(static_cast<Held>(plan.held))) config.limits.max_connections = kLeakConnectionsMax;
+  if (plan.crowd > 0 && number == 0) config.limits.max_connections = 2 * Crowd::kWatchesMax;
   return config;
 }
 
@@ -73,7 +75,10 @@ Members::Members(Stage& stage)
   const auto make = [this, options, kodo](io::Host& host, io::Turn&) -> std::unique_ptr<io::Program> {
     if (kodo) return std::make_unique<gateway::Gateway>(host, options);
     name_servers_.push_back(std::make_unique<NameServer>(host, names_silent_));
-    return std::make_unique<proxy::Proxy>(name_servers_.back()->host, options);
+    if (stage_.plan.old_broker == 0) return std::make_unique<proxy::Proxy>(name_servers_.back()->host, options);
+    const auto ip = [this] { return brokers_.front().process->process().ip(); };
+    old_brokers_.push_back(std::make_unique<OldBroker>(name_servers_.back()->host, ip));
+    return std::make_unique<proxy::Proxy>(old_brokers_.back()->host, options);
   };
   std::vector<std::string> names;
   for (std::uint64_t i = 0; i < count(stage.plan.proxies); ++i) {
@@ -150,6 +155,8 @@ void Members::start_later(Broker& broker) {
     broker.since = stage_.world.now();
     if (stage_.plan.moves > 0 && draws_.below(2) == 0) move(broker);
     tell_slices();
+    BrokerPast& past = past_of(broker);
+    past = {.crashed_at = past.crashed_at, .earlier_away_ns = past.away_ns(stage_.world.now())};
     broker.process->boot();
   });
 }
@@ -169,6 +176,7 @@ void Members::crash(Broker& broker) {
   const Instant noticed_by = stage_.world.now() + (2 * stage_.plan.net_us * kMicrosecond + kMillisecond);
   record().on_crash([&](const std::string& client) { return broker.process->broker().has_client(client); }, noticed_by);
   record().absences.add(broker.name, stage_.world.now());
+  past_of(broker).crashed_at = stage_.world.now();
   broker.process->kill();
 }
 
@@ -232,6 +240,7 @@ void Members::on_end(Broker& broker, const io::End& end) {
   const bool disk_works = broker.disk.faults.sync_fail == 0 && stage_.world.now() > broker.hangs_until + kSecond;
   if (end.status != 0 && disk_works) stage_.fail("CR1: " + broker.name + " ended: " + end.reason);
   if (end.status == 0 && !broker.asked_to_stop) stage_.fail("CR1: " + broker.name + " ended although nobody asked it to");
+  (end.status == 0 && disk_works ? past_of(broker).away_since : past_of(broker).crashed_at) = stage_.world.now();
   start_later(broker);
 }
 

@@ -12,6 +12,7 @@
 #include "core/proxy/proxy.h"
 #include "sim/broker/broker_process.h"
 #include "sim/cluster/name_server.h"
+#include "sim/cluster/old_broker.h"
 #include "sim/cluster/stage.h"
 #include "sim/kit/program_process.h"
 #include "sim/kit/web_server.h"
@@ -77,6 +78,7 @@ class Members {
 
  private:
   Availability& record() { return stage_.availability; }
+  BrokerPast& past_of(const Broker& broker) { return stage_.pasts[broker.process->config.node.id - 1]; }
   void add_broker(std::uint64_t number);
   bool may_disturb(const Broker& broker);
   void add_stranger();
@@ -98,6 +100,7 @@ class Members {
   Random draws_;
   bool names_silent_ = false;
   std::vector<std::unique_ptr<NameServer>> name_servers_;  // one for each start of a proxy
+  std::vector<std::unique_ptr<OldBroker>> old_brokers_;    // likewise
   std::vector<Broker> brokers_;
   std::vector<Program> discoveries_, proxies_;
   std::set<std::string> kept_down_;

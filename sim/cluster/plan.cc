@@ -1,5 +1,6 @@
 #include "sim/cluster/plan.h"
 
+#include "sim/cluster/crowd.h"
 #include "sim/cluster/held_fault.h"
 #include "sim/kit/plan_draws.h"
 
@@ -26,6 +27,10 @@ constexpr Plan::Key kPlanKeys[] = {
     {"consumers", &Plan::consumers},
     {"workers", &Plan::workers},
     {"job_ms", &Plan::job_ms},
+    {"pull_max", &Plan::pull_max},
+    {"long_jobs", &Plan::long_jobs},
+    {"old_broker", &Plan::old_broker},
+    {"crowd", &Plan::crowd},
     {"slow_worker", &Plan::slow_worker},
     {"safety_ms", &Plan::safety_ms},
     {"publishes", &Plan::publishes},
@@ -123,6 +128,10 @@ Plan Plan::draw(const Random& random) {
   plan.workers = draws.maybe("workers", 3, 1, 4);
   if (plan.workers > 0) plan.job_ms = draws.one_of("job_ms", {0, 20, 200});
   if (plan.workers > 0) plan.slow_worker = draws.maybe("slow_worker", 1, 1, 1);
+  plan.pull_max = draws.one_of("pull_max", {0, 2, 8, 100});
+  plan.long_jobs = draws.maybe("long_jobs", 3, 10, 100);
+  plan.old_broker = draws.maybe("old_broker", 2, 1, 1);
+  plan.crowd = draws.maybe("crowd", 3, Crowd::kWatchesMax - 1, Crowd::kWatchesMax + 1);
   const auto held = [&](const char* key, std::uint64_t eighths, Held first, Held last) {
     if (plan.held == 0) plan.held = draws.maybe(key, eighths, static_cast<std::int64_t>(first), static_cast<std::int64_t>(last));
   };

@@ -86,8 +86,9 @@ class ClusterRun {
       plan.http_producers = plan.tls = plan.auth = 0;
     }
     if (plan.kodo > 0 || plan.auth == 1) plan.workers = 0;  // Gateways have no such routes, and an auth server has no tokens.
-    if (plan.workers == 0) plan.job_ms = plan.slow_worker = 0;
+    if (plan.workers == 0) plan.job_ms = plan.slow_worker = plan.pull_max = plan.long_jobs = plan.old_broker = 0;
     if (!can_hold(plan, static_cast<Held>(plan.held))) plan.held = 0;
+    if (plan.workers == 0 || plan.auth > 0 || plan.held > 0) plan.crowd = 0;
     if (plan.orderly > 0) {
       plan.cut_ms = plan.discovery_ms = plan.proxy_ms = plan.reset = 0;
       plan.budget_kib = plan.retry_bytes = plan.freeze_ms = plan.hang_ms = plan.sync_error_ms = 0;
@@ -193,6 +194,7 @@ class ClusterRun {
   void liveness() {
     stage_.calm = true;
     stage_.publish = false;
+    clients_.dismiss_crowd();
     members_->heal();
     if (!wait([this] { return members_->all_serve(); }, kConvergeNs))
       return stage_.fail("CR3: liveness: a Broker does not serve");

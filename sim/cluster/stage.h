@@ -1,6 +1,7 @@
 // What all clients of one run share.
 #pragma once
 
+#include <map>
 #include <string>
 
 #include "io/sim/recorder.h"
@@ -14,6 +15,15 @@
 
 namespace rq::sim::cluster {
 
+// What decides how long the leases of a Broker last.
+struct BrokerPast {
+  Instant crashed_at{-1};
+  Instant away_since = Instant::never();
+  std::int64_t earlier_away_ns = 0;
+
+  std::int64_t away_ns(Instant now) const { return earlier_away_ns + (now > away_since ? now - away_since : 0); }
+};
+
 struct Stage {
   static constexpr std::int64_t kAftermathGapMs = 2'000;
 
@@ -25,14 +35,15 @@ struct Stage {
   Credentials credentials;       // of all ordinary clients
   Credentials leaver, stranger;  // of a user who is removed, and of one who has no grant for these Topics
   Availability availability{plan, load, world.recorder()};
-  Instant aftermath_at = Instant::never();  // From then on producers go on slowly, beyond their number of publishes.
-  std::size_t large_bytes = 0;              // The next publish of a serial producer has this size.
-  bool calm = false;                        // everything has healed
-  bool publish = true;                      // producers may begin something new
-  std::string proxy, discovery;             // host names of all proxies and all discoveries; empty: each has its own
-  std::int64_t hold_ns = 0;                 // how long a consumer has a message before it finishes it, at most
-  std::int64_t lookup_ms = plan.lookup_ms;  // between a consumer's lookups
-  std::string failure;                      // the first finding
+  std::map<std::uint64_t, BrokerPast> pasts;  // by the Broker's number
+  Instant aftermath_at = Instant::never();    // From then on producers go on slowly, beyond their number of publishes.
+  std::size_t large_bytes = 0;                // The next publish of a serial producer has this size.
+  bool calm = false;                          // everything has healed
+  bool publish = true;                        // producers may begin something new
+  std::string proxy, discovery;               // host names of all proxies and all discoveries; empty: each has its own
+  std::int64_t hold_ns = 0;                   // how long a consumer has a message before it finishes it, at most
+  std::int64_t lookup_ms = plan.lookup_ms;    // between a consumer's lookups
+  std::string failure;                        // the first finding
   void fail(std::string what) {
     if (is_waived(what)) return;
     world.recorder().mark_failure();
