@@ -159,7 +159,13 @@ namespace rq::sim::drills {
   X(BrokerScene, a_lack_of_inodes_refuses_publishes_and_deletes_nothing) \
   X(BrokerScene, a_cancel_waits_for_a_redrive_and_cancels_its_copy) \
   X(BrokerScene, a_cancel_waits_until_a_purge_is_durable) \
-  X(ProxyScene, workers_empty_a_draining_broker)
+  X(ProxyScene, workers_empty_a_draining_broker) \
+  X(BrokerScene, a_lease_survives_clean_stops) \
+  X(BrokerScene, a_restored_lease_ends_on_time) \
+  X(BrokerScene, a_bad_lease_file_causes_only_redelivery) \
+  X(BrokerScene, batches_keep_their_limits) \
+  X(ProxyScene, a_paused_broker_costs_no_attempt) \
+  X(BrokerScene, requests_that_queue_up_cost_no_attempt)
 // clang-format on
 
 #define RQ_DECLARE_DRILL(Stage, name) void name(Stage& s);
