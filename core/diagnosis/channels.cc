@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "core/diagnosis/diagnoser.h"
+#include "core/diagnosis/words.h"
 
 namespace rq::diagnosis {
 namespace {
@@ -37,12 +38,6 @@ Symptoms symptoms_of(std::span<const Share> shares) {
 }
 
 Text waiting_text(const wire::MergedChannel& channel) { return counted(channel.waiting, "waiting message", "条等待的消息"); }
-
-// As --rate takes it, in the shortest unit that gives a whole number.
-std::string rate_text(std::uint64_t per_hour) {
-  if (per_hour % 3'600 == 0) return fmt::format("{}/s", per_hour / 3'600);
-  return per_hour % 60 == 0 ? fmt::format("{}/m", per_hour / 60) : fmt::format("{}/h", per_hour);
-}
 
 }  // namespace
 

@@ -28,4 +28,9 @@ std::string age_text(std::uint64_t seconds) {
   return seconds < 7'200 ? fmt::format("{} min", seconds / 60) : fmt::format("{} h", seconds / 3'600);
 }
 
+std::string rate_text(std::uint64_t per_hour) {
+  if (per_hour % 3'600 == 0) return fmt::format("{}/s", per_hour / 3'600);
+  return per_hour % 60 == 0 ? fmt::format("{}/m", per_hour / 60) : fmt::format("{}/h", per_hour);
+}
+
 }  // namespace rq::diagnosis

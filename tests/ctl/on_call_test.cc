@@ -50,7 +50,7 @@ TEST_F(OnCall, ClientsShowsTheConsumerThatHoldsMessagesFirst) {
   EXPECT_GE(kube::number_at(all[0], {"unanswered_seconds"}), 39);
   EXPECT_EQ(kube::number_at(all[1], {"unanswered_seconds"}), 0);
   const std::string table = run_words({"clients", "orders"}, true).out;
-  EXPECT_TRUE(has(table, "  never\n") && has(table, "s ago\n") && has(table, "\n2 consumer connections\n")) << table;
+  EXPECT_TRUE(has(table, "  never  ") && has(table, "s ago  ") && has(table, "\n2 consumer connections\n")) << table;
   EXPECT_EQ(rows("clients orders billing", "clients").size(), 1u);
   EXPECT_TRUE(has(must("topics orders"), "shipping\trustqueue-2\t1\t40s\t2\t0\t0\t0\tfalse\t1\t-\n")) << must("topics orders");
   EXPECT_EQ(run("clients orders biling").err, "Error: no Broker has the Channel orders/biling\n");

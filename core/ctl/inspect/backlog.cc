@@ -47,7 +47,16 @@ struct Share {
   Counts counts;
   const wire::TopicCounts* topic;  // on that Broker; null in a sum
   std::optional<std::uint64_t> consumers{};
+  std::uint64_t http_rows = 0;  // the part of `consumers` that stands for the receives of HTTP workers
 };
+
+// NSQ connections, and each HTTP worker once. `workers` is null if the Brokers did not list them.
+std::uint64_t consumers_of(const Share& row, const wire::HttpWorkers* workers) {
+  const std::uint64_t all = row.consumers.value_or(0);
+  if (workers == nullptr) return all;
+  return all - std::min(all, row.http_rows) +
+         (row.topic == nullptr ? workers->size() : workers->count_on(std::string(row.broker)));
+}
 
 std::vector<Share> shares_of(const wire::MergedTopic& topic) {
   std::vector<Share> out;
@@ -57,8 +66,8 @@ std::vector<Share> shares_of(const wire::MergedTopic& topic) {
   for (const wire::MergedChannel& channel : topic.channels)
     for (std::size_t i = 0; i < channel.owners.size(); ++i) {
       const auto owner = static_cast<std::size_t>(std::ranges::find(topic.owners, channel.owners[i]) - topic.owners.begin());
-      out.push_back(
-          {channel.name, channel.owners[i], counts_of(*channel.shares[i]), topic.shares[owner], channel.shares[i]->client_count});
+      out.push_back({channel.name, channel.owners[i], counts_of(*channel.shares[i]), topic.shares[owner],
+                     channel.shares[i]->client_count, channel.shares[i]->http_clients});
     }
   return out;
 }
@@ -71,14 +80,18 @@ std::vector<Share> with_sums(const std::vector<Share>& rows) {
   for (const Share& row : rows) {
     const std::vector<Share> parts = std::exchange(by_channel[row.channel], {});
     Share sum{row.channel, "(all)", {}, nullptr};
+    std::optional<std::uint64_t> connections;
     for (const Share& part : parts) {
       for (const auto count : {&Counts::waiting, &Counts::in_flight, &Counts::deferred, &Counts::requeued, &Counts::timed_out})
         sum.counts.*count += part.counts.*count;
       if (part.counts.oldest_ms)
         sum.counts.oldest_ms = std::min(*part.counts.oldest_ms, sum.counts.oldest_ms.value_or(UINT64_MAX));
       // A worker connects to every owner, so a sum would count it several times.
-      if (part.consumers) sum.consumers = std::max(*part.consumers, sum.consumers.value_or(0));
+      if (part.consumers)
+        connections = std::max(*part.consumers - std::min(*part.consumers, part.http_rows), connections.value_or(0));
+      sum.http_rows = std::max(sum.http_rows, part.http_rows);
     }
+    if (connections) sum.consumers = *connections + sum.http_rows;
     if (parts.size() > 1) out.push_back(sum);
     out.insert(out.end(), parts.begin(), parts.end());
   }
@@ -274,12 +287,14 @@ std::string Backlog::detail(const Command& command, std::int64_t now_ms) const {
     return rank_of(row.counts, row.topic->message_count, row.topic->segment_bytes, command.sort);
   });
   if (command.format == Format::table) rows = with_sums(rows);
-  for (const auto& [channel, broker, counts, topic, consumers] : rows) {
+  for (const Share& row : rows) {
+    const auto& [channel, broker, counts, topic, consumers, http_rows] = row;
     std::vector<std::string> cells{channel.empty() ? "(no Channel)" : std::string(channel), std::string(broker),
                                    table.number(counts.waiting)};
     if (ages) cells.push_back(age_of(counts, now_ms));
     cells.insert(cells.end(), {table.number(counts.in_flight), table.number(counts.deferred), table.number(counts.requeued),
-                               table.number(counts.timed_out), consumers ? table.number(*consumers) : "",
+                               table.number(counts.timed_out),
+                               consumers ? table.number(consumers_of(row, http_workers_.find(command.argument, channel))) : "",
                                topic == nullptr ? ""
                                : counts.paused  ? "true"
                                : topic->paused  ? "topic"
@@ -311,6 +326,7 @@ std::string Backlog::json(const Command& command) const {
     if (!all.empty() && all.front().channel.empty()) channels.push_back(channel_json({}, {.waiting = topic.unrouted}, shares));
     for (const wire::MergedChannel& channel : topic.channels) {
       boost::json::object row = channel_json(channel.name, counts_of(channel), shares);
+      if (const wire::HttpWorkers* workers = http_workers_.find(topic.name, channel.name)) row["http_workers"] = workers->size();
       if (channel.declared) row["declared"] = true;
       if (channel.max_deliveries) row["max_deliveries"] = *channel.max_deliveries;
       channels.push_back(std::move(row));

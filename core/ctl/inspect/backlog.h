@@ -10,10 +10,12 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "core/ctl/common/command.h"
 #include "core/ctl/common/table.h"
+#include "core/ctl/inspect/http_workers.h"
 #include "core/kube/json.h"
 #include "core/wire/topic_merge.h"
 
@@ -29,6 +31,7 @@ class Backlog {
 
   // Returns false for a document that is no response to /v1/stats; nothing of it counts then.
   bool add(std::string_view broker, const kube::Json& stats);
+  void set_http_workers(ChannelWorkers workers) { http_workers_ = std::move(workers); }
   void add_missing(std::string_view broker) { missing_.emplace_back(broker); }
 
   // All Topics, or one in detail: a row for each Channel on each Broker.
@@ -63,6 +66,7 @@ class Backlog {
   std::map<std::string, std::vector<wire::TopicCounts>> stats_;  // by Broker
   mutable std::optional<std::vector<Topic>> merged_;             // points into stats_; made when it is first needed
   std::vector<std::string> missing_;
+  ChannelWorkers http_workers_;  // They are known only for one Topic in detail.
   std::string dead_letter_suffix_ = ".DLQ";
 };
 

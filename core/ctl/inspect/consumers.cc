@@ -1,6 +1,7 @@
 #include "core/ctl/inspect/consumers.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <boost/json/value.hpp>
@@ -24,6 +25,7 @@ void Consumers::start(Now now) {
 void Consumers::on_answer(Answer answer, Now now) {
   if (answer.failure.empty()) {
     add_rows(answer);
+    http_workers_.add(answer.broker, answer.document);
   } else {
     session_.report(answer);
     failed_.push_back(answer.broker);
@@ -41,8 +43,8 @@ void Consumers::add_rows(const Answer& answer) {
                          text(client, "hostname"), text(client, "remote_address"), text(client, "user_agent"),
                          text(client, "version"), count_at(client, "in_flight_count"), count_at(client, "ready_count"),
                          count_at(client, "finish_count"), count_at(client, "requeue_count"),
-                         count_at(client, "unanswered_seconds"), kube::number_at(client, {"connect_ts"}).value_or(0),
-                         kube::number_at(client, {"last_finish_ts"})});
+                         count_at(client, "unanswered_seconds"), count_at(client, "rate_per_hour"),
+                         kube::number_at(client, {"connect_ts"}).value_or(0), kube::number_at(client, {"last_finish_ts"})});
   }
 }
 
@@ -57,7 +59,8 @@ std::string Consumers::table(Now now) const {
                                 {"HELD FOR", true},
                                 {"FINISHED", true},
                                 {"REQUEUED", true},
-                                {"LAST FINISH"}});
+                                {"LAST FINISH"},
+                                {"RATE", true, true}});
   const std::int64_t now_s = now.wall.ns / kSecond;
   const auto age = [&](std::int64_t since_s) {
     return Table::age(static_cast<std::uint64_t>(now_s - std::clamp<std::int64_t>(since_s, 0, now_s)));
@@ -70,13 +73,30 @@ std::string Consumers::table(Now now) const {
     if (command_.format != Format::table) return rfc3339_seconds(*row.finished_s);
     return age(*row.finished_s) + " ago";
   };
-  for (const Row& row : rows_)
+  for (const Row& row : rows_) {
+    if (row.is_http() && command_.format == Format::table) continue;
     table.add({row.topic, row.channel, row.broker, escaped_controls(row.hostname.empty() ? row.client_id : row.hostname),
                row.address, table.number(row.in_flight), table.number(row.ready), held_for(row), table.number(row.finished),
-               table.number(row.requeued), last_finish(row)});
-  if (command_.format != Format::table) return table.text();
-  return table.text() +
-         fmt::format("\n{}{}\n", failed_.empty() ? "" : "at least ", count_of(rows_.size(), "consumer connection"));
+               table.number(row.requeued), last_finish(row),
+               row.rate_per_hour == 0 ? "" : diagnosis::rate_text(row.rate_per_hour)});
+  }
+  return table.text();
+}
+
+std::string Consumers::for_people(Now now) const {
+  const std::size_t connections = rows_.size() - static_cast<std::size_t>(std::ranges::count_if(rows_, &Row::is_http));
+  const std::size_t workers = http_workers_.size();
+  std::string out;
+  std::vector<std::string> counts;
+  if (connections > 0 || workers == 0) {
+    out += table(now) + "\n";
+    counts.push_back(count_of(connections, "consumer connection"));
+  }
+  if (workers > 0) {
+    out += http_workers_.table(now.wall.ns / kSecond);
+    counts.push_back(count_of(workers, "HTTP worker"));
+  }
+  return out + fmt::format("{}{}\n", failed_.empty() ? "" : "at least ", fmt::join(counts, " and "));
 }
 
 std::string Consumers::json() const {
@@ -93,12 +113,14 @@ std::string Consumers::json() const {
                        {"in_flight", row.in_flight},
                        {"ready_count", row.ready},
                        {"unanswered_seconds", row.unanswered_seconds},
+                       {"rate_per_hour", row.rate_per_hour == 0 ? kube::Json() : kube::Json(row.rate_per_hour)},
                        {"finish_count", row.finished},
                        {"requeue_count", row.requeued},
                        {"connect_ts", row.connected_s},
                        {"last_finish_ts", row.finished_s ? kube::Json(*row.finished_s) : kube::Json()}});
   boost::json::object out;
   out["clients"] = std::move(clients);
+  out["http_workers"] = http_workers_.json();
   out["missing_brokers"] = boost::json::array(failed_.begin(), failed_.end());
   return pretty(out);
 }
@@ -111,7 +133,9 @@ void Consumers::finish(Now now) {
     return std::tie(b.unanswered_seconds, a.topic, a.channel, a.broker, a.address) <
            std::tie(a.unanswered_seconds, b.topic, b.channel, b.broker, b.address);
   });
-  session_.terminal.print(command_.format == Format::json ? json() : table(now));
+  session_.terminal.print(command_.format == Format::json    ? json()
+                          : command_.format == Format::table ? for_people(now)
+                                                             : table(now));
   session_.end(failed_.empty() ? 0 : 1);
 }
 

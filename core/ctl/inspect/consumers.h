@@ -2,6 +2,7 @@
 //
 //  I1 The consumer that has held messages for longest without an answer comes first.
 //  I2 A Broker that fails is named and makes the exit status 1. The consumers of the others are still printed.
+//  I3 A table has one row for each HTTP worker. Scripts keep getting the Brokers' own rows, and JSON has both.
 #pragma once
 
 #include <cstdint>
@@ -10,6 +11,7 @@
 #include <vector>
 
 #include "core/ctl/common/task.h"
+#include "core/ctl/inspect/http_workers.h"
 
 namespace rq::ctl {
 
@@ -24,19 +26,22 @@ class Consumers final : public Task {
  private:
   struct Row {
     std::string topic, channel, broker, client_id, hostname, address, user_agent, protocol;
-    std::uint64_t in_flight, ready, finished, requeued, unanswered_seconds;
+    std::uint64_t in_flight, ready, finished, requeued, unanswered_seconds, rate_per_hour;
     std::int64_t connected_s;
     std::optional<std::int64_t> finished_s;  // nothing if it has finished none, or its Broker is too old to say
 
-    bool is_lease() const { return protocol == "HTTP" && in_flight > 0; }  // It ends with its one message.
+    bool is_http() const { return protocol == wire::kHttpProtocol; }
+    bool is_lease() const { return is_http() && in_flight > 0; }  // It ends with its messages.
   };
 
   void add_rows(const Answer& answer);
   void finish(Now now);
   std::string table(Now now) const;
+  std::string for_people(Now now) const;
   std::string json() const;
 
   std::vector<Row> rows_;
+  ChannelWorkers http_workers_;
   std::vector<std::string> failed_;
   std::size_t unanswered_ = 0;
   bool found_ = false;  // the Topic or Channel that the command names

@@ -3,11 +3,22 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "core/base/utc.h"
 #include "core/ctl/inspect/answers.h"
 
 namespace rq::ctl {
+namespace {
+
+bool has_http_clients(const kube::Json& stats) {
+  for (const kube::Json& topic : kube::list_at(stats, {"topics"}))
+    for (const kube::Json& channel : kube::list_at(topic, {"channels"}))
+      if (kube::number_at(channel, {"http_clients"}) > 0) return true;
+  return false;
+}
+
+}  // namespace
 
 Question Survey::question() const {
   switch (command_.action) {
@@ -31,12 +42,30 @@ void Survey::start(Now now) {
 }
 
 void Survey::on_answer(Answer answer, Now now) {
+  if (workers_awaited_ > 0) {
+    if (answer.failure.empty()) http_workers_.add(answer.broker, answer.document);
+    if (!answer.failure.empty()) session_.report(answer);
+    if (--workers_awaited_ == 0) finish(now);
+    return;
+  }
   if (!answer.failure.empty()) session_.report(answer);
   answers_.push_back(std::move(answer));
   if (command_.action == Action::scrub && command_.format == Format::table)
     session_.terminal.complain(
         fmt::format("{} of {} done: {}", answers_.size(), session_.brokers.size(), answers_.back().broker));
-  if (answers_.size() == session_.brokers.size()) finish(now);
+  if (answers_.size() < session_.brokers.size()) return;
+  if (command_.action == Action::topics && !command_.argument.empty()) ask_for_workers(now);
+  if (workers_awaited_ == 0) finish(now);
+}
+
+// /v1/stats counts the receives of HTTP workers. Only /stats says who has sent them.
+void Survey::ask_for_workers(Now now) {
+  const std::string target = target_of("/stats", {{"format", "json"}, {"include_mem", "false"}, {"topic", command_.argument}});
+  for (const Answer& answer : answers_) {
+    if (!has_http_clients(answer.document)) continue;
+    ++workers_awaited_;
+    session_.calls.ask(answer.broker, {.target = target}, now);
+  }
 }
 
 std::string Survey::progress(Now now) const {
@@ -54,6 +83,7 @@ void Survey::finish(Now now) {
 
 void Survey::print_topics(Now now) {
   Backlog backlog;
+  backlog.set_http_workers(std::exchange(http_workers_, {}));
   bool whole = true;
   for (const Answer& answer : answers_) {
     if (answer.failure.empty() && backlog.add(answer.broker, answer.document)) continue;

@@ -23,12 +23,15 @@ class Survey final : public Task {
   static constexpr std::int64_t kScrubReportNs = 30 * kSecond;
 
   Question question() const;
+  void ask_for_workers(Now now);
   void finish(Now now);
   void print_topics(Now now);
 
   Instant begun_{};
   std::vector<Answer> answers_;
-  Backlog printed_;  // by the last round of `topics --watch`
+  ChannelWorkers http_workers_;
+  std::size_t workers_awaited_ = 0;  // Brokers that were asked for them
+  Backlog printed_;                  // by the last round of `topics --watch`
   std::optional<Instant> printed_at_;
 };
 

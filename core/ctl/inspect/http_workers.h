@@ -1,0 +1,29 @@
+// The HTTP workers of each Channel, from the Brokers' responses to /stats.
+#pragma once
+
+#include <boost/json/array.hpp>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "core/kube/json.h"
+#include "core/wire/http_workers.h"
+
+namespace rq::ctl {
+
+class ChannelWorkers {
+ public:
+  void add(std::string_view broker, const kube::Json& stats);
+
+  const wire::HttpWorkers* find(std::string_view topic, std::string_view channel) const;  // null if it has none
+  std::size_t size() const;                     // A worker counts once for each Channel.
+  std::string table(std::int64_t now_s) const;  // for people
+  boost::json::array json() const;
+
+ private:
+  std::map<std::pair<std::string, std::string>, wire::HttpWorkers> by_channel_;
+};
+
+}  // namespace rq::ctl

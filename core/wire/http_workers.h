@@ -1,0 +1,52 @@
+// The HTTP workers of one Channel, put together from the rows that its Brokers show in /stats.
+//
+// An HTTP worker has no connection. A Broker shows one row for each receive, and one with the Channel's totals, which has the
+// address of the worker that asked last. Rows with the same host and User-Agent count as one worker.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+namespace rq::wire {
+
+inline constexpr std::string_view kHttpProtocol = "HTTP";  // the `version` of such a row
+
+struct HttpRow {
+  std::string_view broker, address, user_agent;
+  std::uint64_t in_flight = 0, finished = 0, requeued = 0;
+  std::uint64_t began_s = 0, finished_s = 0;  // Unix seconds; 0 for never
+};
+
+struct HttpWorker {
+  std::string host{}, user_agent{};
+  std::uint64_t jobs = 0;
+  std::optional<std::uint64_t> held_since_s{};  // of the job that it has held for longest
+  std::set<std::string> brokers{};              // that show it
+};
+
+class HttpWorkers {
+ public:
+  void add(const HttpRow& row);
+
+  std::size_t size() const { return workers_.size(); }
+  std::size_t count_on(const std::string& broker) const;
+  std::vector<HttpWorker> list() const;  // The one that has held a job for longest comes first.
+
+  // A Broker counts these for all workers together.
+  struct Totals {
+    std::uint64_t finished = 0, requeued = 0, finished_s = 0;
+  };
+  const Totals& totals() const { return totals_; }
+
+ private:
+  std::map<std::pair<std::string, std::string>, HttpWorker> workers_;  // by host and User-Agent
+  Totals totals_;
+};
+
+}  // namespace rq::wire
