@@ -34,10 +34,16 @@ Asked read_manage(std::string_view method, std::string_view name) {
   constexpr std::pair<std::string_view, ManageRoute> kRoutes[] = {{"unlock", ManageRoute::unlock},
                                                                   {"lock", ManageRoute::lock},
                                                                   {"preview", ManageRoute::preview},
-                                                                  {"apply", ManageRoute::apply}};
+                                                                  {"apply", ManageRoute::apply},
+                                                                  {"dead-letters", ManageRoute::letters},
+                                                                  {"dead-letters/progress", ManageRoute::letters_progress},
+                                                                  {"dead-letters/preview", ManageRoute::letters_preview},
+                                                                  {"dead-letters/apply", ManageRoute::letters_apply}};
   for (const auto& [known, route] : kRoutes) {
     if (name != known) continue;
-    if (method != "POST") {
+    const bool reads = route == ManageRoute::letters || route == ManageRoute::letters_progress;
+    if (reads && method != "GET" && method != "HEAD") return refused_method();
+    if (!reads && method != "POST") {
       Asked out = refused(405, "E_METHOD", "this address is used with POST");
       out.refusal.headers.add("Allow", "POST");
       return out;

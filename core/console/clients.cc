@@ -8,6 +8,7 @@
 #include "core/base/json_reader.h"
 #include "core/base/json_writer.h"
 #include "core/diagnosis/flow.h"
+#include "core/wire/http_workers.h"
 
 namespace rq::console {
 namespace {
@@ -17,7 +18,7 @@ using Fault = diagnosis::Flow::Fault;
 constexpr auto kOptional = JsonObject::Need::optional;
 
 struct Client {
-  std::string client_id, hostname, remote_address, user_agent;
+  std::string client_id, hostname, remote_address, user_agent, protocol;
   std::uint64_t in_flight = 0, ready = 0, messages = 0, finished = 0, requeued = 0, connected_s = 0;
   std::uint64_t finished_s = 0, unanswered_seconds = 0;
   std::string_view broker;
@@ -28,6 +29,7 @@ void add_members(JsonObject& object, Client& out) {
   object.add("hostname", out.hostname, kOptional);
   object.add("remote_address", out.remote_address, kOptional);
   object.add("user_agent", out.user_agent, kOptional);
+  object.add("version", out.protocol, kOptional);
   object.add("in_flight_count", out.in_flight, kOptional);
   object.add("ready_count", out.ready, kOptional);
   object.add("message_count", out.messages, kOptional);
@@ -99,6 +101,7 @@ struct Owner {
   std::string_view broker;
   std::string error;
   std::uint64_t waiting = 0, in_flight = 0, deferred = 0, clients = 0;
+  std::uint64_t connections = 0;  // the clients that are not rows of HTTP workers
   wire::ChannelCounts counts;
   bool paused = false, topic_paused = false, any_room = false;
   std::string_view why = "unknown";
@@ -165,6 +168,7 @@ std::optional<Owner> read_owner(const StatsAnswer& answer, std::string_view topi
       owner.counts = counts_of(channel, now_s);
       for (Client& client : channel.clients) {
         client.broker = answer.broker;
+        if (client.protocol != wire::kHttpProtocol) ++owner.connections;
         owner.any_room = owner.any_room || client.ready > client.in_flight;
         clients.push_back(std::move(client));
       }
@@ -203,6 +207,17 @@ std::string_view reason_of_all(const std::vector<Owner>& owners, const diagnosis
   return std::ranges::max_element(owners, {}, backlog_of)->why;
 }
 
+// Moves the rows of HTTP workers out of `clients`, which leaves the connections.
+void take_http_rows(std::vector<Client>& clients, wire::HttpWorkers& workers) {
+  const auto is_http = [](const Client& client) { return client.protocol == wire::kHttpProtocol; };
+  for (const Client& row : clients) {
+    if (!is_http(row)) continue;
+    workers.add({row.broker, row.remote_address, row.user_agent, row.in_flight, row.finished, row.requeued, row.connected_s,
+                 row.finished_s});
+  }
+  std::erase_if(clients, is_http);
+}
+
 void keep_busiest(std::vector<Client>& clients) {
   std::stable_sort(clients.begin(), clients.end(), [](const Client& a, const Client& b) {
     return std::tie(a.unanswered_seconds, a.in_flight) > std::tie(b.unanswered_seconds, b.in_flight);
@@ -221,10 +236,37 @@ void put_client(JsonWriter& json, const Client& client) {
   json.key("connected_at_ms").value(client.connected_s * 1'000).end_object();
 }
 
-void put_owner(JsonWriter& json, const Owner& owner) {
+void put_http_workers(JsonWriter& json, const wire::HttpWorkers& workers) {
+  const wire::HttpWorkers::Totals& totals = workers.totals();
+  json.key("http").begin_object().key("count").value(std::uint64_t{workers.size()});
+  json.key("finish_count").value(totals.finished).key("requeue_count").value(totals.requeued);
+  json.key("last_finish_at_ms").or_null(totals.finished_s == 0 ? std::nullopt : std::optional(totals.finished_s * 1'000));
+  json.key("workers").begin_array();
+  std::vector<wire::HttpWorker> list = workers.list();
+  list.resize(std::min(list.size(), kRowsMax));
+  for (const wire::HttpWorker& worker : list) {
+    json.begin_object()
+        .key("address")
+        .value(worker.host)
+        .key("user_agent")
+        .value(worker.user_agent)
+        .key("in_flight")
+        .value(worker.jobs);
+    json.key("held_since_ms")
+        .or_null(worker.held_since_s ? std::optional(*worker.held_since_s * 1'000) : std::nullopt)
+        .end_object();
+  }
+  json.end_array().end_object();
+}
+
+void put_owner(JsonWriter& json, const Owner& owner, const wire::HttpWorkers& workers) {
   json.begin_object().key("broker").value(owner.broker).key("waiting").value(owner.waiting);
   json.key("in_flight").value(owner.in_flight).key("deferred").value(owner.deferred).key("paused").value(owner.paused);
   json.key("client_count").value(owner.clients).key("why").value(owner.why).key("error").text_or_null(owner.error);
+  json.key("connections")
+      .value(owner.connections)
+      .key("http_workers")
+      .value(std::uint64_t{workers.count_on(std::string(owner.broker))});
   if (const std::optional<Outcomes>& ended = owner.outcomes) {
     json.key("outcomes").begin_object().key("finished").value(ended->finished).key("requeued").value(ended->requeued);
     json.key("timed_out").value(ended->timed_out).key("dead_letters").value(ended->dead_letters).end_object();
@@ -238,9 +280,11 @@ ClientsText clients_json(std::string_view topic, std::string_view channel, std::
                          const std::vector<StatsAnswer>& answers) {
   std::vector<Owner> owners;
   std::vector<Client> clients;
+  wire::HttpWorkers workers;
   Owner all;
   for (const StatsAnswer& answer : answers) {
     auto owner = read_owner(answer, topic, channel, static_cast<std::uint64_t>(now_ms / 1'000), clients);
+    take_http_rows(clients, workers);
     keep_busiest(clients);
     if (owner) owners.push_back(std::move(*owner));
   }
@@ -253,6 +297,7 @@ ClientsText clients_json(std::string_view topic, std::string_view channel, std::
     all.in_flight += owner.in_flight;
     all.deferred += owner.deferred;
     all.clients += owner.clients;
+    all.connections += owner.connections;
   }
   ClientsText out;
   out.found = !owners.empty();
@@ -270,8 +315,9 @@ ClientsText clients_json(std::string_view topic, std::string_view channel, std::
       .key("waiting")
       .value(all.waiting);
   json.key("in_flight").value(all.in_flight).key("deferred").value(all.deferred).key("client_count").value(all.clients);
+  put_http_workers(json.key("connections").value(all.connections), workers);
   json.key("owners").begin_array();
-  for (const Owner& owner : owners) put_owner(json, owner);
+  for (const Owner& owner : owners) put_owner(json, owner, workers);
   json.end_array().key("clients").begin_array();
   for (const Client& client : clients) put_client(json, client);
   json.end_array().end_object();

@@ -1,6 +1,6 @@
 // Who consumes one Channel, and why its messages wait, from what its Brokers answer to /stats.
 //
-//  I1 However many clients there are, at most kRowsMax are told: those that have held messages for longest. Totals count
+//  I1 At most kRowsMax connections and kRowsMax HTTP workers are listed: those that have held messages for longest. Totals count
 //     them all.
 #pragma once
 

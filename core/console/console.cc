@@ -15,6 +15,14 @@ std::size_t samples_of(const Options& options) {
   return static_cast<std::size_t>(std::max<std::int64_t>(1, options.history_ns / options.period_ns));
 }
 
+manage::Options manager_options(const Options& options) {
+  return {.kube = options.queue->config,
+          .queue = options.name,
+          .discovery = options.management->discovery,
+          .tombstone_ns = options.management->tombstone_ns,
+          .stale_ns = 3 * options.period_ns + 2 * kSecond};
+}
+
 }  // namespace
 
 Console::Console(io::Host& host, Options options)
@@ -28,9 +36,13 @@ Console::Console(io::Host& host, Options options)
       files_(host, options_.folder),
       inquiries_(host, options_.grace_seconds) {
   if (options_.token_file) token_.emplace(*options_.token_file);
-  if (options_.management && options_.queue)
-    management_.emplace(host, *options_.management,
-                        Management::Place{options_.queue->config, options_.name, options_.base_path, options_.period_ns});
+  const std::optional<ManagementOptions>& wanted = options_.management;
+  const bool manages = wanted && wanted->topics && options_.queue, has_letters = wanted && wanted->dead_letters;
+  if (manages || has_letters)
+    guard_.emplace(*wanted,
+                   Guard::Place{options_.queue ? options_.queue->config.name_space : "", options_.name, options_.base_path});
+  if (manages) management_.emplace(host, *guard_, manager_options(options_));
+  if (has_letters) letters_.emplace(host, *guard_, wanted->seed);
   io::bind<&Console::on_token_step>(token_step_, this);
 }
 
@@ -52,6 +64,7 @@ void Console::expire(Now now) {
   poller_.expire(now);
   inquiries_.expire(now);
   if (management_) management_->manager().expire(now);
+  if (letters_) letters_->expire(now);
   serve(now);
 }
 
@@ -62,6 +75,7 @@ void Console::settle(Now now) {
   if (!stop_by_) go_on(now);
   serve(now);
   if (management_) management_->manager().settle(now);
+  if (letters_) letters_->settle(broker_access(), now);
   files_.settle();
   inquiries_.settle(now);
   answer_snapshots();
@@ -77,6 +91,7 @@ Instant Console::next_deadline() const {
   Instant next =
       std::min({server_.next_deadline(), source_.next_deadline(), poller_.next_deadline(), inquiries_.next_deadline()});
   if (management_) next = std::min(next, management_->manager().next_deadline());
+  if (letters_) next = std::min(next, letters_->next_deadline());
   if (stop_by_) return std::min(next, *stop_by_);
   return step_ == Step::waiting ? std::min(next, round_due()) : next;
 }
@@ -206,9 +221,11 @@ void Console::look_after_end(Now now) {
   if (!stop_by_) return;
   if (!inquiries_.asking()) inquiries_.stop();
   if (management_ && waiting_.empty()) management_->manager().stop();
+  if (letters_) letters_->stop();
   if (now.mono >= *stop_by_) server_.close_all();
   if (server_.connections() == 0 && source_.at_rest() && poller_.at_rest() && pages_.at_rest() && files_.at_rest() &&
-      inquiries_.at_rest() && (!management_ || management_->manager().at_rest()) && !token_step_.in_flight)
+      inquiries_.at_rest() && (!management_ || management_->manager().at_rest()) && (!letters_ || letters_->at_rest()) &&
+      !token_step_.in_flight)
     ended_ = io::End{0, {}};
 }
 

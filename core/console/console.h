@@ -1,7 +1,7 @@
 // The program rustqueue-console: every few seconds it looks at a cluster, and it shows people what that looks like.
 //
 //  I1 Rounds never overlap; one that takes longer than the period is followed by the next at once.
-//  I2 It observes: without `management` nothing is written to a Broker or to Kubernetes. No message is ever read.
+//  I2 It observes: without `management` nothing is written to a Broker or to Kubernetes. No body is ever read.
 //  I3 When a round fails, what is known stays and says that it is not complete.
 #pragma once
 
@@ -15,6 +15,7 @@
 #include "core/console/answers.h"
 #include "core/console/files.h"
 #include "core/console/inquiries.h"
+#include "core/console/letters.h"
 #include "core/console/management.h"
 #include "core/console/pages.h"
 #include "core/console/poller.h"
@@ -35,7 +36,7 @@ struct Options {
   std::string folder = "/usr/share/rustqueue-console";  // of the web page
   std::string base_path;                                // "" or "/queue"
   bool management_wanted = false;                       // it is told where there is none
-  std::optional<ManagementOptions> management;          // beside `queue`
+  std::optional<ManagementOptions> management;          // what people may change
   std::int64_t period_ns = 2 * kSecond, refresh_ns = 30 * kSecond, history_ns = 900 * kSecond;
   std::uint64_t grace_seconds = diagnosis::Options{}.grace_seconds;  // before a backlog is an anomaly
 };
@@ -88,7 +89,9 @@ class Console final : public io::Program {
   void answer_files();
   void answer_inquiries();
   void manage(http::ExchangeId id, const Asked& asked, Now now);
+  std::optional<http::Response> route_change(http::ExchangeId id, ManageRoute route, Now now);
   void answer_changes();
+  BrokerAccess broker_access() const;
   bool fresh(Now now) const;
   std::string metrics() const;
 
@@ -103,7 +106,9 @@ class Console final : public io::Program {
   Pages pages_;
   Files files_;
   Inquiries inquiries_;
+  std::optional<Guard> guard_;  // for the next two
   std::optional<Management> management_;
+  std::optional<Letters> letters_;
   std::optional<io::TokenFile> token_;
   io::Op token_step_;
   Step step_ = Step::waiting;

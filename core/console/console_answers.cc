@@ -57,20 +57,19 @@ void Console::on_request(http::ExchangeId id, Now now) {
       waiting_.emplace(id, Waiting{.what = Waiting::For::clients, .gzip = gzip, .tag = {}});
       return;
     case Asked::What::find:
-      if (!inquiries_.find(static_cast<std::uint64_t>(id), asked.topic, asked.id,
-                           token_ && token_->token() ? *token_->token() : "", source_.site()))
+      if (!inquiries_.find(static_cast<std::uint64_t>(id), asked.topic, asked.id, broker_access().token, source_.site()))
         return server_.answer(id, refusal(503, "E_BUSY", "too many ask the Brokers at the moment"));
       waiting_.emplace(id, Waiting{.what = Waiting::For::clients, .gzip = gzip, .tag = {}});
       return;
     case Asked::What::manage:
       return manage(id, asked, now);
     case Asked::What::management: {
-      if (management_) return server_.answer(id, management_->status(request, now));
+      if (guard_) return server_.answer(id, guard_->status(request, now));
       std::string out;
       JsonWriter json(out);
       json.begin_object().key("enabled").value(false).key("unlocked").value(false).key("expires_at_ms").null();
       json.key("csrf_token").null().key("confirmation").value(source_.site().name_space + "/" + options_.name);
-      json.key("user").null().key("may_unlock").value(false).end_object();
+      json.key("user").null().key("may_unlock").value(false).key("dead_letters").value(false).end_object();
       return server_.answer(id, plain_json(200, std::move(out)));
     }
     case Asked::What::health:
@@ -93,21 +92,41 @@ void Console::on_request(http::ExchangeId id, Now now) {
   }
 }
 
+BrokerAccess Console::broker_access() const { return {source_.site(), token_ && token_->token() ? *token_->token() : ""}; }
+
 void Console::manage(http::ExchangeId id, const Asked& asked, Now now) {
-  if (!management_) return server_.answer(id, refusal(404, "E_MANAGEMENT_DISABLED", "this Console observes only"));
-  const Slice body = server_.request(id).has_body() ? server_.body(id) : Slice();
-  auto answer = management_->ask(static_cast<std::uint64_t>(id), asked.route, server_.request(id), body, server_.peer(id), now);
-  if (answer) return server_.answer(id, std::move(*answer));
+  if (auto response = route_change(id, asked.route, now)) return server_.answer(id, std::move(*response));
   waiting_.emplace(id, Waiting{.what = Waiting::For::change, .tag = {}});
 }
 
-void Console::answer_changes() {
-  while (management_) {
-    auto done = management_->next();
-    if (!done) return;
-    const auto id = static_cast<http::ExchangeId>(done->id);
-    if (waiting_.erase(id) > 0) server_.answer(id, std::move(done->response));
+// Nothing: the response comes later.
+std::optional<http::Response> Console::route_change(http::ExchangeId id, ManageRoute route, Now now) {
+  if (!guard_) return refusal(404, "E_MANAGEMENT_DISABLED", "this Console observes only");
+  const Incoming incoming{server_.request(id), server_.request(id).has_body() ? server_.body(id) : Slice(), server_.peer(id)};
+  switch (route) {
+    case ManageRoute::unlock:
+      return guard_->unlock(incoming, now);
+    case ManageRoute::lock:
+      return guard_->lock(incoming, now);
+    case ManageRoute::preview:
+    case ManageRoute::apply:
+      if (!management_) return refusal(404, "E_MANAGEMENT_DISABLED", "this Console does not change Topics and Channels");
+      return management_->ask(static_cast<std::uint64_t>(id), route, incoming, now);
+    default:
+      if (!letters_) return refusal(404, "E_MANAGEMENT_DISABLED", "this Console was started without --dead-letters");
+      return letters_->ask(static_cast<std::uint64_t>(id), route, incoming, broker_access(), now);
   }
+}
+
+void Console::answer_changes() {
+  const auto answer_all = [&](auto& routes) {
+    while (auto done = routes.next()) {
+      const auto id = static_cast<http::ExchangeId>(done->id);
+      if (waiting_.erase(id) > 0) server_.answer(id, std::move(done->response));
+    }
+  };
+  if (management_) answer_all(*management_);
+  if (letters_) answer_all(*letters_);
 }
 
 void Console::answer_snapshots() {

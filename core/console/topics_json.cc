@@ -53,6 +53,9 @@ void put_channel(JsonWriter& json, const Channel& channel, const manage::Resourc
   json.key("waiting").value(channel.waiting).key("requeue_count").value(channel.requeued);
   json.key("timeout_count").value(channel.timed_out);
   json.key("client_count").or_null(channel.clients);
+  std::uint64_t http_clients = 0;
+  for (const wire::ChannelCounts* share : channel.shares) http_clients += share->http_clients;
+  if (http_clients > 0) json.key("http_clients").value(http_clients);
   const auto rate = [&](std::uint64_t ChannelRates::*which) {
     return channel.rates ? std::optional((*channel.rates).*which) : std::nullopt;
   };

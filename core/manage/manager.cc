@@ -8,14 +8,14 @@
 
 namespace rq::manage {
 
-Manager::Manager(io::Host& host, Options options)
+Manager::Manager(io::Host& host, Sessions& sessions, Options options)
     : host_(host),
       options_(std::move(options)),
       queue_{options_.kube.name_space, options_.queue, {}},
       kube_(host, options_.kube, {}),
       brokers_(host, {.connections_max = 64}),
       records_(kube_, queue_.name_space, queue_.name),
-      sessions_(options_.seed, options_.session_ns) {}
+      sessions_(sessions) {}
 
 // --- rounds
 

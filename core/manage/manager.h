@@ -33,13 +33,8 @@ struct Options {
   kube::Config kube;
   std::string queue;      // name of the RustQueue object
   std::string discovery;  // "host:port" of the registry that new Topics are found in
-  std::string seed;       // of secrets: nobody can guess it
-  std::int64_t session_ns = 1'800 * kSecond, tombstone_ns = 600 * kSecond;
+  std::int64_t tombstone_ns = 600 * kSecond;
   std::int64_t stale_ns = 8 * kSecond;  // of a round
-};
-
-struct Person {
-  std::string name, address, agent;
 };
 
 class Manager {
@@ -47,7 +42,7 @@ class Manager {
   static constexpr std::int64_t kConnectNs = 500 * kMillisecond, kAskNs = 15 * kSecond, kProbeNs = 1'500 * kMillisecond;
   static constexpr std::size_t kAdoptedAtOnce = 64, kWaitingMax = 64;
 
-  Manager(io::Host& host, Options options);
+  Manager(io::Host& host, Sessions& sessions, Options options);
 
   // --- rounds
   void start(Now now);
@@ -64,8 +59,6 @@ class Manager {
   bool hurries() const { return hurries_ || needs_fresh_round(); }  // something went on: the next round is worth making now
 
   // --- people
-  Sessions& sessions() { return sessions_; }
-  const Sessions& sessions() const { return sessions_; }
   struct Offered {
     std::string token;
     std::int64_t expires_ms = 0;
@@ -138,7 +131,7 @@ class Manager {
   Records records_;
   Fences fences_;
   std::uint64_t fenced_changes_ = 0, listed_changes_ = 0;  // of the records, that these are made of
-  Sessions sessions_;
+  Sessions& sessions_;
 
   std::optional<Seen> seen_;
   std::string token_;

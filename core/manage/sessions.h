@@ -18,6 +18,10 @@
 
 namespace rq::manage {
 
+struct Person {
+  std::string name, address, agent;
+};
+
 struct Session {
   std::string id, csrf;
   std::string user;  // whom a proxy vouched for

@@ -8,7 +8,7 @@ namespace rq::service {
 
 std::variant<ConsoleLine, int> parse_console_line(int argc, char** argv) {
   ConsoleLine line;
-  CLI::App app{"The RustQueue Console: a web UI for monitoring a cluster and managing its Topics and Channels"};
+  CLI::App app{"The RustQueue Console: a web UI for monitoring a cluster, retrying failed jobs and managing Topics"};
   app.name("rustqueue-console");
   const auto add = [&](const char* flag, const char* variable, std::string& value, const char* what, const char* type) {
     app.add_option(flag, value, what)->envname(variable)->type_name(type)->capture_default_str();
@@ -40,6 +40,9 @@ std::variant<ConsoleLine, int> parse_console_line(int argc, char** argv) {
   add("--management-enabled", "RUSTQUEUE_CONSOLE_MANAGEMENT_ENABLED", line.management,
       "Allow users to create, change and delete Topics and Channels. Needs Kubernetes; run only one such Console per queue",
       "BOOL");
+  app.add_flag("--dead-letters{true}", line.dead_letters,
+               "Allow users to list, retry and discard failed jobs. Each Broker needs security.console_dead_letters")
+      ->envname("RUSTQUEUE_CONSOLE_DEAD_LETTERS");
   add("--management-unlock-seconds", "RUSTQUEUE_CONSOLE_MANAGEMENT_UNLOCK_SECONDS", line.unlock_seconds,
       "How long management stays unlocked for a browser, 60 to 1800", "N");
   add("--tombstone-seconds", "RUSTQUEUE_CONSOLE_TOMBSTONE_SECONDS", line.tombstone_seconds,

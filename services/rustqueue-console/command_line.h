@@ -22,6 +22,7 @@ struct ConsoleLine {
   std::string poll_seconds = "2", refresh_seconds = "30", history_minutes = "15", grace_seconds = "60";
   std::string broker_http_port = "4151";
   std::string management = "false", unlock_seconds = "1800", tombstone_seconds = "600";
+  std::string dead_letters = "false";
   std::string discovery;
   std::string user_header, users, hosts;
 };

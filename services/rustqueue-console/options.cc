@@ -102,6 +102,9 @@ tl::expected<console::Options, std::string> console_options(const ConsoleLine& l
   const std::string_view management = trimmed(line.management, kBlanks);
   if (management != "true" && management != "false")
     return tl::unexpected(fmt::format("RUSTQUEUE_CONSOLE_MANAGEMENT_ENABLED: \"{}\" is neither true nor false", line.management));
+  const std::string_view letters = trimmed(line.dead_letters, kBlanks);
+  if (letters != "true" && letters != "false")
+    return tl::unexpected(fmt::format("RUSTQUEUE_CONSOLE_DEAD_LETTERS: \"{}\" is neither true nor false", line.dead_letters));
 
   console::Options options;
   options.period_ns = *period * kSecond;
@@ -110,11 +113,13 @@ tl::expected<console::Options, std::string> console_options(const ConsoleLine& l
   options.grace_seconds = static_cast<std::uint64_t>(values[4]);
   options.name = line.name;
   options.management_wanted = management == "true";
-  if (options.management_wanted) {
+  if (options.management_wanted || letters == "true") {
     auto wanted = management_of(line);
     if (!wanted) return tl::unexpected(wanted.error());
     wanted->session_ns = values[2] * kSecond;
     wanted->tombstone_ns = values[3] * kSecond;
+    wanted->topics = options.management_wanted;
+    wanted->dead_letters = letters == "true";
     options.management = std::move(*wanted);
   }
   options.folder = line.folder;

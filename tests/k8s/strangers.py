@@ -34,7 +34,7 @@ def paths():
     found = set(re.findall(r'"(/[a-z][\w/-]*)["?]', source(*SOURCES)))
     found -= {path for path in found if path.startswith(("/run/", "/etc/", "/dev/", "/usr/"))}
     words = {"/config/": re.findall(r'(?:option == |\{)"([a-z_]+)"', source("broker", files="http_admin.cc") + source("broker", files="http_options.cc")) + ["log_level"],
-             "/api/v1/management/": re.findall(r'\{"(\w+)", ManageRoute::', source("console"))}
+             "/api/v1/management/": re.findall(r'\{"([\w/-]+)", ManageRoute::', source("console"))}
     found.add("/api/v1/management/")
     out = {path + word for path in found if path.endswith("/") for word in words.get(path, ("create", "delete", "empty", "pause", FEED))}
     out |= {path for path in found if not path.endswith("/")}

@@ -1,0 +1,191 @@
+#include "core/console/letter_pages.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/hex.h"
+#include "core/base/json_reader.h"
+#include "core/base/text.h"
+#include "core/http/query.h"
+#include "core/nsq/last_error.h"
+#include "core/nsq/names.h"
+
+namespace rq::console {
+
+void add_members(JsonObject& object, Letter& out) {
+  object.add("id", out.id);
+  object.add("position", out.position);
+  object.add("timestamp_ns", out.timestamp_ns);
+  object.add("first_id", out.first_id, JsonObject::Need::optional);
+  object.add("cause", out.cause, JsonObject::Need::optional);
+  object.add("error", out.error, JsonObject::Need::optional);
+  object.add("deliveries", out.deliveries, JsonObject::Need::optional);
+}
+
+namespace {
+
+constexpr std::uint64_t kLatestMs = INT64_MAX / kMillisecond - 1;
+
+// "MS-NODE-POSITION"
+std::optional<LetterCursor> parse_cursor(std::string_view text) {
+  const std::size_t first = text.find('-'), last = text.rfind('-');
+  if (first == last) return std::nullopt;
+  const auto ms = parse_decimal(text.substr(0, first)), node = parse_decimal(text.substr(first + 1, last - first - 1));
+  const auto position = parse_decimal(text.substr(last + 1));
+  if (!ms || !node || !position || *ms > kLatestMs || *node > UINT16_MAX || *position >= INT64_MAX) return std::nullopt;
+  return LetterCursor{*ms, *node, *position};
+}
+
+tl::unexpected<manage::Refusal> bad_query(std::string_view code, std::string detail) {
+  return tl::unexpected(manage::Refusal{400, code, std::move(detail)});
+}
+
+std::string_view reason_of(const admin::Reply& reply) {
+  if (!reply.responded()) return "unreachable";
+  if (reply.status == 404) return "disabled";  // A Broker that is too old responds like one whose switch is off.
+  if (reply.status == 401 || reply.status == 403) return "forbidden";
+  if (reply.code() == "E_VIA_REQUIRED") return "consumed";
+  return reply.code() == "E_AMBIGUOUS_NAME" ? "ambiguous" : "failed";
+}
+
+struct LetterRow {
+  LetterCursor cursor;
+  const Letter* letter;
+  std::string_view broker;
+};
+
+struct MergedLetters {
+  std::vector<LetterRow> rows;
+  bool more = false;
+};
+
+MergedLetters merge(const std::vector<BrokerLetters>& brokers, std::uint64_t limit) {
+  MergedLetters out;
+  std::optional<LetterCursor> end;  // I2
+  for (const BrokerLetters& from : brokers) {
+    if (!from.page || from.page->letters.empty()) continue;
+    for (const Letter& letter : from.page->letters)
+      out.rows.push_back({{letter.timestamp_ns / kMillisecond, from.page->node_id, letter.position}, &letter, from.broker});
+    if (from.page->next && (!end || out.rows.back().cursor < *end)) end = out.rows.back().cursor;
+  }
+  std::ranges::stable_sort(out.rows, {}, &LetterRow::cursor);
+  if (end) std::erase_if(out.rows, [&](const LetterRow& row) { return *end < row.cursor; });
+  out.more = end || out.rows.size() > limit;
+  if (out.rows.size() > limit) out.rows.resize(limit);
+  return out;
+}
+
+void put_row(JsonWriter& json, const LetterRow& row, bool errors) {
+  const Letter& letter = *row.letter;
+  json.begin_object().key("id").value(letter.id).key("original_id").text_or_null(letter.first_id);
+  json.key("broker").value(row.broker).key("failed_at_ms").value(row.cursor.ms).key("cause").text_or_null(letter.cause);
+  json.key("deliveries").or_null(letter.deliveries);
+  json.key("error").text_or_null(errors ? nsq::last_error_text(letter.error) : "").end_object();
+}
+
+void put_totals(JsonWriter& json, const std::vector<BrokerLetters>& brokers) {
+  std::uint64_t total = 0, stuck = 0;
+  bool has_errors = false;
+  for (const BrokerLetters& from : brokers) {
+    if (!from.page) continue;
+    total += from.page->depth;
+    if (from.page->refused) stuck += from.page->pending;
+    has_errors = has_errors || from.page->shows_errors;
+  }
+  json.key("total").value(total).key("stuck").value(stuck).key("has_errors").value(has_errors);
+}
+
+}  // namespace
+
+std::string LetterQuery::target(std::uint64_t from) const {
+  std::string out = fmt::format("{}?topic={}&channel={}&limit={}&from={}&since_ms={}&errors={}", kLettersPath,
+                                http::percent_encode(topic), http::percent_encode(channel), limit, from, since_ms, errors);
+  if (!id.empty()) out += "&id=" + id;
+  if (after) out += fmt::format("&after_ms={}&after_node={}&after_position={}", after->ms, after->node, after->position);
+  return out;
+}
+
+tl::expected<LetterQuery, manage::Refusal> read_letter_query(std::string_view query) {
+  const auto arguments = http::Query::parse(query);
+  if (!arguments) return bad_query("E_QUERY", "the query cannot be read");
+  const auto text = [&](std::string_view key, const char* otherwise = "") {
+    const std::string* value = arguments->find(key);
+    return value == nullptr ? std::string(otherwise) : *value;
+  };
+  LetterQuery out{.topic = text("topic"), .channel = text("channel"), .id = text("id"), .after = parse_cursor(text("after"))};
+  if (!nsq::valid_name(out.topic)) return bad_query("E_BAD_TOPIC", "topic= is the name of a Topic");
+  if (!nsq::valid_name(out.channel)) return bad_query("E_BAD_CHANNEL", "channel= is the name of a Channel");
+  if (!out.id.empty() && !parse_hex16(out.id)) return bad_query("E_QUERY", "id= is 16 lowercase hexadecimal digits");
+  if (!out.after && !text("after").empty()) return bad_query("E_QUERY", "after= is the value of next on the previous page");
+  out.since_ms = parse_decimal(text("since_ms", "0")).value_or(UINT64_MAX);
+  if (out.since_ms > kLatestMs) return bad_query("E_QUERY", "since_ms= is a Unix time in milliseconds");
+  out.limit = parse_decimal(text("limit", "50")).value_or(0);
+  if (out.limit == 0 || out.limit > LetterQuery::kRowsMax)
+    return bad_query("E_QUERY", fmt::format("limit= is a number from 1 to {}", LetterQuery::kRowsMax));
+  return out;
+}
+
+BrokerLetters read_letters(const admin::Reply& reply) {
+  BrokerLetters out{.broker = reply.broker};
+  if (!reply.done()) {
+    if (reply.code() == "TOPIC_NOT_FOUND" || reply.code() == "CHANNEL_NOT_FOUND") return out;
+    out.reason = reason_of(reply);
+    out.detail = reply.failure();
+    return out;
+  }
+  LetterPage page;
+  JsonObject document;
+  document.add("node_id", page.node_id);
+  document.add("depth", page.depth);
+  document.add("tail", page.tail);
+  document.add("start_id", page.start_id);
+  document.add("shows_errors", page.shows_errors);
+  document.add("next", page.next);
+  document.add("messages", page.letters);
+  document.add("pending", page.pending, JsonObject::Need::optional);
+  document.add("refused", page.refused, JsonObject::Need::optional);
+  if (read_json(reply.body.bytes(), document) || !parse_hex16(page.tail) || !parse_hex16(page.start_id)) {
+    out.reason = "failed";
+    out.detail = "its answer cannot be read";
+    return out;
+  }
+  out.page = std::move(page);
+  return out;
+}
+
+void put_missing_brokers(JsonWriter& json, const std::vector<BrokerLetters>& brokers) {
+  json.key("missing_brokers").begin_array();
+  for (const BrokerLetters& from : brokers) {
+    if (from.reason.empty()) continue;
+    json.begin_object().key("broker").value(from.broker).key("reason").value(from.reason);
+    json.key("detail").value(from.detail).end_object();
+  }
+  json.end_array();
+}
+
+LettersText letters_json(const LetterQuery& query, const std::vector<BrokerLetters>& brokers) {
+  const MergedLetters merged = merge(brokers, query.limit);
+  LettersText out;
+  JsonWriter json(out.json);
+  json.begin_object();
+  put_totals(json, brokers);
+  put_missing_brokers(json, brokers);
+  json.key("with_errors").value(query.errors).key("next");
+  if (merged.more) {
+    const LetterCursor& last = merged.rows.back().cursor;
+    json.value(fmt::format("{}-{}-{}", last.ms, last.node, last.position));
+  } else {
+    json.null();
+  }
+  json.key("jobs").begin_array();
+  for (const LetterRow& row : merged.rows) {
+    put_row(json, row, query.errors);
+    if (query.errors && !row.letter->error.empty()) ++out.errors;
+  }
+  json.end_array().end_object();
+  return out;
+}
+
+}  // namespace rq::console
