@@ -10,7 +10,7 @@ from tests.support import ROOT
 from tests.support.consumer import finish
 from tests.support.waiting import until
 from tests.support.workspace import Workspace
-from tests.ui import diagnoses, managed, person
+from tests.ui import diagnoses, failed, managed, person
 from tests.ui.page import launch, opened
 
 WIDTH = 1200
@@ -50,6 +50,25 @@ def of_backlogs(browser, programs, into):
             take(page, into, "console-channel", 700)
 
 
+def of_failed_jobs(browser, programs, into):
+    with Workspace(programs) as workspace:
+        world = failed.World(workspace)
+        errors = (("reject", "invalid address: nobody"), ("requeue", "HTTP 502 from smtp.example: bad gateway"),
+                  ("requeue", "HTTP 502 from smtp.example: bad gateway"), ("reject", "template welcome-de is missing"),
+                  ("requeue", "TimeoutError: no response within 30 s"))
+        for number, (verb, error) in enumerate(errors):
+            world.fail(number % 3, error.encode(), verb)
+        with opened(browser, world.url, failed.ADDRESS, WIDTH, **PLACE) as page:
+            failed.unlock(page)
+            panel = failed.panel_of(page)
+            panel.locator("samp").first.wait_for()
+            for row in (2, 3):
+                panel.get_by_role("checkbox").nth(row).check()
+            page.get_by_text("5 messages are dead letters").wait_for()
+            page.mouse.move(0, 0)
+            take(page, into, "console-failed-jobs", 840)
+
+
 def of_a_change(browser, programs, into):
     with Workspace(programs) as workspace:
         world = managed.World(workspace)
@@ -70,6 +89,7 @@ def main():
     with sync_playwright() as playwright:
         browser = launch(playwright)
         of_backlogs(browser, args.programs, args.into)
+        of_failed_jobs(browser, args.programs, args.into)
         of_a_change(browser, args.programs, args.into)
         browser.close()
 

@@ -15,6 +15,13 @@ export interface Client {
   last_finish_at_ms: number | null;
 }
 
+export interface HttpWorker {
+  address: string;
+  user_agent: string;
+  in_flight: number;
+  held_since_ms: number | null;
+}
+
 /** How a Channel's deliveries have ended since its Broker started. */
 export interface Outcomes {
   finished: number;
@@ -31,6 +38,8 @@ export interface Owner {
   paused: boolean;
   why: string;
   client_count: number;
+  connections: number;
+  http_workers: number;
   error: string | null;
   outcomes?: Outcomes;
 }
@@ -44,7 +53,10 @@ export interface Clients {
   waiting: number;
   in_flight: number;
   deferred: number;
+  /** It counts each receive of an HTTP worker, which `connections` and `clients` leave out. */
   client_count: number;
+  connections: number;
+  http: { count: number; finish_count: number; requeue_count: number; last_finish_at_ms: number | null; workers: HttpWorker[] };
   owners: Owner[];
   clients: Client[];
 }

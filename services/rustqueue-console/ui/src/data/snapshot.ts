@@ -45,6 +45,8 @@ export interface Channel extends Counts, Managed {
   requeue_count: number;
   timeout_count: number;
   client_count: number | null;
+  /** The part of `client_count` that stands for the receives of HTTP workers. */
+  http_clients?: number;
   finished_per_second: number | null;
   requeued_per_second: number | null;
   timed_out_per_second: number | null;

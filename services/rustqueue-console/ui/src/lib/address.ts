@@ -1,14 +1,14 @@
 // The address of what is shown: `#topics?q=order&sort=-waiting&topic=orders&channel=billing`. Whoever opens it sees the same.
 export const PAGES = ["overview", "topics", "brokers", "storage", "operations", "configuration"] as const;
 export type Page = (typeof PAGES)[number];
-export type Query = Readonly<Partial<Record<"q" | "only" | "sort" | "page" | "topic" | "channel" | "broker", string>>>;
+export type Query = Readonly<Partial<Record<"q" | "only" | "sort" | "page" | "topic" | "channel" | "show" | "broker", string>>>;
 
 export interface Address {
   page: Page;
   query: Query;
 }
 
-const KEYS = ["q", "only", "sort", "page", "topic", "channel", "broker"] as const;
+const KEYS = ["q", "only", "sort", "page", "topic", "channel", "show", "broker"] as const;
 
 export function parse(hash: string): Address {
   const [path = "", search = ""] = hash.replace(/^#\/?/, "").split(/\?(.*)/s);

@@ -4,15 +4,16 @@ import { watch, type Watched } from "./channelHistory";
 
 /** One count of finishes for each owner; null: it reports none. */
 function answer(seconds: number, ...finished: (number | null)[]): Clients {
-  const counts = { waiting: 7, in_flight: 0, deferred: 0, client_count: 1, why: "flowing" };
+  const counts = { waiting: 7, in_flight: 0, deferred: 0, client_count: 1, connections: 1, why: "flowing" };
   const owners = finished.map((count, nth) => ({
     ...counts,
     broker: `b${nth}`,
     paused: false,
+    http_workers: 0,
     error: null,
     ...(count === null ? {} : { outcomes: { finished: count, requeued: 2 * count, timed_out: 0, dead_letters: 1 } }),
   }));
-  return { ...counts, collected_at_ms: seconds * 1000, complete: true, errors: [], paused_owners: 0, owners, clients: [] };
+  return { ...counts, collected_at_ms: seconds * 1000, complete: true, errors: [], paused_owners: 0, owners, clients: [], http: { count: 0, finish_count: 0, requeue_count: 0, last_finish_at_ms: null, workers: [] } };
 }
 
 const after = (...answers: Clients[]) => answers.reduce<Watched | null>((before, now) => watch(now, before), null);

@@ -24,6 +24,7 @@ test("a Channel without a client has no consumer; where nobody counts clients, s
   const uncounted = { client_count: null, finished_per_second: 0 };
   expect([channel("c", { ...uncounted, waiting: 9 }), channel("c", uncounted), channel("c", { ...uncounted, waiting: 9, in_flight: 1 })].map(unread)).toEqual([true, false, false]);
   expect([connections(orders), connections(topic("t", [])), connections(topic("t", [channel("c"), channel("d", { client_count: null })]))]).toEqual([1, 0, null]);
+  expect(connections(topic("t", [channel("c", { client_count: 13, http_clients: 11 })]))).toBe(2);
 });
 
 test("chips come from the address and go back there", () => {

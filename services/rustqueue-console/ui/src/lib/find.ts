@@ -16,9 +16,9 @@ export function unread(channel: Channel): boolean {
   return channel.finished_per_second === 0 && channel.waiting > 0 && channel.in_flight === 0;
 }
 
-/** The connections of all its Channels; null where a Broker does not count them. */
-export function connections(topic: Topic): number | null {
-  return topic.channels.reduce<number | null>((sum, c) => (sum === null || c.client_count === null ? null : sum + c.client_count), 0);
+/** The connections of all its Channels; null where a Broker does not count them. HTTP workers have none. */
+export function connections(topic: Pick<Topic, "channels">): number | null {
+  return topic.channels.reduce<number | null>((sum, c) => (sum === null || c.client_count === null ? null : sum + c.client_count - (c.http_clients ?? 0)), 0);
 }
 
 /** The Channel with the most unfinished messages. */

@@ -24,7 +24,7 @@ export function Management({ topics, children }: { topics: readonly Topic[]; chi
   const [held, setHeld] = useState<{ place: string; what: Opened } | null>(null);
 
   // Asked on entry, again with each snapshot until there is an answer, and when the time is over.
-  const missing = status === null && management.enabled ? collected_at_ms : null;
+  const missing = status === null ? collected_at_ms : null;
   const over = status?.unlocked === true && now >= (status.expires_at_ms ?? 0);
   useEffect(() => {
     if (missing === null && !over) return undefined;
@@ -54,6 +54,7 @@ export function Management({ topics, children }: { topics: readonly Topic[]; chi
     session,
     status,
     access: management.enabled ? access(status, now) : ("absent" as const),
+    letters: status === null || status.dead_letters === true ? access(status, now) : ("absent" as const),
     left: ending(status, now),
     jobs,
     accept: (request: Job["request"], answer: Parameters<typeof begun>[2]) => {

@@ -7,18 +7,19 @@ import { useFormat } from "../lib/useFormat";
 import { announce } from "../parts/announce";
 import { Time } from "../parts/Time";
 import { useSay } from "../text/text";
-import { acts, useDesk } from "./desk";
+import { useDesk } from "./desk";
 import { Problem } from "./Problem";
 import { useTitle } from "./useTitle";
 import type { ChangeRequest } from "./changeRequest";
 
-/** Whether something can be changed here, and until when. `create` is what this page can make. */
-export function Strip({ create = null }: { create?: ChangeRequest | null }) {
+/** Whether something can be changed here, and until when. `create` is what this page can make. `forLetters`: it is about failed jobs. */
+export function Strip({ create = null, forLetters = false }: { create?: ChangeRequest | null; forLetters?: boolean }) {
   const say = useSay();
   const { duration } = useFormat();
   const { complete } = useSnapshot();
   const desk = useDesk();
-  const { access, left, status, session, open } = desk;
+  const { left, status, session, open } = desk;
+  const access = forLetters ? desk.letters : desk.access;
   const [problem, setProblem] = useState<Refused | null>(null);
   const isEnding = left !== null;
   const warning = left === null ? "" : say("locksIn", { time: duration(left / 1000) });
@@ -35,7 +36,8 @@ export function Strip({ create = null }: { create?: ChangeRequest | null }) {
       </p>
     );
   }
-  if (!acts(desk)) return <p className="strip">{say(access === "reader" ? "readsOnly" : "observesOnly")}</p>;
+  if (access === "reader") return <p className="strip">{say("readsOnly")}</p>;
+  if (access === "absent") return <p className="strip">{say(status?.dead_letters === true ? "failedOnly" : "observesOnly")}</p>;
   const isUnlocked = access === "open";
   const lock = () => {
     setProblem(null);
@@ -52,7 +54,7 @@ export function Strip({ create = null }: { create?: ChangeRequest | null }) {
             {say("stop")}
           </>
         )}
-        {!isUnlocked && say("locked")} {isUnlocked && status?.user != null && say("recorded", { user: status.user })} {!complete && say("waitForAll")}
+        {!isUnlocked && say("locked")} {isUnlocked && status?.user != null && say("recorded", { user: status.user })} {!complete && !forLetters && say("waitForAll")}
       </p>
       {(!isUnlocked || isEnding) && (
         <Button size="sm" kind="tertiary" onClick={() => open({ kind: "unlock" })}>

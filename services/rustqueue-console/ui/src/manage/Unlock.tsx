@@ -8,11 +8,11 @@ import { Problem } from "./Problem";
 
 export function UnlockDialog() {
   const say = useSay();
-  const { open } = useDesk();
+  const { open, access } = useDesk();
   const close = () => open(null);
   return (
     <Dialog title={say("unlockTitle")} step="" onClose={close}>
-      <p>{say("unlockAbout")}</p>
+      <p>{say(access === "absent" ? "failedUnlockAbout" : "unlockAbout")}</p>
       <UnlockForm onDone={close} onCancel={close} />
     </Dialog>
   );

@@ -10,7 +10,9 @@ export type Opened = { kind: "menu"; key: string } | { kind: "change"; request: 
 export interface Desk {
   session: Session;
   status: Status | null;
+  /** To Topics and Channels, and to failed jobs. One session unlocks both, but each has its own switch. */
   access: Access;
+  letters: Access;
   /** Milliseconds until changes lock, when those are few. */
   left: number | null;
   jobs: readonly Job[];

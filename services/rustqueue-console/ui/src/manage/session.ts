@@ -11,6 +11,8 @@ export interface Status {
   /** Whom a proxy vouches for. */
   user: string | null;
   may_unlock: boolean;
+  /** The Console lists, retries and discards failed jobs. */
+  dead_letters?: boolean;
   /** What the Console said instead of a status, when the page was opened under a name that is not its own. */
   foreign?: string;
 }
@@ -77,7 +79,7 @@ export class Session {
     this.forget();
   }
 
-  async ask(what: "lock" | "preview" | "apply", body: object, signal = AbortSignal.timeout(PATIENCE_MS)): Promise<unknown> {
+  async ask(what: "lock" | "preview" | "apply" | "dead-letters/preview" | "dead-letters/apply", body: object, signal = AbortSignal.timeout(PATIENCE_MS)): Promise<unknown> {
     try {
       return await this.ports.post(`${ADDRESS}/${what}`, body, { "X-RustQueue-CSRF": this.status?.csrf_token ?? "" }, signal);
     } catch (reason) {

@@ -32,6 +32,8 @@ interface Props<Row> {
   question?: string;
   /** Something is open that belongs to a row: none of them moves. */
   hold?: boolean;
+  /** It stands between the title and the rows. */
+  note?: ReactNode;
 }
 
 const SIZE = 50;
@@ -41,7 +43,7 @@ const look = <Row,>(column: Column<Row>) => [column.by === undefined ? "table__b
 const useSorted = <Row,>(rows: readonly Row[], by: (row: Row) => Value, down: boolean, id: (row: Row) => string) => useMemo(() => sorted(rows, by, down, id), [rows, by, down, id]);
 
 /** Sorts by any column and draws 50 rows at a time. The first column names the row. While `rows`, `columns` and `id` are the same objects, no row is sorted or drawn again. */
-export function Table<Row>({ title, columns, rows, id, sort: usual, empty, question = "", hold = false }: Props<Row>) {
+export function Table<Row>({ title, columns, rows, id, sort: usual, empty, question = "", hold = false, note }: Props<Row>) {
   const say = useSay();
   const heading = useId();
   const { count } = useFormat();
@@ -61,6 +63,7 @@ export function Table<Row>({ title, columns, rows, id, sort: usual, empty, quest
       <h2 id={heading}>
         {title} <span className="panel__count">{count(rows.length)}</span>
       </h2>
+      {note}
       {all.length === 0 ? (
         <p className="empty">{empty}</p>
       ) : (

@@ -1,7 +1,9 @@
+import { failed } from "./failed.en";
 import { manage } from "./manage.en";
 import { search } from "./search.en";
 
 export const en = {
+  ...failed,
   ...manage,
   ...search,
   overview: "Overview",
@@ -272,6 +274,13 @@ export const en = {
   heldForTip: "For how long the client has had messages in flight without finishing or requeuing one.",
   lastFinish: "Last finish",
   never: "never",
+  httpWorkers: "HTTP workers",
+  httpWorkersSub: "{count} {count?connection|connections} besides",
+  withHttp: "{count} + HTTP",
+  worker: "Address and User-Agent",
+  runningJobs: "Running jobs",
+  workerHeldTip: "For how long the worker has held its oldest running job.",
+  httpTotals: "Together they have finished {finished} {finished?job|jobs}, and requeued or rejected {requeued}.",
   topicPaused: "Topic paused",
   onDisk: "On disk",
   largest: "Largest Topics",

@@ -1,8 +1,10 @@
 import type { en } from "./en";
+import { failed } from "./failed.zh";
 import { manage } from "./manage.zh";
 import { search } from "./search.zh";
 
 export const zh: Record<keyof typeof en, string> = {
+  ...failed,
   ...manage,
   ...search,
   overview: "概览",
@@ -273,6 +275,13 @@ export const zh: Record<keyof typeof en, string> = {
   heldForTip: "该客户端持有处理中的消息、且未完成或重新入队任何一条的时长。",
   lastFinish: "上次完成",
   never: "从未",
+  httpWorkers: "HTTP 消费者",
+  httpWorkersSub: "另有 {count} 个连接",
+  withHttp: "{count} + HTTP",
+  worker: "地址和客户端标识",
+  runningJobs: "运行中的任务",
+  workerHeldTip: "该消费者持有其最早一个运行中任务的时长。",
+  httpTotals: "它们共完成 {finished} 个任务，重新入队或拒绝 {requeued} 个。",
   topicPaused: "Topic 已暂停",
   onDisk: "磁盘占用",
   largest: "最大的 Topic",

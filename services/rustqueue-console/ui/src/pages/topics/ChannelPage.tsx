@@ -11,6 +11,7 @@ import { stillMissing } from "../../lib/lastKnown";
 import { lettersLeft, lettersOf } from "../../lib/letters";
 import { useFormat } from "../../lib/useFormat";
 import { Actions } from "../../manage/Actions";
+import { useDesk } from "../../manage/desk";
 import { PhaseNote, PhaseTag } from "../../manage/Phase";
 import { Strip } from "../../manage/Strip";
 import { Advice, Anomalies } from "../../parts/Anomalies";
@@ -23,6 +24,8 @@ import { Title } from "../../parts/Title";
 import { Address, Reported } from "../../parts/Words";
 import { known, useSay } from "../../text/text";
 import { ChannelTrends } from "./ChannelTrends";
+import { FailedJobs } from "./failed/FailedJobs";
+import { HttpWorkers } from "./HttpWorkers";
 import { Letters, LettersLink } from "./Letters";
 import { useLinks } from "./links";
 
@@ -30,6 +33,8 @@ import { useLinks } from "./links";
 export function ChannelPage({ topic, channel, topics }: { topic: Topic; channel: Channel; topics: Topic[] }) {
   const say = useSay();
   const links = useLinks();
+  const desk = useDesk();
+  const listsFailedJobs = desk.status?.dead_letters === true;
   const { count, short, duration } = useFormat();
   const address = `api/v1/clients?topic=${encodeURIComponent(topic.name)}&channel=${encodeURIComponent(channel.name)}`;
   const missing = useRef(channel.missing);
@@ -58,14 +63,19 @@ export function ChannelPage({ topic, channel, topics }: { topic: Topic; channel:
     { key: "broker", title: "broker", from: "wide", by: (c) => c.broker, cell: (c) => <Address of={c.broker} /> },
     { key: "since", title: "since", number: true, from: "wide", by: (c) => c.connected_at_ms, cell: (c) => <Time at={c.connected_at_ms} /> },
   ];
+  const hasWorkers = live !== null && live.http.count > 0;
+  const workers: Column<Owner> = { key: "workers", title: "httpWorkers", number: true, from: "medium", by: (o) => o.http_workers, cell: (o) => ofOwner(o, o.http_workers) };
   const owners: Column<Owner>[] = [
     { key: "broker", title: "broker", by: (o) => o.broker, cell: (o) => <Whose owner={o} /> },
     { key: "waiting", title: "waiting", number: true, by: (o) => o.waiting, cell: (o) => ofOwner(o, o.waiting) },
     { key: "inFlight", title: "inFlight", number: true, from: "medium", by: (o) => o.in_flight, cell: (o) => ofOwner(o, o.in_flight) },
     { key: "deferred", title: "deferred", number: true, from: "medium", by: (o) => o.deferred, cell: (o) => ofOwner(o, o.deferred) },
-    { key: "clients", title: "connected", number: true, by: (o) => o.client_count, cell: (o) => ofOwner(o, o.client_count) },
+    { key: "clients", title: "connected", number: true, by: (o) => o.connections, cell: (o) => ofOwner(o, o.connections) },
+    ...(hasWorkers ? [workers] : []),
   ];
-  const held = live === null || live.client_count === live.clients.length ? "" : ` ${say("ofConnections", { count: count(live.client_count) })}`;
+  const held = live === null || live.connections === live.clients.length ? "" : ` ${say("ofConnections", { count: count(live.connections) })}`;
+  const failures = live?.owners.reduce((all, owner) => all + (owner.outcomes?.dead_letters ?? 0), 0) ?? 0;
+  const lettersLink = <LettersLink topic={topic.name} channel={channel} topics={topics} />;
   return (
     <>
       <Title
@@ -81,7 +91,7 @@ export function ChannelPage({ topic, channel, topics }: { topic: Topic; channel:
         {channel.ephemeral && <Tag>{say("ephemeral")}</Tag>} <PhaseTag of={channel} />
       </Title>
       <PhaseNote of={channel} />
-      <Strip />
+      {(desk.access !== "absent" || !listsFailedJobs) && <Strip />}
       <Unseen missing={channel.missing} />
       {error !== null && (
         <InlineNotification kind="warning" lowContrast hideCloseButton statusIconDescription={say("attention")} title={say("noClients")}>
@@ -99,10 +109,16 @@ export function ChannelPage({ topic, channel, topics }: { topic: Topic; channel:
         <Tile label={say("waiting")} value={sum(counts, "waiting", short)} exact={sum(counts, "waiting", count)} sub={<Outlook of={channel} />} />
         <Tile label={say("inFlight")} value={sum(counts, "in_flight", short)} exact={sum(counts, "in_flight", count)} sub={say("deferredSub", { count: sum(counts, "deferred", count) })} />
         <Tile label={say("oldest")} value={age(channel.oldest_unfinished_at_ms, live?.collected_at_ms, duration)} sub={say("redeliveredSub", { timeouts: count(channel.timeout_count), requeues: count(channel.requeue_count) })} />
-        <Tile label={say("connected")} value={live === null ? "–" : short(live.client_count)} sub={<LettersLink channel={channel} topics={topics} />} />
+        {hasWorkers ? (
+          <Tile label={say("httpWorkers")} value={short(live.http.count)} sub={<>{live.connections > 0 && say("httpWorkersSub", { count: count(live.connections) })} {lettersLink}</>} />
+        ) : (
+          <Tile label={say("connected")} value={live === null ? "–" : short(live.connections)} sub={lettersLink} />
+        )}
       </Tiles>
+      {listsFailedJobs && <FailedJobs topic={topic.name} channel={channel.name} failures={failures} />}
       {live !== null && (
         <>
+          {hasWorkers && <HttpWorkers live={live} />}
           {live.clients.length > 0 && <Table title={say("connectionList") + held} columns={clients} rows={live.clients} id={(c) => `${c.broker} ${c.remote_address} ${c.client_id}`} sort="-inFlight" empty={say("none")} />}
           <ChannelTrends of={live} />
           <Table title={say("brokers")} columns={owners} rows={live.owners} id={(o) => o.broker} sort="-waiting" empty={say("noBrokers")} />

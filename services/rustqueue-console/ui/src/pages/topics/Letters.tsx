@@ -2,33 +2,67 @@ import { useSnapshot } from "../../data/cluster";
 import type { Channel, Topic } from "../../data/snapshot";
 import { lettersCommand, lettersLeft, lettersOf } from "../../lib/letters";
 import { useFormat } from "../../lib/useFormat";
+import { useDesk } from "../../manage/desk";
 import { Command } from "../../parts/Command";
 import { Panel } from "../../parts/Panel";
 import { Time } from "../../parts/Time";
+import { Sentence } from "../../parts/Words";
 import { useSay } from "../../text/text";
 import { useLinks } from "./links";
 
 interface Props {
+  topic: string;
   channel: Channel;
   topics: Topic[];
 }
 
-/** What this Channel gave up on is in a Topic of its own. */
-export function LettersLink({ channel, topics }: Props) {
+/** The count of a Channel's dead letters, which leads to their list. A Console without that list leads to their Topic. */
+export function LettersLink({ topic, channel, topics }: Props) {
   const say = useSay();
   const links = useLinks();
   const { count } = useFormat();
+  const isListed = useDesk().status?.dead_letters === true;
   const letters = lettersOf(channel, topics);
   if (letters === undefined) return null;
   return (
     <small>
-      <a href={links.topic(letters.name)}>{say("deadLettersOf", { count: count(lettersLeft(letters)) })}</a>
+      <a href={isListed ? links.failedJobs(topic, channel.name) : links.topic(letters.name)}>{say("deadLettersOf", { count: count(lettersLeft(letters)) })}</a>
     </small>
   );
 }
 
+/** On the page of a dead-letter Topic: where its letters are listed. */
+export function LettersOrigin({ letters, topics }: { letters: Topic; topics: Topic[] }) {
+  const say = useSay();
+  const links = useLinks();
+  const origins = topics.flatMap((topic) => topic.channels.filter((c) => c.dead_letter_topic === letters.name).map((c) => [topic.name, c.name] as const));
+  return (
+    <div className="advice">
+      {origins.map(([topic, channel]) => (
+        <p key={`${topic}/${channel}`}>
+          <a href={links.failedJobs(topic, channel)}>{say("failedOf", { name: `${topic}/${channel}` })}</a>
+        </p>
+      ))}
+      <SwitchedOff />
+    </div>
+  );
+}
+
+/** While the Console does not list failed jobs, this says how to turn that on. */
+function SwitchedOff() {
+  const say = useSay();
+  const { cluster } = useSnapshot();
+  const { letters, status } = useDesk();
+  if (letters !== "absent" || status?.foreign !== undefined) return null;
+  return (
+    <p>
+      <Sentence text={say(cluster.namespace === "" ? "failedOff" : "failedOffInChart")} />
+    </p>
+  );
+}
+
 /** How to look at them and how to send them back, from a terminal. */
-export function Letters({ topic, channel, topics }: Props & { topic: string }) {
+export function Letters({ topic, channel, topics }: Props) {
   const say = useSay();
   const { cluster } = useSnapshot();
   const letters = lettersOf(channel, topics);
@@ -36,7 +70,7 @@ export function Letters({ topic, channel, topics }: Props & { topic: string }) {
   return (
     <Panel title={say("letters")}>
       <p>
-        {say("lettersAbout", { name: letters.name })} <LettersLink channel={channel} topics={topics} />
+        {say("lettersAbout", { name: letters.name })} <LettersLink topic={topic} channel={channel} topics={topics} />
         {letters.oldest_unfinished_at_ms !== null && (
           <small>
             {" · "}
@@ -44,6 +78,7 @@ export function Letters({ topic, channel, topics }: Props & { topic: string }) {
           </small>
         )}
       </p>
+      <SwitchedOff />
       <Command about={say("lettersWatch")} line={lettersCommand("list", topic, channel.name, letters, cluster.ctl_flags)} />
       <Command about={say("lettersSend", { name: channel.name })} line={lettersCommand("redrive", topic, channel.name, letters, cluster.ctl_flags)} />
     </Panel>

@@ -19,6 +19,7 @@ import { Table, type Column } from "../../parts/Table";
 import { Time } from "../../parts/Time";
 import { Title } from "../../parts/Title";
 import { useSay } from "../../text/text";
+import { Connections } from "./Connections";
 import { Finder } from "./Finder";
 import { ChannelLink, useLinks } from "./links";
 
@@ -31,7 +32,7 @@ const COLUMNS: Column<Topic>[] = [
   { key: "worst", title: "worst", tip: "worstTip", from: "wide", by: (t) => worst(t)?.name ?? null, cell: (t) => <Worst topic={t} /> },
   { key: "oldest", title: "oldest", tip: "oldestTip", number: true, from: "medium", by: (t) => t.oldest_unfinished_at_ms, cell: (t) => <Time at={t.oldest_unfinished_at_ms} /> },
   { key: "published", title: "published", tip: "publishedTip", number: true, from: "medium", by: (t) => t.published_per_second, cell: (t) => <Figure value={t.published_per_second} as="rate" /> },
-  { key: "clients", title: "connected", tip: "topicConnectionsTip", number: true, from: "wide", by: connections, cell: (t) => <Figure value={connections(t)} as="count" /> },
+  { key: "clients", title: "connected", tip: "topicConnectionsTip", number: true, from: "wide", by: connections, cell: (t) => <Connections of={t} /> },
   { key: "stored", title: "stored", tip: "storedTip", number: true, from: "wide", by: (t) => total(t, "stored_messages"), cell: (t) => <Count value={t.stored_messages} missing={t.missing} of="stored_messages" /> },
 ];
 const WITH_ACTIONS: Column<Topic>[] = [...COLUMNS, { key: "actions", title: "actions", number: true, cell: (t) => <Actions topic={t} /> }];

@@ -2,6 +2,7 @@ import { Tag } from "@carbon/react";
 import { useSnapshot } from "../../data/cluster";
 import type { Channel, Topic } from "../../data/snapshot";
 import { holdsLetters } from "../../lib/backlogs";
+import { connections } from "../../lib/find";
 import { total, unfinished } from "../../lib/lastKnown";
 import { lettersKnown } from "../../lib/letters";
 import { useFormat } from "../../lib/useFormat";
@@ -18,8 +19,9 @@ import { Tile, Tiles } from "../../parts/Tile";
 import { Time } from "../../parts/Time";
 import { Title } from "../../parts/Title";
 import { useSay } from "../../text/text";
+import { Connections } from "./Connections";
 import { Declaration } from "./Declaration";
-import { LettersLink } from "./Letters";
+import { LettersLink, LettersOrigin } from "./Letters";
 import { ChannelLink, useLinks } from "./links";
 import { MessageSearch } from "./MessageSearch";
 
@@ -43,7 +45,7 @@ export function TopicPage({ topic, topics }: { topic: Topic; topics: Topic[] }) 
     { key: "oldest", title: "oldest", tip: "oldestTip", number: true, from: "medium", by: (c) => c.oldest_unfinished_at_ms, cell: (c) => <Time at={c.oldest_unfinished_at_ms} /> },
     { key: "finished", title: "finished", tip: "finishedTip", number: true, from: "wide", by: (c) => c.finished_per_second, cell: (c) => (c.finished_per_second === null ? "–" : rate(c.finished_per_second)) },
     { key: "again", title: "again", tip: "againTip", number: true, from: "wide", by: again, cell: (c) => show(again(c), rate) },
-    { key: "clients", title: "connected", tip: "connectionsTip", number: true, from: "medium", by: (c) => c.client_count, cell: (c) => show(c.client_count, count) },
+    { key: "clients", title: "connected", tip: "connectionsTip", number: true, from: "medium", by: (c) => connections({ channels: [c] }), cell: (c) => <Connections of={{ channels: [c] }} /> },
     ...(acts(desk) ? [actions] : []),
   ];
   return (
@@ -65,6 +67,7 @@ export function TopicPage({ topic, topics }: { topic: Topic; topics: Topic[] }) 
         <Tile label={say("published")} value={show(topic.published_per_second, rate)} sub={say("publishedSub", { count: count(topic.published_count) })} />
         <Tile label={say("stored")} value={sum(topic, "stored_messages", short)} exact={sum(topic, "stored_messages", count)} sub={bytes(topic.segment_bytes)} />
       </Tiles>
+      {holdsLetters(topic) && <LettersOrigin letters={topic} topics={topics} />}
       <Table title={say("channels")} columns={columns} rows={topic.channels} id={(c) => c.name} sort="-waiting" question={topic.name} hold={desk.opened !== null} empty={say(holdsLetters(topic) ? "lettersStay" : "noChannels")} />
       <MessageSearch key={topic.name} topic={topic.name} />
       {topic.declared !== undefined && <Declaration topic={topic} declared={topic.declared} />}
@@ -95,7 +98,7 @@ function Name({ topic, channel, topics }: { topic: Topic; channel: Channel; topi
       <ChannelLink topic={topic.name} channel={channel.name} /> {(channel.paused || topic.paused) && <Tag size="sm">{say(channel.paused ? "paused" : "topicPaused")}</Tag>}
       {channel.ephemeral && <Tag size="sm">{say("ephemeral")}</Tag>} {channel.client_count === 0 && <Tag size="sm">{say("noConsumer")}</Tag>} <PhaseTag of={channel} />
       <PhaseNote of={channel} />
-      <LettersLink channel={channel} topics={topics} />
+      <LettersLink topic={topic.name} channel={channel} topics={topics} />
       <Unseen missing={channel.missing} />
     </>
   );

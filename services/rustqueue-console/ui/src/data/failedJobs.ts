@@ -1,0 +1,50 @@
+// What the routes under `api/v1/management/dead-letters` return. The page calls a dead letter a failed job.
+export interface FailedJob {
+  /** The dead letter's own ID. Changes use this one, because it works only once. */
+  id: string;
+  /** What the publish returned. A Broker forgets it for its oldest dead letters. */
+  original_id: string | null;
+  broker: string;
+  failed_at_ms: number;
+  cause: string | null;
+  deliveries: number | null;
+  error: string | null;
+}
+
+export interface MissingBroker {
+  broker: string;
+  reason: string;
+  detail: string;
+}
+
+export interface FailedPage {
+  total: number;
+  /** Jobs that have failed, but cannot be moved to the dead letters. */
+  stuck: number;
+  /** Some Broker is set up to show errors. */
+  has_errors: boolean;
+  /** They were asked for, because the session is unlocked. */
+  with_errors: boolean;
+  missing_brokers: MissingBroker[];
+  next: string | null;
+  jobs: FailedJob[];
+}
+
+export type FailedAction = "retry" | "discard";
+
+export interface FailedPreview {
+  /** Null if there is no job to act on. */
+  action_token: string | null;
+  total: number;
+  confirmation_required: string | null;
+  missing_brokers: MissingBroker[];
+}
+
+export interface FailedChange {
+  id: string;
+  action: FailedAction;
+  running: boolean;
+  total: number;
+  done: number;
+  brokers: { broker: string; total: number; done: number; error: string | null; in_doubt: boolean }[];
+}

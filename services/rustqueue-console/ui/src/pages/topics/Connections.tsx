@@ -1,0 +1,14 @@
+import type { Topic } from "../../data/snapshot";
+import { connections } from "../../lib/find";
+import { useFormat } from "../../lib/useFormat";
+import { useSay } from "../../text/text";
+
+/** The number of connections, and whether HTTP workers read too. Only a Channel's own page knows how many those are. */
+export function Connections({ of }: { of: Pick<Topic, "channels"> }) {
+  const say = useSay();
+  const { count } = useFormat();
+  const connected = connections(of);
+  if (connected === null) return "–";
+  if (of.channels.every((channel) => channel.http_clients === undefined)) return count(connected);
+  return connected === 0 ? "HTTP" : say("withHttp", { count: count(connected) });
+}

@@ -1,0 +1,78 @@
+import type { FailedJob, FailedPage } from "../../../data/failedJobs";
+import { visible } from "../../../lib/format";
+import { useFormat } from "../../../lib/useFormat";
+import { Time } from "../../../parts/Time";
+import { known, useSay } from "../../../text/text";
+
+interface Props {
+  page: FailedPage;
+  labelledBy: string;
+  isUnlocked: boolean;
+  /** Null for somebody who may only look. */
+  chosen: readonly string[] | null;
+  onChoose: (ids: readonly string[]) => void;
+}
+
+export function Rows({ page, labelledBy, isUnlocked, chosen, onChoose }: Props) {
+  const say = useSay();
+  const { count } = useFormat();
+  const { jobs } = page;
+  const cause = (job: FailedJob) => {
+    const key = `searchCause_${job.cause ?? ""}`;
+    return known(key) ? say(key) : (job.cause ?? "–");
+  };
+  const error = (job: FailedJob) => {
+    if (!isUnlocked || !page.with_errors) return <span className="empty">{say(chosen === null ? "failedErrorHidden" : "failedErrorLocked")}</span>;
+    return job.error === null ? <span className="empty">{say("failedErrorNone")}</span> : <samp>{visible(job.error)}</samp>;
+  };
+  return (
+    <table className="table" aria-labelledby={labelledBy}>
+      <thead>
+        <tr>
+          {chosen !== null && (
+            <td className="failed__check">
+              <input type="checkbox" aria-label={say("failedChoosePage")} checked={chosen.length === jobs.length} onChange={(event) => onChoose(event.target.checked ? jobs.map((job) => job.id) : [])} />
+            </td>
+          )}
+          <th scope="col">{say("failedId")}</th>
+          {page.has_errors && <th scope="col">{say("failedError")}</th>}
+          <th scope="col">{say("failedCause")}</th>
+          <th scope="col" className="number">
+            {say("failedAttempts")}
+          </th>
+          <th scope="col" className="number">
+            {say("failedAt")}
+          </th>
+        </tr>
+      </thead>
+      <tbody>
+        {jobs.map((job) => (
+          <tr key={`${job.broker} ${job.id}`}>
+            {chosen !== null && (
+              <td className="failed__check">
+                <input
+                  type="checkbox"
+                  aria-label={say("failedChoose", { id: job.original_id ?? job.id })}
+                  checked={chosen.includes(job.id)}
+                  onChange={(event) => onChoose(event.target.checked ? [...chosen, job.id] : chosen.filter((id) => id !== job.id))}
+                />
+              </td>
+            )}
+            <th scope="row">
+              <kbd>{job.original_id ?? job.id}</kbd>
+              {job.original_id === null && <small>{say("failedOwnId")}</small>}
+            </th>
+            {page.has_errors && <td className="failed__error">{error(job)}</td>}
+            <td data-label={say("failedCause")}>{cause(job)}</td>
+            <td data-label={say("failedAttempts")} className="number">
+              {job.deliveries === null ? "–" : count(job.deliveries)}
+            </td>
+            <td data-label={say("failedAt")} className="number">
+              <Time at={job.failed_at_ms} />
+            </td>
+          </tr>
+        ))}
+      </tbody>
+    </table>
+  );
+}
