@@ -326,13 +326,17 @@ console:
   basePath: ""
   # The only NetworkPolicy peers that may connect, such as your login proxy: [{podSelector: {matchLabels: {app: oauth2-proxy}}}].
   # If this is empty, the Console admits the same peers as the queue: see queue.networkPolicy.
-  # With both management.enabled and queue.requireCredentials, an empty list admits no Pod. kubectl port-forward still works.
+  # With queue.requireCredentials and a switch of management, an empty list admits no Pod. kubectl port-forward still works.
   allowedFrom: []
-  # Changes of Topics and Channels: create, pause, empty, delete and more.
+  # What people may change through the Console. Each switch restarts the Brokers, a lone one only with
+  # queue.rollout.allowLoneBrokerRestart.
   management:
-    # Allows these changes in the Console. This restarts the Brokers, a lone one only with queue.rollout.allowLoneBrokerRestart.
-    # From then on, a starting Broker waits for the Console.
+    # Lets them create, pause, empty and delete Topics and Channels. From then on, a starting Broker waits for the Console.
     enabled: false
+    # Lets them list, retry and discard failed jobs. It works with or without `enabled`.
+    deadLetters: false
+    # With deadLetters, an unlocked page shows each job's error, which can quote its body.
+    deadLetterErrors: false
     # Seconds after which an unlocked page is locked again, 60 to 1800.
     unlockSeconds: 1800
     # For how long clients cannot recreate a deleted Topic or Channel, 60 to 86400.

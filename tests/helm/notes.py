@@ -9,7 +9,7 @@ from tests.helm import chart
 SAID = 'notes: {{ include (print $.Template.BasePath "/NOTES.txt") . | toJson }}\n'
 CONSOLE = "kubectl port-forward -n prod service/rustqueue-console 4180"
 UNLOCK = "unlock it with prod/rustqueue. "
-READS = "It changes nothing. console.management.enabled=true"
+READS = "It changes nothing. console.management.deadLetters"
 LONE = "A single Broker is not restarted"
 OPEN, DELETE = "WARNING: without queue.requireCredentials=true", "- delete Topics through the Console"
 TLS = {"clientTlsSecretName": "tls"}
@@ -60,6 +60,10 @@ CASES: list[tuple[str, chart.Object, list[str], list[str]]] = [
     ("certificates that cannot", {"queue": {**TLS, "clientTls": {"clientAuth": "require-verify", "required": True}}}, ["can\n  - publish over HTTP\n"], ["HTTP\n  -"]),
     ("AUTH alone", {"queue": {"auth": {"addresses": ["auth:80"]}, "websocket": {"enabled": True}}}, [OPEN, "- send its AUTH secret in clear text"], ["- read live feeds"]),
     ("management alone", {"console": {"management": {"enabled": True}}}, [OPEN, DELETE], []),
+    ("failed jobs alone", {"console": {"management": {"deadLetters": True, "userHeader": "X-User"}}},
+     [UNLOCK, OPEN, "- discard failed jobs through the Console", "WARNING: every Pod can reach the Console"], [READS, DELETE]),
+    ("failed jobs with credentials", {"queue": {**VERIFIED, "requireCredentials": True}, "console": {"management": {"deadLetters": True}}},
+     ["It admits no Pod"], ["WARNING"]),
     ("credentials are required", {"queue": {**VERIFIED, "requireCredentials": True}, "console": {"management": {"enabled": True, "userHeader": "X-User"}}},
      ["needs test.secretName and test.args", "It admits no Pod"], ["WARNING"]),
     ("a Job for the definitions", {"crds": {"upgradeJob": {"enabled": True}}}, [], ["Before an upgrade"]),

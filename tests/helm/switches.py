@@ -76,6 +76,7 @@ AMD64 = {"kubernetes.io/arch": "amd64"}
 SECURED = {"requireCredentials": True, "clientTlsSecretName": "tls", "auth": {"addresses": ["auth:80"]}}
 WITH_USERS = {"requireCredentials": True, "clientTlsSecretName": "tls", "proxyTlsSecretName": "proxy-tls", "usersSecretName": "users"}
 SECURED_AND_MANAGED = {**MANAGED, CONSOLE_CONTAINER + ".env[7].value": "true", **{"%s.%s" % (SPEC, name): value for name, value in SECURED.items()}}
+LETTERS = {SPEC + ".consoleDeadLetters": True, CONSOLE_CONTAINER + ".env": console_env(RUSTQUEUE_CONSOLE_DEAD_LETTERS="true")}
 
 SWITCHES = [
     Switch("OP-100: one operator has no disruption budget", {"operator": {"replicas": 1}}, {DEPLOYMENT + ".spec.replicas": 1, "PodDisruptionBudget/" + OPERATOR: GONE}),
@@ -106,6 +107,10 @@ SWITCHES = [
     Switch("no Console, and nobody who changes anything", {"console": {"enabled": False, "management": {"enabled": True}}}, dict.fromkeys(CONSOLE, GONE)),
     Switch("OP-100: the Console changes Topics and Channels", {"console": {"management": {"enabled": True}}},
            {**MANAGED, CONSOLE_CONTAINER + ".env[7].value": "true"}),
+    Switch("failed jobs need no rights in Kubernetes", {"console": {"management": {"deadLetters": True}}}, LETTERS),
+    Switch("their errors", {"console": {"management": {"deadLetters": True, "deadLetterErrors": True}}}, {**LETTERS, SPEC + ".consoleDeadLetterErrors": True}),
+    Switch("errors alone open nothing", {"console": {"management": {"deadLetterErrors": True}}}, {}),
+    Switch("no Console, and no routes for it", {"console": {"enabled": False, "management": {"deadLetters": True}}}, dict.fromkeys(CONSOLE, GONE)),
     Switch("who may do so, and for how long", {"console": {"management": {"unlockSeconds": 60, "tombstoneSeconds": 86400, "userHeader": "X-Forwarded-User", "users": ["operations", "on call"]}}},
            {CONSOLE_CONTAINER + ".env": console_env(RUSTQUEUE_CONSOLE_MANAGEMENT_UNLOCK_SECONDS="60", RUSTQUEUE_CONSOLE_TOMBSTONE_SECONDS="86400",
                                                     RUSTQUEUE_CONSOLE_USER_HEADER="X-Forwarded-User", RUSTQUEUE_CONSOLE_MANAGEMENT_USERS="operations,on call")}),
@@ -162,6 +167,8 @@ SWITCHES = [
     queue("credentials are required, and a Console that only reads stays open", SECURED, **SECURED),
     Switch("a managing Console then admits nobody", {"queue": SECURED, "console": {"management": {"enabled": True}}},
            {**SECURED_AND_MANAGED, CONSOLE[0] + ".spec.ingress": GONE}),
+    Switch("nor does one that only retries failed jobs", {"queue": SECURED, "console": {"management": {"deadLetters": True}}},
+           {**LETTERS, **{"%s.%s" % (SPEC, name): value for name, value in SECURED.items()}, CONSOLE[0] + ".spec.ingress": GONE}),
     Switch("but its own peers", {"queue": SECURED, "console": {"management": {"enabled": True}, "allowedFrom": [PEER]}},
            {**SECURED_AND_MANAGED, CONSOLE[0] + ".spec.ingress[0].from[0].namespaceSelector.matchExpressions": PEER["namespaceSelector"]["matchExpressions"],
             CONSOLE[0] + ".spec.ingress[0].from[0].podSelector": PEER["podSelector"]}),

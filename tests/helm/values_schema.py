@@ -81,7 +81,7 @@ def console() -> Schema:
     # Names stand in one list with commas.
     name = {"type": "string", "pattern": r"^[^,\s]([^,]*[^,\s])?$"}
     host = {"type": "string", "pattern": r"^[-_A-Za-z0-9]+(\.[-_A-Za-z0-9]+)*$"}
-    management = fields(enabled=FLAG, unlockSeconds={**number(60), "maximum": 1800}, tombstoneSeconds={**number(60), "maximum": 86400},
+    management = fields(enabled=FLAG, deadLetters=FLAG, deadLetterErrors=FLAG, unlockSeconds={**number(60), "maximum": 1800}, tombstoneSeconds={**number(60), "maximum": 86400},
                         userHeader={"type": "string", "pattern": "^[-_A-Za-z0-9]*$"}, users={"type": "array", "items": name}, hosts={"type": "array", "items": host})
     return fields("enabled pollIntervalSeconds catalogRefreshIntervalSeconds historyMinutes", enabled=FLAG, image=text(), imagePullPolicy=text("", "Always", "IfNotPresent", "Never"),
                   resources=RESOURCES, pollIntervalSeconds={**number(1), "maximum": 5}, catalogRefreshIntervalSeconds={**number(1), "maximum": 300},

@@ -11,6 +11,7 @@ from tests.support.web import request
 pytestmark = pytest.mark.namespaces(*sandbox.NAMESPACES)
 
 OWNERS = (4261, 4271, 4281)
+FAILED_JOBS = "/api/v1/management/dead-letters?topic=jobs&channel=c"
 
 
 @pytest.fixture(scope="module")
@@ -66,6 +67,7 @@ def test_the_manual_works_on_the_local_cluster(tree):
         until("discovery lists all Brokers", lambda: request("127.0.0.1:4151", "GET", "/v1/health")[1]["brokers"] == 3)
         assert " hello" in sandbox.screen(commands, tree), "peek did not show the body"
         assert request("127.0.0.1:4261", "POST", "/topic/delete?topic=greetings")[0] == 401, "the Broker has no admin token"
+        assert request("127.0.0.1:4261", "GET", "/v1/manage/dead-letters")[0] == request("127.0.0.1:4180", "GET", FAILED_JOBS)[0] == 404
         a_ttl_topic_holds_behind_the_proxy(tree)
 
 
@@ -75,6 +77,10 @@ def test_without_a_kubeconfig_only_a_command_that_reads_uses_the_local_ports(tre
     with sandbox.terminal("scripts/cluster", tree, "stops everything"):
         until("discovery lists all Brokers", lambda: request("127.0.0.1:4151", "GET", "/v1/health")[1]["brokers"] == 3)
         request("127.0.0.1:4151", "POST", "/pub?topic=guessed", b"hello")
+        request("127.0.0.1:4261", "POST", "/topic/create?topic=jobs")
+        request("127.0.0.1:4261", "POST", "/channel/create?topic=jobs&channel=c")
+        failed_jobs = request("127.0.0.1:4180", "GET", FAILED_JOBS)[1]
+        assert failed_jobs["has_errors"] and not failed_jobs["missing_brokers"], failed_jobs
         shown = run("rustqueuectl peek guessed")
         assert "uses --lookup 127.0.0.1:4161" in shown and "\thello\n" in shown
         for line in ("topic delete guessed --yes", "pub guessed more", "cancel guessed --id 0001000000000001", "consume guessed c -- true"):

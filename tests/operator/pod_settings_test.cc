@@ -27,6 +27,20 @@ TEST_F(Additions, reach_the_Brokers_beside_what_the_operator_sets) {
   expect_no_writes();
 }
 
+// A released Broker refuses an unknown key, so the switches must not be in its file.
+TEST_F(Additions, the_switches_for_failed_jobs_are_variables) {
+  const auto has = [&](const char* kind, const char* name, const char* text) {
+    return boost::json::serialize(*k8s.find(kind, name)).find(text) != std::string::npos;
+  };
+  install(R"(,"consoleDeadLetterErrors":true)");
+  EXPECT_FALSE(has("Pod", "q-0", "RUSTQUEUE_SECURITY_CONSOLE"));
+  change(R"({"consoleDeadLetters":true})");
+  ASSERT_TRUE(settles()) << story();
+  EXPECT_TRUE(has("Pod", "q-0", "RUSTQUEUE_SECURITY_CONSOLE_DEAD_LETTERS") &&
+              has("Pod", "q-0", "RUSTQUEUE_SECURITY_CONSOLE_ERRORS"));
+  EXPECT_FALSE(has("ConfigMap", "q-config", "console_dead_letters"));
+}
+
 TEST_F(Additions, annotations_come_to_the_PVCs_and_leave_them_without_a_restart) {
   install();
   const std::string before = uid("Pod", "q-1");

@@ -52,8 +52,8 @@
   {{- if and ($queue.websocket).enabled (not (or $queue.usersSecretName ($queue.auth).addresses)) -}}
     {{- fail "queue.requireCredentials with queue.websocket.enabled requires queue.usersSecretName or queue.auth.addresses, because a live feed has no client certificate" -}}
   {{- end -}}
-  {{- if and (include "rustqueue.managed" .) (eq (toString ($queue.networkPolicy).enabled) "false") -}}
-    {{- fail "queue.requireCredentials with console.management.enabled requires queue.networkPolicy.enabled, because the Console has no login" -}}
+  {{- if and (include "rustqueue.consoleChanges" .) (eq (toString ($queue.networkPolicy).enabled) "false") -}}
+    {{- fail (printf "queue.requireCredentials with %s requires queue.networkPolicy.enabled, because the Console has no login" (include "rustqueue.consoleChanges" .)) -}}
   {{- end -}}
 {{- end -}}
 {{- end -}}
@@ -61,7 +61,7 @@
 {{- /* For the notes: what stays open although TLS, AUTH or Console management is on. */ -}}
 {{- define "rustqueue.openWays" -}}
 {{- $queue := .Values.queue -}}
-{{- $managed := include "rustqueue.managed" . -}}
+{{- $managed := include "rustqueue.consoleChanges" . -}}
 {{- $auth := or $queue.usersSecretName ($queue.auth).addresses -}}
 {{- $verifies := eq (toString ($queue.clientTls).clientAuth) "require-verify" -}}
 {{- $required := ($queue.clientTls).required -}}
@@ -89,7 +89,7 @@ WARNING: {{ if not $kodo }}without queue.requireCredentials=true (docs/security.
   - read live feeds
 {{- end }}
 {{- if $console }}
-  - delete Topics through the Console, which has no login; console.allowedFrom limits who reaches it
+  - {{ include "rustqueue.managed" . | empty | ternary "discard failed jobs" "delete Topics" }} through the Console, which has no login; console.allowedFrom limits who reaches it
 {{- end }}
 {{- end }}
 {{- end -}}

@@ -57,6 +57,18 @@ app.kubernetes.io/component: console
 {{- if and .Values.queue.create .Values.console.enabled (default dict .Values.console.management).enabled -}}true{{- end -}}
 {{- end -}}
 
+{{- /* "true" when people may retry and discard failed jobs through the Console. */ -}}
+{{- define "rustqueue.deadLetters" -}}
+{{- if and .Values.queue.create .Values.console.enabled (default dict .Values.console.management).deadLetters -}}true{{- end -}}
+{{- end -}}
+
+{{- /* The name of a value that lets people change something through the Console, which has no login. Empty if there is none. */ -}}
+{{- define "rustqueue.consoleChanges" -}}
+{{- if include "rustqueue.managed" . -}}console.management.enabled
+{{- else if include "rustqueue.deadLetters" . -}}console.management.deadLetters
+{{- end -}}
+{{- end -}}
+
 {{- define "rustqueue.consoleLabels" -}}
 {{ include "rustqueue.consoleSelector" . }}
 app.kubernetes.io/managed-by: Helm

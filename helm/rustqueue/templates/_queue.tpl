@@ -104,6 +104,9 @@ which is not what the definition does without that field. */ -}}
 {{- $queue := .Values.queue -}}
 {{- $managed := eq "true" (include "rustqueue.managed" .) -}}
 {{- $own := dict "consoleManagementEnabled" $managed "image" (default (printf "rustqueue:%s" .Chart.AppVersion) $queue.image) "imagePullSecrets" .Values.imagePullSecrets "podSecurity" .Values.podSecurity "storageClassName" (default "" $queue.storageClassName) -}}
+{{- if include "rustqueue.deadLetters" . -}}
+  {{- $own = merge $own (dict "consoleDeadLetters" true "consoleDeadLetterErrors" (default false .Values.console.management.deadLetterErrors)) -}}
+{{- end -}}
 {{- $kodo := default dict $queue.kodoCompatibility -}}
 {{- if and $queue.replicas (not $kodo.enabled) -}}
   {{- $own = merge $own (dict "minBrokers" $queue.replicas "maxBrokers" $queue.replicas) -}}
@@ -161,7 +164,7 @@ which is not what the definition does without that field. */ -}}
 {{- $fields := .specSchema.properties -}}
 {{- $values := include "rustqueue.values" . | fromJson -}}
 {{- /* What the command line sets as well, or an older definition does not know, is written only where it says something. */ -}}
-{{- $sparse := list "auth" "brokerConfig" "brokerDisruptionBudget" "clientTls" "consoleManagementEnabled" "externalAccess" "followOwners" "imagePullSecrets" "ipFamilies" "ipFamilyPolicy" "kodoCompatibility" "networkPolicy" "podSecurity" "podTemplate" "proxyService" "requireCredentials" "rollout" "topics" "volumeAnnotations" -}}
+{{- $sparse := list "auth" "brokerConfig" "brokerDisruptionBudget" "clientTls" "consoleDeadLetterErrors" "consoleDeadLetters" "consoleManagementEnabled" "externalAccess" "followOwners" "imagePullSecrets" "ipFamilies" "ipFamilyPolicy" "kodoCompatibility" "networkPolicy" "podSecurity" "podTemplate" "proxyService" "requireCredentials" "rollout" "topics" "volumeAnnotations" -}}
 {{- /* Were rollout to go when its last value does, Helm would take with it what the command line has set there. */ -}}
 {{- $spec := dict "rollout" dict -}}
 {{- range $name, $schema := omit $fields "maintenance" -}}
@@ -230,7 +233,7 @@ which is not what the definition does without that field. */ -}}
     {{- fail "queue.kodoCompatibility.enabled requires queue.publishAckMode=durable" -}}
   {{- end -}}
 {{- end -}}
-{{- if and (include "rustqueue.managed" .) .Values.console.management.users (not .Values.console.management.userHeader) -}}
+{{- if and (include "rustqueue.consoleChanges" .) .Values.console.management.users (not .Values.console.management.userHeader) -}}
   {{- fail "console.management.users requires console.management.userHeader, the header in which a proxy names them" -}}
 {{- end -}}
 {{- end -}}

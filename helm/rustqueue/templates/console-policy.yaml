@@ -10,7 +10,7 @@ spec:
   podSelector:
     matchLabels: {{- include "rustqueue.consoleSelector" . | nindent 6 }}
   policyTypes: [Ingress]
-  {{- if or .Values.console.allowedFrom (not (and .Values.queue.requireCredentials (include "rustqueue.managed" .))) }}
+  {{- if or .Values.console.allowedFrom (not (and .Values.queue.requireCredentials (include "rustqueue.consoleChanges" .))) }}
   ingress:
     - from: {{- default (include "rustqueue.peers" . | fromYamlArray) .Values.console.allowedFrom | toYaml | nindent 8 }}
       ports: [{protocol: TCP, port: 4180}]

@@ -132,6 +132,10 @@ spec:
             - name: RUSTQUEUE_CONSOLE_MANAGEMENT_HOSTS
               value: {{ join "," . | quote }}
             {{- end }}
+            {{- if .deadLetters }}
+            - name: RUSTQUEUE_CONSOLE_DEAD_LETTERS
+              value: "true"
+            {{- end }}
             {{- end }}
             {{- with .Values.console.basePath }}
             - name: RUSTQUEUE_CONSOLE_BASE_PATH
