@@ -17,6 +17,7 @@ constexpr Plan::Key kDeskKeys[] = {
     {"api_ms", &Plan::api_ms},           {"discovery_ms", &Plan::discovery_ms},
     {"ambush", &Plan::ambush},           {"api_trouble", &Plan::api_trouble},
     {"api_lag_ms", &Plan::api_lag_ms},   {"disk_us", &Plan::disk_us},
+    {"letters", &Plan::letters},
 };
 
 }  // namespace

@@ -32,6 +32,7 @@ struct Plan : WrittenPlan<Plan> {
   std::int64_t api_trouble = 0;              // per 1024 requests: late, refused, lost or cut off, each
   std::int64_t api_lag_ms = 0;               // until a watch tells a change, at most
   std::int64_t disk_us = 300;
+  std::int64_t letters = 0;  // 1: people retry and discard failed jobs instead (letter_run.h)
 
   static Plan draw(const Random& random);
   static std::span<const Key> keys();

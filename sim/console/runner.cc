@@ -10,6 +10,7 @@
 #include "core/base/check.h"
 #include "sim/console/auditor.h"
 #include "sim/console/client.h"
+#include "sim/console/letter_run.h"
 #include "sim/console/person.h"
 #include "sim/kit/conclusion.h"
 #include "sim/kit/timetable.h"
@@ -22,12 +23,8 @@ constexpr std::int64_t kEndNs = 120 * kSecond, kAgreeNs = 60 * kSecond;  // the 
 
 class DeskRun {
  public:
-  DeskRun(std::uint64_t seed, const RunOptions& options)
-      : world_(seed, WorldOptions{.trace = options.trace}),
-        plan_(draw(world_, options)),
-        bugs_(options.plants),
-        ambush_(world_.random("ambush")),
-        disk_(world_.make_disk("people")) {
+  DeskRun(World& world, const Plan& plan)
+      : world_(world), plan_(plan), ambush_(world_.random("ambush")), disk_(world_.make_disk("people")) {
     site_ = std::make_unique<Site>(world_, plan_);
     names_ = std::make_unique<Names>(*site_, disk_);
     stock_ = std::make_unique<Stock>(*site_);
@@ -58,13 +55,6 @@ class DeskRun {
   }
 
  private:
-  static Plan draw(const World& world, const RunOptions& options) {
-    Plan plan = options.plain ? Plan() : Plan::draw(world.random("console"));
-    std::string error;
-    RQ_CHECK(plan.apply(options.overrides, error));
-    return plan;
-  }
-
   void on_change(const Change& change) {
     if (!change.place.kind->resource.plural.starts_with("rustqueuetopic") &&
         !change.place.kind->resource.plural.starts_with("rustqueuechannel"))
@@ -131,9 +121,8 @@ class DeskRun {
   }
   static constexpr std::int64_t kClientsNs = 2 * kSecond;  // for what is on its way
 
-  World world_;
-  const Plan plan_;
-  const Planted bugs_;
+  World& world_;
+  const Plan& plan_;
   Random ambush_;
   SimDisk& disk_;
   std::unique_ptr<Site> site_;
@@ -151,8 +140,12 @@ class DeskRun {
 }  // namespace
 
 RunResult run_seed(std::uint64_t seed, const RunOptions& options) {
-  auto run = std::make_unique<DeskRun>(seed, options);
-  return run->go();
+  World world(seed, WorldOptions{.trace = options.trace});
+  Plan plan = options.plain ? Plan() : Plan::draw(world.random("console"));
+  std::string error;
+  RQ_CHECK(plan.apply(options.overrides, error));
+  const Planted bugs(options.plants);
+  return plan.letters > 0 ? run_letters(world, plan) : std::make_unique<DeskRun>(world, plan)->go();
 }
 
 }  // namespace rq::sim::desk

@@ -15,7 +15,7 @@ namespace {
 
 constexpr const char* kDeskToken = "tokens/console";
 
-broker::Config desk_broker_config(std::uint64_t number) {
+broker::Config desk_broker_config(std::uint64_t number, const Plan& plan) {
   broker::Config config;
   config.node.id = number + 1;
   config.storage.data_path = "data";
@@ -23,10 +23,13 @@ broker::Config desk_broker_config(std::uint64_t number) {
   config.queue.bootstrap_retention_seconds = 36'000;
   config.security.console_token_file = kDeskToken;
   config.security.console_management_enabled = true;
+  if (plan.letters == 0) return config;
+  config.security.console_dead_letters = config.security.console_errors = config.security.open_bodies = true;
+  config.queue.http_consumers = true;
   return config;
 }
 
-console::Options console_options(const std::string& api, std::int64_t tombstone_s, Random& secrets) {
+console::Options console_options(const std::string& api, const Plan& plan, Random& secrets) {
   console::Options out;
   out.name = kQueue;
   out.queue = console::KubeQueue{};
@@ -38,7 +41,8 @@ console::Options console_options(const std::string& api, std::int64_t tombstone_
   out.management->discovery = "discovery:4161";
   out.management->seed = fmt::format("{:x}{:x}", secrets.next(), secrets.next());
   out.management->hosts = {"console"};
-  out.management->tombstone_ns = tombstone_s * kSecond;
+  out.management->tombstone_ns = plan.tombstone_s * kSecond;
+  out.management->dead_letters = plan.letters > 0;
   return out;
 }
 
@@ -67,12 +71,12 @@ Site::Site(World& world, const Plan& plan)
     SimDisk& disk = world.make_disk(name);
     disk.faults.latency_ns_max = std::max(disk.faults.latency_ns_min, plan.disk_us * kMicrosecond);
     disk.put(kDeskToken, "secret");
-    brokers_.push_back({name, disk, std::make_unique<BrokerProcess>(world, name, disk, desk_broker_config(i))});
+    brokers_.push_back({name, disk, std::make_unique<BrokerProcess>(world, name, disk, desk_broker_config(i, plan))});
     brokers_.back().process->on_end = [this, name](const io::End& end) { fail("MR1: " + name + " ended: " + end.reason); };
     world.name(name, {name});
   }
   console_ = std::make_unique<ProgramProcess>(world, "console", disk_, [this](io::Host& host, io::Turn&) {
-    return std::make_unique<console::Console>(host, console_options(api_.process().ip(), plan_.tombstone_s, host.random));
+    return std::make_unique<console::Console>(host, console_options(api_.process().ip(), plan_, host.random));
   });
   console_->on_end = [this](const io::End& end) { fail("MR1: the Console ended: " + end.reason); };
   world.name("console", {"console"});

@@ -52,11 +52,11 @@ class Search(unittest.TestCase):
 
     def test_every_simulation_gets_a_seed_with_options_that_the_simulator_takes(self):
         # Only the simulator's parser runs, because a whole seed of each would take several seconds.
-        said, status = self.run_to_end("--count", "16", program=self.wrapped('all="$*"; set -- ${all%--seeds*} --list-plants'))
+        said, status = self.run_to_end("--count", "17", program=self.wrapped('all="$*"; set -- ${all%--seeds*} --list-plants'))
         self.assertEqual(status, 0, said)
         self.assertEqual([call.removesuffix("--seeds 1..1").strip() for call in self.calls()],
                          ["", "--set busy=1", "--set life=1", "--liveness", "--retention", "--drills", "--gaps", "--originals", "--cluster",
-                          "--cluster --set kodo=1", "--console", "--operator", "--operator --set kodo=1", "--bystanders",
+                          "--cluster --set kodo=1", "--console", "--console --set letters=1", "--operator", "--operator --set kodo=1", "--bystanders",
                           "--cluster --set bystanders=1", "--worker"])
 
     def test_an_interrupted_seed_runs_again_and_a_finished_one_does_not(self):
