@@ -1,5 +1,5 @@
 """Support staff list, retry and discard failed jobs on a Channel's page."""
-import base64, pathlib
+import base64, pathlib, signal
 
 import pytest
 
@@ -150,6 +150,31 @@ def test_with_a_broker_down_and_a_console_that_restarts(browser, workspace):
         panel.get_by_role("button", name="Reload list").click()
         until("its jobs are still there", lambda: shown_ids(panel) == jobs[2::3])
     assert world.work() == [2, 2, 0]
+
+
+def test_a_running_retry_outlasts_a_reload_and_its_end_may_be_lost(browser, workspace):
+    world = World(workspace)
+    fail_all(world)
+    with opened(browser, world.url, ADDRESS, quiet=False) as page:
+        panel = panel_of(page)
+        unlock(page)
+        panel.get_by_role("button", name="Retry all").click()
+        page.get_by_role("button", name="Retry 6 jobs").wait_for()
+        world.brokers[2].process.send_signal(signal.SIGSTOP)
+        confirm(page, "Retry 6 jobs")
+        panel.get_by_text("Retrying: 4 of 6").wait_for()
+        page.reload()
+        panel.get_by_text("Retrying: 4 of 6").wait_for()
+        world.console.kill()
+        world.brokers[2].restart()
+        world.console.start()
+        panel.get_by_text("The Console restarted before this had ended").wait_for()
+        panel.get_by_text("Changes are locked.").wait_for()
+        unlock(page)
+        panel.get_by_role("button", name="Retry all").click()
+        confirm(page, "Retry 2 jobs")
+        panel.get_by_text("Retried 2 jobs.").wait_for()
+    assert world.work() == [2, 2, 2]
 
 
 def test_each_switch_that_is_off_is_named(browser, workspace):

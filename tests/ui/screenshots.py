@@ -66,7 +66,7 @@ def of_failed_jobs(browser, programs, into):
                 panel.get_by_role("checkbox").nth(row).check()
             page.get_by_text("5 messages are dead letters").wait_for()
             page.mouse.move(0, 0)
-            take(page, into, "console-failed-jobs", 840)
+            take(page, into, "console-failed-jobs", 800)
 
 
 def of_a_change(browser, programs, into):
