@@ -56,6 +56,8 @@ void set_revision(Blueprint& blueprint, std::string_view secrets, std::string_vi
   if (!spec.broker.empty()) inputs[kPodTemplateInput] = setting_inputs(spec.broker);
   if (!spec.users_secret.empty()) inputs["usersSecretName"] = to_json(spec.users_secret);
   if (spec.follows_owners) inputs["followOwners"] = true;
+  if (spec.console_letters) inputs["consoleDeadLetters"] = true;
+  if (spec.console_errors) inputs["consoleDeadLetterErrors"] = true;
   if (blueprint.topics) inputs[kTopicsInput] = true;
   if (!blueprint.variables.empty()) inputs[kBrokerConfigInput] = blueprint.variables;
   if (spec.platform_user) inputs["podSecurity"] = "Platform";
