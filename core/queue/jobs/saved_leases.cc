@@ -15,7 +15,9 @@ SavedLeases::SavedLeases(Shared& shared, const TopicTable& topics) : shared_(sha
 
 // --- the start
 
+// A Broker without HTTP workers leaves the file alone, as an older release does, and I1 makes it stale.
 void SavedLeases::load(bool stopped_cleanly) {
+  if (!shared_.options.http_consumers) return;
   if (stopped_cleanly) valid_revision_ = shared_.meta->revision() - 1;
   file_.begin(shared_.paths.leases(), storage::kLeaseFileBytesMax);
   RQ_CHECK(!file_.poll({shared_.host.disk, op_}));
@@ -23,7 +25,7 @@ void SavedLeases::load(bool stopped_cleanly) {
 
 void SavedLeases::on_read(io::Op&) {
   if (!file_.poll({shared_.host.disk, op_}) || file_.result() == io::FileRead::Result::missing) return;
-  if (valid_revision_ && shared_.options.http_consumers) take_stored();
+  if (valid_revision_) take_stored();
   file_.content() = std::string();
   script_ = std::make_unique<storage::Script>(shared_.host, this, &SavedLeases::on_script);
   script_->unlink(shared_.paths.leases());
