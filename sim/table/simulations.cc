@@ -124,7 +124,7 @@ constexpr Simulation kSimulations[] = {
     {"life", kBroker, "life=1", 2, 5},
     {"liveness", kLiveness, "", 1, 20},
     {"retention", kRetention, "", 1, 100},
-    {"drills", kDrills, "", 1, 400},
+    {"drills", kDrills, "", 1, 600},
     {"gaps", kGaps, "", 1, 20},
     {"originals", kOriginals, "", 1, 60},
     {"cluster", kCluster, "", 2, 100},
