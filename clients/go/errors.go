@@ -30,14 +30,14 @@ func (e *Error) Error() string { return e.message }
 func (e *Error) Unwrap() error { return e.cause }
 
 // BatchError is how a [BatchHandler] fails only some of its jobs. It maps their IDs to their errors, and the other jobs
-// are done.
+// are done. Return it as it is: wrapped, or joined with another error, it fails the whole batch.
 type BatchError map[string]error
 
 // Error says how many jobs failed.
 func (e BatchError) Error() string { return fmt.Sprintf("%d jobs of the batch failed", len(e)) }
 
 // Permanent marks a handler's error as one that retrying won't fix. The job becomes a dead letter with the error's
-// text. Permanent(nil) is nil.
+// text. You can wrap the result, but joined with another error it counts as an ordinary one. Permanent(nil) is nil.
 func Permanent(err error) error {
 	if err == nil {
 		return nil
@@ -46,7 +46,7 @@ func Permanent(err error) error {
 }
 
 // RetryAfter lets a handler choose the delay before the job's next attempt. It counts as a failed attempt, even if err
-// is nil.
+// is nil. Like [Permanent], it can be wrapped, but not joined with another error.
 func RetryAfter(delay time.Duration, err error) error {
 	if err == nil {
 		err = fmt.Errorf("the handler asked for a retry after %v", delay)

@@ -26,8 +26,8 @@ func (j judge) outcomes(jobs []Job, err error) (outcomes []action) {
 			outcomes = repeat(j.failure(jobs, fmt.Errorf("the handler's %T panicked: %v", err, value)), len(jobs))
 		}
 	}()
-	var failures BatchError
-	if err != nil && !errors.As(err, &failures) {
+	failures, partial := asBatchError(err)
+	if err != nil && !partial {
 		return repeat(j.failure(jobs, err), len(jobs))
 	}
 	if !namesOnly(failures, jobs) {
@@ -47,8 +47,8 @@ func (j judge) outcomes(jobs []Job, err error) (outcomes []action) {
 func (j judge) failure(jobs []Job, err error) action {
 	full := j.prefix + err.Error()
 	text := strings.ToValidUTF8(full[:least(len(full), errorBytes)], "")
-	var retry *retryError
-	if errors.As(err, &retry) {
+	mark := markOf(err)
+	if retry, ok := mark.(*retryError); ok {
 		return action{verb: "requeue", errorText: text, delay: retry.delay}
 	}
 
@@ -58,8 +58,7 @@ func (j judge) failure(jobs []Job, err error) action {
 		which = fmt.Sprintf("a batch of %d jobs", len(jobs))
 	}
 	// In a batch, we can't tell which job is the bad one. Each comes back alone, and then we can.
-	var permanent *permanentError
-	if errors.As(err, &permanent) && len(jobs) == 1 {
+	if _, permanent := mark.(*permanentError); permanent && len(jobs) == 1 {
 		j.logger.warn("%s of %q failed permanently: %s", which, first.Topic, full)
 		return action{verb: "reject", errorText: text}
 	}
@@ -69,6 +68,40 @@ func (j judge) failure(jobs []Job, err error) action {
 	}
 	j.logger.warn("%s of %q failed on attempt %d: %s", which, first.Topic, first.Attempts, full)
 	return action{verb: "requeue", errorText: text, delay: retryDelay(first.Attempts)}
+}
+
+// asBatchError doesn't use errors.As, because whatever wraps or joins a BatchError may be a failure of the other jobs.
+func asBatchError(err error) (BatchError, bool) {
+	if member := soleMember(err); member != nil && member.Error() == err.Error() {
+		return asBatchError(member)
+	}
+	failures, ok := err.(BatchError)
+	return failures, ok
+}
+
+// markOf returns the outermost Permanent or RetryAfter, or nil. One that is joined with another error doesn't count,
+// because it says nothing about that error.
+func markOf(err error) error {
+	for err != nil {
+		switch err.(type) {
+		case *permanentError, *retryError:
+			return err
+		}
+		if member := soleMember(err); member != nil {
+			err = member
+		} else {
+			err = errors.Unwrap(err)
+		}
+	}
+	return nil
+}
+
+// soleMember returns x for errors.Join(x, nil), and nil for anything but a join of one error.
+func soleMember(err error) error {
+	if join, ok := err.(interface{ Unwrap() []error }); ok && len(join.Unwrap()) == 1 {
+		return join.Unwrap()[0]
+	}
+	return nil
 }
 
 func retryDelay(attempts int) time.Duration {

@@ -101,6 +101,14 @@ def test_rule_3_a_failure_harms_only_its_own_job_and_is_recorded(start):
     until("six run at once", lambda: sum(name.startswith("after") for name in worker.count("start")) == 6)
 
 
+def test_rule_3_permanent_combined_with_another_error_is_retried(start):
+    rig = start(proxy=False, deliveries=2)
+    rig.put("both mixed")
+    rig.worker()
+    letter = rig.dead_letters(1)["both"]
+    assert (letter["cause"], letter["deliveries"]) == ("attempts", 2) and "the commit failed" in letter["error"]
+
+
 def test_rule_3_the_delay_stops_growing_at_ten_minutes(start):
     rig = start()
     rig.relay.replaced_headers["X-RustQueue-Attempts"] = "5000"
@@ -119,6 +127,26 @@ def test_rule_4_a_batch_handler_fails_only_the_jobs_that_it_names(start):
     assert (letter["cause"], letter["deliveries"]) == ("rejected", 1)
     assert worker.count("start") == once_each(jobs) | {"flaky": 2}
     assert max(event["batch"] for event in worker.events("start")) == 10
+
+
+@pytest.mark.parametrize("language", ["golang"])
+@pytest.mark.parametrize("action", ["join", "wrap"])
+def test_rule_4_a_batch_error_inside_another_error_fails_the_whole_batch(start, action):
+    rig = start(proxy=False)
+    jobs = rig.put("flaky once fail", "last once " + action, *numbered("good", 3))
+    worker = rig.worker(size=10, concurrency=1)
+    rig.wait_until_empty()
+    assert worker.count("start") == dict.fromkeys(names(jobs), 2) and "the commit failed" in worker.warnings()
+
+
+@pytest.mark.parametrize("language", ["golang"])
+def test_rule_4_joining_an_error_with_nil_changes_nothing(start):
+    rig = start(proxy=False)
+    jobs = rig.put("hopeless wrapped", "last join-nil", *numbered("good", 3))
+    worker = rig.worker(size=10, concurrency=1)
+    assert rig.dead_letters(1)["hopeless"]["cause"] == "rejected"
+    rig.wait_until_empty()
+    assert worker.count("start") == once_each(jobs)
 
 
 @pytest.mark.parametrize("action, error", [("all fail", "asked to fail"), ("all permanent", "hopeless"), ("stranger", "IDs of")])

@@ -38,6 +38,7 @@ async function handle(job, batch = 1) {
   if (action === 'block') Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1000 * argument);
   if (action === 'fail') throw new Error('the job asked to fail: é');
   if (action === 'permanent') throw new Permanent('the job is hopeless');
+  if (action === 'mixed') throw new AggregateError([new Permanent('the job is hopeless'), new Error('no database')], 'the commit failed');
   if (action === 'retry') throw new RetryAfter(1000 * argument);
   if (action === 'json') job.json();
   if (action === 'crash') throw Object.assign(Object.create(null), { what: 'the job crashed' });

@@ -35,6 +35,8 @@ def conclude(job, action, argument):
         raise RuntimeError("the job asked to fail: é")
     elif action == "permanent":
         raise rustqueue.Permanent("the job is hopeless")
+    elif action == "mixed":
+        raise ExceptionGroup("the commit failed", [rustqueue.Permanent("the job is hopeless"), RuntimeError("no database")])
     elif action == "retry":
         raise rustqueue.RetryAfter(float(argument))
     elif action == "json":

@@ -89,6 +89,10 @@ func handle(ctx context.Context, job *rustqueue.Job, batch int) error {
 		return errors.New("the job asked to fail: é")
 	case "permanent":
 		return rustqueue.Permanent(errors.New("the job is hopeless"))
+	case "mixed":
+		return joined{rustqueue.Permanent(errors.New("the job is hopeless")), errors.New("the commit failed")}
+	case "wrapped":
+		return fmt.Errorf("wrapped: %w", joined{rustqueue.Permanent(errors.New("the job is hopeless"))})
 	case "retry":
 		return rustqueue.RetryAfter(duration(seconds), nil)
 	case "json":
@@ -107,6 +111,7 @@ func handle(ctx context.Context, job *rustqueue.Job, batch int) error {
 
 func handleBatch(ctx context.Context, jobs []*rustqueue.Job) error {
 	failures := rustqueue.BatchError{}
+	var result error = failures
 	for _, job := range jobs {
 		action, _, escapes := script(job)
 		failures[job.ID] = handle(ctx, job, len(jobs))
@@ -116,8 +121,30 @@ func handleBatch(ctx context.Context, jobs []*rustqueue.Job) error {
 		if action == "stranger" {
 			failures["no such ID"] = errors.New("who?")
 		}
+		if action == "join" {
+			result = joined{failures, errors.New("the commit failed")}
+		}
+		if action == "wrap" {
+			result = fmt.Errorf("the commit failed: %w", failures)
+		}
+		if action == "join-nil" {
+			result = joined{failures}
+		}
 	}
-	return failures
+	return result
+}
+
+// joined is what errors.Join returns, which Go 1.19 lacks.
+type joined []error
+
+func (j joined) Unwrap() []error { return j }
+
+func (j joined) Error() string {
+	var lines []string
+	for _, err := range j {
+		lines = append(lines, err.Error())
+	}
+	return strings.Join(lines, "\n")
 }
 
 func work(queue *rustqueue.Client, o options) error {
