@@ -41,6 +41,7 @@ func newLane(leases *leases, topic string) *lane {
 
 func (l *lane) hold(d delivery) *lease {
 	held := &lease{id: d.job.ID, receipt: d.receipt, length: d.lease, lane: l, renewAt: time.Now().Add(d.lease / 3)}
+	held.retried = d.job.Attempts > 1
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.held[held] = struct{}{}
@@ -70,6 +71,9 @@ func (l *lane) settle(held *lease, outcome action) {
 	held.giveUpAt = time.Now().Add(reportPeriod)
 	l.unsent = append(l.unsent, held)
 	l.leases.unreported.Add(1)
+	if held.retried {
+		l.leases.unconfirmed.Store(held, nil)
+	}
 	if l.reporters == 0 {
 		l.addReporter()
 	}
@@ -202,6 +206,9 @@ func (l *lane) endReport(taken []*lease, results []result) {
 			l.logger.warn("job %s lost its lease before its %s: %s", held.id, held.outcome.verb, explain(results[i]))
 		}
 		delete(l.held, held)
+		if held.retried {
+			l.leases.unconfirmed.Delete(held)
+		}
 	}
 	l.unsent = append(again, l.unsent...)
 	l.leases.noteReported(len(taken) - len(again))

@@ -7,9 +7,12 @@ import (
 	"time"
 )
 
+const confirmPeriod = 5 * time.Second
+
 // lease is our hold on one job. Its lane's mutex guards the fields that change.
 type lease struct {
 	id, receipt string
+	retried     bool // The job has been delivered before.
 	length      time.Duration
 	lane        *lane
 
@@ -35,6 +38,8 @@ type leases struct {
 	goroutines sync.WaitGroup
 	unreported atomic.Int64
 	progress   chan struct{} // yields after outcomes were acknowledged
+
+	unconfirmed sync.Map // Its keys are the leases of the retried jobs among the unreported.
 }
 
 type laneKey struct{ topic, broker string }
@@ -61,9 +66,30 @@ func (l *leases) hold(d delivery) *lease {
 }
 
 // waitForReports returns true once at most backlog outcomes are unacknowledged, or false if the context ends first.
-// Only one goroutine may wait at a time.
 func (l *leases) waitForReports(ctx context.Context, backlog int) bool {
-	for l.unreported.Load() > int64(backlog) {
+	return l.waitUntil(ctx, func() bool { return l.unreported.Load() <= int64(backlog) })
+}
+
+// confirmRetried waits until the outcomes of retried jobs are acknowledged, so that a crash can't cost them another
+// attempt. An outcome gets only one such wait, so a silent Broker can't stall the worker.
+func (l *leases) confirmRetried() {
+	deadline := time.Now().Add(confirmPeriod)
+	l.unconfirmed.Range(func(held, _ any) bool {
+		ctx, cancel := context.WithDeadline(l.ctx, deadline)
+		defer cancel()
+		l.waitUntil(ctx, func() bool {
+			_, waiting := l.unconfirmed.Load(held)
+			return !waiting
+		})
+		l.unconfirmed.Delete(held)
+		return true
+	})
+}
+
+// waitUntil checks a condition whenever outcomes were acknowledged, and returns false if the context ends first. Only
+// one goroutine may wait at a time.
+func (l *leases) waitUntil(ctx context.Context, holds func() bool) bool {
+	for !holds() {
 		select {
 		case <-l.progress:
 		case <-ctx.Done():

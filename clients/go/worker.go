@@ -48,7 +48,8 @@ func (c *Client) Work(ctx context.Context, config WorkConfig, handler Handler) e
 }
 
 // WorkBatches is like [Client.Work], but the handler gets up to BatchSize jobs at once. It never waits for a batch to
-// fill. Jobs that have failed before arrive one at a time, so a bad job can't make dead letters of the others.
+// fill. Jobs that have been delivered before arrive one at a time, so a bad job costs the rest of its batch only one
+// attempt. A job that kills the process also costs an attempt for each job in the other slots, every time.
 func (c *Client) WorkBatches(ctx context.Context, config WorkConfig, handler BatchHandler) error {
 	if handler == nil {
 		return errors.New("the handler must not be nil")
@@ -62,6 +63,7 @@ func (c *Client) WorkBatches(ctx context.Context, config WorkConfig, handler Bat
 		handler:  handler,
 		logger:   c.logger,
 		receiver: newReceiver(c, config.Topics, config.Channel),
+		intake:   intake{size: config.BatchSize},
 		leases:   newLeases(c, config.Channel),
 		slots:    make(chan struct{}, config.Concurrency),
 	}
@@ -98,6 +100,7 @@ type worker struct {
 	handler  BatchHandler
 	logger   *logger
 	receiver *receiver
+	intake   intake
 	leases   *leases
 
 	stopping  context.Context // ends when the worker should stop receiving
@@ -141,11 +144,9 @@ func (w *worker) fail(err error) {
 }
 
 func (w *worker) keepReceiving() {
-	size := w.config.BatchSize
-	backlog := outcomeBacklog + w.config.Concurrency*size
+	backlog := outcomeBacklog + w.config.Concurrency*w.config.BatchSize
 	for w.waitForSlot() && w.leases.waitForReports(w.stopping, backlog) {
-		free := cap(w.slots) - len(w.slots)
-		deliveries, err := w.receiver.receive(w.leases.ctx, w.stopping, least(free*size, batchLimit))
+		deliveries, err := w.receiver.receive(w.leases.ctx, w.stopping, w.intake.count(w.free()))
 		if err != nil {
 			w.fail(err)
 			return
@@ -154,11 +155,11 @@ func (w *worker) keepReceiving() {
 		for i, d := range deliveries {
 			held[i] = heldJob{d.job, w.leases.hold(d)}
 		}
-		for _, group := range split(held, size) {
-			w.start(group)
-		}
+		w.start(held)
 	}
 }
+
+func (w *worker) free() int { return cap(w.slots) - len(w.slots) }
 
 // waitForSlot returns false if the worker is stopping. Nobody else takes slots, so a free one stays free.
 func (w *worker) waitForSlot() bool {
@@ -170,31 +171,24 @@ func (w *worker) waitForSlot() bool {
 	return w.stopping.Err() == nil
 }
 
-func (w *worker) start(group []heldJob) {
-	w.slots <- struct{}{}
-	w.running.Add(1)
-	go func() {
-		defer w.running.Done()
-		w.run(group)
-		<-w.slots
-	}()
-}
-
-// split groups jobs into handler calls. One that has been delivered before runs alone, in case it's the bad one.
-func split(held []heldJob, size int) [][]heldJob {
-	var fresh []heldJob
-	var groups, retried [][]heldJob
-	for i, one := range held {
-		if one.job.Attempts > 1 {
-			retried = append(retried, held[i:i+1])
-		} else {
-			fresh = append(fresh, one)
+func (w *worker) start(held []heldJob) {
+	free := w.free()
+	groups, surplus := w.intake.split(held, free)
+	for _, one := range surplus {
+		one.lease.lane.settle(one.lease, giveBack)
+	}
+	for i, group := range groups {
+		w.slots <- struct{}{}
+		if i == 0 || i >= free { // The groups in between start together with the first.
+			w.leases.confirmRetried()
 		}
+		w.running.Add(1)
+		go func(group []heldJob) {
+			defer w.running.Done()
+			w.run(group)
+			<-w.slots
+		}(group)
 	}
-	for start := 0; start < len(fresh); start += size {
-		groups = append(groups, fresh[start:least(start+size, len(fresh))])
-	}
-	return append(groups, retried...)
 }
 
 // valuesOnly is context.WithoutCancel, which Go 1.19 lacks.

@@ -169,7 +169,8 @@ class Client:
         """Like `worker`, but `handler` gets up to `size` jobs at once. It never waits for a batch to fill.
 
         The handler returns None, or a dict with an exception for each job ID that failed. If it raises, all its jobs
-        fail. Jobs that have failed before arrive one at a time, so a bad job can't make dead letters of the others.
+        fail. Jobs that have been delivered before arrive one at a time, so a bad job costs the rest of its batch only
+        one attempt. A job that kills the process also costs an attempt for each job in the other slots, every time.
         """
         return Worker(self._transport, Settings(_names(topics), channel, handler, concurrency, timeout, grace, size))
 

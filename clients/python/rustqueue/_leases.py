@@ -18,6 +18,7 @@ RENEWAL_TICK = 0.1
 RENEWAL_RETRY = 1.0
 REQUEST_TIMEOUT = 7.0
 REPORT_SECONDS = 15 * 60  # How long an outcome is retried.
+CONFIRM_SECONDS = 5.0
 REPORTERS_PER_LANE = 8
 CAP_ADVICE = "For longer jobs, raise the Topic's max_lease_seconds or the Broker's queue.max_message_timeout_ms"
 
@@ -29,6 +30,7 @@ class Lease:
     seconds: float
     lane: "Lane"
     renew_at: float
+    retried: bool  # The job has been delivered before.
     capped: bool = False
     lost: bool = False
     outcome: Action | None = None
@@ -50,9 +52,10 @@ class Leases:
         self._channel = channel
         self._warnings = Warnings()
         self._closed = threading.Event()
-        self._changed = threading.Condition()  # Guards the lanes, their leases and the count.
+        self._changed = threading.Condition()  # Guards the lanes, their leases and the fields below.
         self._lanes: dict[tuple[str, str], Lane] = {}
         self._unreported = 0
+        self._unconfirmed: set[Lease] = set()  # The retried jobs among the unreported.
 
     def hold(self, delivery: Delivery) -> Lease:
         """Starts renewing a job's lease."""
@@ -62,7 +65,8 @@ class Leases:
             if key not in self._lanes:
                 self._lanes[key] = Lane(Receipts(self._transport, delivery.topic, self._channel))
             lane = self._lanes[key]
-            lease = Lease(delivery.id, delivery.receipt, seconds, lane, renew_at=time.monotonic() + seconds / 3)
+            renew_at = time.monotonic() + seconds / 3
+            lease = Lease(delivery.id, delivery.receipt, seconds, lane, renew_at, retried=delivery.attempts > 1)
             lane.held.add(lease)
             if not lane.renewing:
                 lane.renewing = True
@@ -78,6 +82,8 @@ class Leases:
             lease.give_up_at = time.monotonic() + REPORT_SECONDS
             lease.lane.unsent.setdefault(outcome, []).append(lease)
             self._unreported += 1
+            if lease.retried:
+                self._unconfirmed.add(lease)
             if not lease.lane.reporters:
                 self._add_reporter(lease.lane)
 
@@ -85,6 +91,15 @@ class Leases:
         """Waits until at most `backlog` outcomes are unacknowledged, and returns whether that happened in time."""
         with self._changed:
             return self._changed.wait_for(lambda: self._unreported <= backlog, timeout)
+
+    def confirm_retried(self) -> None:
+        """Waits until the outcomes of retried jobs are acknowledged, so that a crash can't cost them another attempt.
+
+        An outcome gets only one such wait, so a silent Broker can't stall the worker.
+        """
+        with self._changed:
+            self._changed.wait_for(lambda: not self._unconfirmed, CONFIRM_SECONDS)
+            self._unconfirmed.clear()
 
     def close(self) -> None:
         self._closed.set()
@@ -175,6 +190,7 @@ class Leases:
             if again:
                 lane.unsent[outcome] = again + lane.unsent.get(outcome, [])
             lane.held.difference_update(done, overdue)
+            self._unconfirmed.difference_update(done, overdue)
             self._unreported -= len(done) + len(overdue)
             self._changed.notify_all()
 

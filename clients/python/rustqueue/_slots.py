@@ -58,7 +58,7 @@ class Slots:
     def stuck(self) -> int:
         return len(self._stuck)
 
-    def wait_for_free(self, timeout: float) -> int:
+    def wait_for_free(self, timeout: float | None) -> int:
         """Returns the number of free slots, which is 0 if none became free in time."""
         with self._changed:
             return self._changed.wait_for(self._free, timeout)

@@ -8,9 +8,11 @@ import time
 from collections.abc import Callable, Iterator, Sequence
 
 from ._errors import Error
+from ._intake import Intake
 from ._leases import Leases
+from ._receipts import GIVE_BACK
 from ._receiver import Receiver
-from ._settings import BATCH_LIMIT, Settings
+from ._settings import Settings
 from ._slots import Held, Slots
 from ._transport import Transport
 
@@ -30,6 +32,7 @@ class Worker:
         self._failure: BaseException | None = None
         self._receiver = Receiver(transport, settings.topics, settings.channel, self._stopping)
         self._leases = Leases(transport, settings.channel)
+        self._intake = Intake(settings.jobs_per_call)
         self._slots = Slots(settings, self._leases)
         self._receiving = threading.Thread(target=self._keep_receiving, name="rustqueue-receiver", daemon=True)
 
@@ -86,24 +89,26 @@ class Worker:
         self._leases.close()
 
     def _keep_receiving(self) -> None:
-        size = self._settings.jobs_per_call
-        backlog = OUTCOME_BACKLOG + self._settings.concurrency * size
+        backlog = OUTCOME_BACKLOG + self._settings.concurrency * self._settings.jobs_per_call
         try:
             while not self._stop_requested:
                 free = self._leases.wait_for_reports(backlog, TICK) and self._slots.wait_for_free(TICK)
                 if free and not self._stop_requested:
-                    deliveries = self._receiver.receive(min(free * size, BATCH_LIMIT))
-                    for held in _split([(each, self._leases.hold(each)) for each in deliveries], size):
-                        self._slots.start(held)
+                    deliveries = self._receiver.receive(self._intake.count(free))
+                    self._start([(each, self._leases.hold(each)) for each in deliveries])
         except BaseException as error:
             self._fail(error)
 
-
-def _split(held: Sequence[Held], size: int) -> list[Sequence[Held]]:
-    """Groups jobs into handler calls. One that has been delivered before runs alone, in case it's the bad one."""
-    fresh = [(delivery, lease) for delivery, lease in held if delivery.attempts <= 1]
-    retried = [[(delivery, lease)] for delivery, lease in held if delivery.attempts > 1]
-    return [*(fresh[start : start + size] for start in range(0, len(fresh), size)), *retried]
+    def _start(self, held: Sequence[Held]) -> None:
+        free = self._slots.wait_for_free(None)
+        groups, surplus = self._intake.split(held, free)
+        for _, lease in surplus:
+            self._leases.settle(lease, GIVE_BACK)
+        for index, group in enumerate(groups):
+            if index == 0 or index >= free:  # The groups in between start together with the first.
+                self._slots.wait_for_free(None)
+                self._leases.confirm_retried()
+            self._slots.start(group)
 
 
 @contextlib.contextmanager

@@ -130,8 +130,9 @@ export class Client {
   }
 
   /**
-   * Like `worker`, but `handler` gets several jobs at once. It never waits for a batch to fill. Jobs that have failed
-   * before arrive one at a time, so a bad job can't make dead letters of the others.
+   * Like `worker`, but `handler` gets several jobs at once. It never waits for a batch to fill. Jobs that have been
+   * delivered before arrive one at a time, so a bad job costs the rest of its batch only one attempt. A job that kills
+   * the process also costs an attempt for each job in the other slots, every time.
    *
    * @param {import('./api.js').BatchWorkerOptions} options
    * @param {import('./api.js').BatchHandler} handler

@@ -29,6 +29,8 @@ export class Courier {
   #outcomes = [];
   /** @type {Held[] | undefined} */
   #received;
+  #needsConfirming = false;
+  #confirmed = false;
   #flushed = false;
   #exited = false;
 
@@ -75,9 +77,20 @@ export class Courier {
    * @param {Held} held
    * @param {Action} outcome
    */
-  settle({ delivery: { receipt } }, outcome) {
+  settle({ delivery: { receipt, attempts } }, outcome) {
     if (!this.#held.delete(receipt)) return;
+    if (attempts > 1) this.#needsConfirming = true;
     if (this.#outcomes.push([receipt, outcome]) === 1) setImmediate(() => this.#sendOutcomes());
+  }
+
+  /** Waits until the outcomes of retried jobs are acknowledged, so that a crash can't cost them another attempt. */
+  async confirmRetried() {
+    if (!this.#needsConfirming) return;
+    this.#needsConfirming = false;
+    this.#confirmed = false;
+    this.#sendOutcomes();
+    this.#send({ kind: 'confirm' });
+    await this.#changed.until(() => this.#confirmed || this.#exited);
   }
 
   /** A receive that is already open still completes, because its jobs may be on their way. */
@@ -111,6 +124,9 @@ export class Courier {
         break;
       case 'lost':
         this.#onLost(report.receipt);
+        break;
+      case 'confirmed':
+        this.#confirmed = true;
         break;
       case 'flushed':
         this.#flushed = true;

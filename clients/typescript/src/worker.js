@@ -1,6 +1,7 @@
 // Moves jobs from the queue to free slots, and shuts down in order.
 import { Courier } from './courier.js';
-import { BATCH_LIMIT } from './settings.js';
+import { Intake } from './intake.js';
+import { GIVE_BACK } from './outcomes.js';
 import { Slots } from './slots.js';
 import { atMost } from './waiting.js';
 
@@ -34,6 +35,7 @@ export async function runWorker(endpoint, settings, log, signal) {
 class Run {
   #settings;
   #courier;
+  #intake;
   #slots;
   #stopping = new AbortController();
   /** @type {unknown} */
@@ -48,6 +50,7 @@ class Run {
     const fail = (/** @type {unknown} */ error) => this.#fail(error);
     this.#settings = settings;
     this.#courier = new Courier(endpoint, settings, log, fail);
+    this.#intake = new Intake(settings.size);
     this.#slots = new Slots(settings, this.#courier, log, fail);
   }
 
@@ -78,27 +81,25 @@ class Run {
   }
 
   async #keepReceiving() {
-    const { size } = this.#settings;
     for (;;) {
       await this.#slots.available();
       if (this.#stopping.signal.aborted) return;
-      const held = await this.#courier.receive(Math.min(this.#slots.free * size, BATCH_LIMIT));
-      for (const group of split(held, size)) {
-        if (this.#slots.free === 0) await this.#slots.available();
-        this.#slots.start(group);
-      }
+      await this.#start(await this.#courier.receive(this.#intake.count(this.#slots.free)));
     }
   }
-}
 
-/**
- * Groups jobs into handler calls. One that has been delivered before runs alone, in case it's the bad one.
- *
- * @param {import('./courier.js').Held[]} held
- * @param {number} size
- */
-function* split(held, size) {
-  const fresh = held.filter(({ delivery }) => delivery.attempts <= 1);
-  for (let start = 0; start < fresh.length; start += size) yield fresh.slice(start, start + size);
-  for (const one of held) if (one.delivery.attempts > 1) yield [one];
+  /** @param {import('./courier.js').Held[]} held */
+  async #start(held) {
+    const { free } = this.#slots;
+    const { groups, surplus } = this.#intake.split(held, free);
+    for (const one of surplus) this.#courier.settle(one, GIVE_BACK);
+    for (const [index, group] of groups.entries()) {
+      // The groups in between start together with the first.
+      if (index === 0 || index >= free) {
+        await this.#slots.available();
+        await this.#courier.confirmRetried();
+      }
+      this.#slots.start(group);
+    }
+  }
 }

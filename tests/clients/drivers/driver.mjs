@@ -42,6 +42,7 @@ async function handle(job, batch = 1) {
   if (action === 'retry') throw new RetryAfter(1000 * argument);
   if (action === 'json') job.json();
   if (action === 'crash') throw Object.assign(Object.create(null), { what: 'the job crashed' });
+  if (action === 'die') process.kill(process.pid, 'SIGKILL');
   if (action === 'exit') throw undefined;
   note('done', job);
 }

@@ -49,6 +49,8 @@ def conclude(job, action, argument):
         time.sleep(0.2)
         child.terminate()
         child.join()
+    elif action == "die":
+        os._exit(9)
     elif action == "exit":
         sys.exit("the job exited")
     note("done", job)

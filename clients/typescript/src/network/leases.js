@@ -4,13 +4,14 @@ import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promi
 
 import { QueueError } from '../errors.js';
 import { Backoff, Warnings } from '../retry.js';
-import { Condition } from '../waiting.js';
+import { Condition, atMost } from '../waiting.js';
 import { Receipts, equalActions } from './receipts.js';
 
 const RENEWAL_TICK_MS = 100;
 const RENEWAL_RETRY_MS = 1000;
 const REQUEST_TIMEOUT_MS = 7000;
 const REPORT_MS = 15 * 60_000; // How long an outcome is retried.
+const CONFIRM_MS = 5000;
 const REPORTERS_PER_LANE = 8;
 const CAP_ADVICE = "For longer jobs, raise the Topic's max_lease_seconds or the Broker's queue.max_message_timeout_ms";
 
@@ -23,7 +24,10 @@ const EXPLANATIONS = {
 
 /** @typedef {import('./receipts.js').Action} Action */
 /** @typedef {import('./receipts.js').Result} Result */
-/** @typedef {{ id: string, receipt: string, lengthMs: number, lane: Lane, renewAt: number, capped: boolean }} Lease */
+/**
+ * @typedef {{ id: string, receipt: string, retried: boolean, lengthMs: number, lane: Lane, renewAt: number,
+ *   capped: boolean }} Lease
+ */
 /** @typedef {{ lease: Lease, outcome: Action, giveUpAt: number }} Settled */
 /** @typedef {{ receipts: Receipts, held: Set<Lease>, unsent: Settled[], renewing: boolean, reporters: number }} Lane */
 
@@ -39,6 +43,8 @@ export class Leases {
   /** @type {Map<string, Lease>} The leases that have no outcome yet, by receipt. */
   #open = new Map();
   #unreported = 0;
+  /** @type {Set<Lease>} The retried jobs among the unreported. */
+  #unconfirmed = new Set();
 
   /**
    * @param {import('../transport.js').Transport} transport
@@ -59,9 +65,10 @@ export class Leases {
    *
    * @param {import('./receiver.js').Delivery} delivery
    */
-  hold({ topic, id, receipt, leaseMs }) {
+  hold({ topic, id, receipt, attempts, leaseMs }) {
     const lane = this.#laneOf(topic, id);
-    const lease = { id, receipt, lengthMs: leaseMs, lane, renewAt: performance.now() + leaseMs / 3, capped: false };
+    const renewAt = performance.now() + leaseMs / 3;
+    const lease = { id, receipt, retried: attempts > 1, lengthMs: leaseMs, lane, renewAt, capped: false };
     lane.held.add(lease);
     this.#open.set(receipt, lease);
     if (!lane.renewing) void this.#keepRenewing(lane);
@@ -79,6 +86,7 @@ export class Leases {
     this.#open.delete(receipt);
     lease.lane.unsent.push({ lease, outcome, giveUpAt: performance.now() + REPORT_MS });
     this.#unreported += 1;
+    if (lease.retried) this.#unconfirmed.add(lease);
     if (lease.lane.reporters === 0) void this.#keepReporting(lease.lane);
   }
 
@@ -95,6 +103,17 @@ export class Leases {
    */
   reported(backlog, signal) {
     return this.#changed.until(() => this.#unreported <= backlog, signal);
+  }
+
+  /**
+   * Resolves when the outcomes of retried jobs are acknowledged. An outcome gets only one such wait, so a silent Broker
+   * can't stall the worker.
+   */
+  async confirmRetried() {
+    const confirmed = this.#changed.until(() => this.#unconfirmed.size === 0);
+    await atMost(confirmed, CONFIRM_MS);
+    this.#unconfirmed.clear();
+    this.#changed.notify();
   }
 
   warnOfUnreported() {
@@ -217,6 +236,7 @@ export class Leases {
         this.#log(`job ${lease.id} lost its lease before its ${outcome.verb}: ${explain(result)}`);
       }
       lane.held.delete(lease);
+      this.#unconfirmed.delete(lease);
       this.#unreported -= 1;
     }
     lane.unsent.unshift(...again);

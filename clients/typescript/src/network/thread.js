@@ -24,7 +24,7 @@ const OUTCOME_BACKLOG = 1000;
 /**
  * @typedef {{ kind: 'receive', count: number }
  *   | { kind: 'settle', outcomes: [receipt: string, outcome: import('./receipts.js').Action][] }
- *   | { kind: 'heartbeat' | 'stop' | 'flush' | 'close' }} Command
+ *   | { kind: 'confirm' | 'heartbeat' | 'stop' | 'flush' | 'close' }} Command
  */
 
 /**
@@ -32,7 +32,7 @@ const OUTCOME_BACKLOG = 1000;
  *   | { kind: 'refused', message: string, status: number | undefined, code: string }
  *   | { kind: 'lost', receipt: string }
  *   | { kind: 'log', message: string }
- *   | { kind: 'flushed' }} Report
+ *   | { kind: 'confirmed' | 'flushed' }} Report
  */
 
 const { endpoint, topics, channel, capacity, timeoutMs } = /** @type {Setup} */ (workerData);
@@ -76,6 +76,10 @@ port.on('message', async (/** @type {Command} */ command) => {
       break;
     case 'settle':
       for (const [receipt, outcome] of command.outcomes) leases.settle(receipt, outcome);
+      break;
+    case 'confirm':
+      await leases.confirmRetried();
+      report({ kind: 'confirmed' });
       break;
     case 'heartbeat':
       watchdog.refresh();

@@ -99,6 +99,8 @@ func handle(ctx context.Context, job *rustqueue.Job, batch int) error {
 		return job.JSON(new(any))
 	case "crash":
 		panic("the job crashed")
+	case "die":
+		os.Exit(9)
 	case "exit":
 		if job.Attempts == 1 {
 			return (*url.Error)(nil)

@@ -1,0 +1,49 @@
+package rustqueue
+
+// intake decides how many jobs to ask for, and which of them to keep.
+//
+// A job that has been delivered before runs alone, in case it's the bad one. If it kills the process, every job that the
+// worker holds loses an attempt, so the worker keeps only as many such jobs as it can start at once.
+//
+// After giving jobs back, the worker asks for one job per slot until it has received as many again, and then for as
+// long as retries keep coming. Otherwise it would receive and give back a whole batch for each job that it runs.
+type intake struct {
+	size int
+	owed int // how many more jobs to receive before asking for whole batches again
+}
+
+func (in *intake) count(free int) int {
+	if in.owed > 0 {
+		return least(free, batchLimit)
+	}
+	return least(free*in.size, batchLimit)
+}
+
+// split returns the jobs of each handler call in order, and the jobs to give back.
+func (in *intake) split(held []heldJob, free int) (groups [][]heldJob, surplus []heldJob) {
+	var fresh []heldJob
+	for i, one := range held {
+		switch {
+		case !one.lease.retried:
+			fresh = append(fresh, one)
+		case len(groups) < free:
+			groups = append(groups, held[i:i+1])
+		default:
+			surplus = append(surplus, one)
+		}
+	}
+
+	owed := in.owed - least(in.owed, len(held))
+	if owed == 0 && in.owed > 0 && len(fresh) < len(held) {
+		owed = 1
+	}
+	if owed < len(surplus) {
+		owed = len(surplus)
+	}
+	in.owed = owed
+
+	for start := 0; start < len(fresh); start += in.size {
+		groups = append(groups, fresh[start:least(start+in.size, len(fresh))])
+	}
+	return groups, surplus
+}
