@@ -195,6 +195,28 @@ def test_rule_7_a_job_fails_if_its_handler_blocks_everything(start):
     worker.wait_for_warning("timed out")
 
 
+@pytest.mark.parametrize("language", ["python", "typescript"])  # Go's types rule this out.
+@pytest.mark.parametrize("kind", ["generator", "async generator"])
+def test_rule_13_a_generator_never_finishes_a_job(start, kind):
+    rig = start(proxy=False, deliveries=1)
+    rig.put("single")
+    assert "generator" in rig.worker(handler=kind).fatal() and "generator" in rig.worker(handler=kind, size=10).fatal()
+    assert not rig.relay.log
+    worker = rig.worker(handler="returns " + kind)
+    assert "generator" in rig.dead_letters(1)["single"]["error"]
+    worker.stop()
+    rig.put("batched")
+    rig.worker(handler="returns " + kind, size=10)
+    assert "handler must" in rig.dead_letters(2)["batched"]["error"]
+
+
+@pytest.mark.parametrize("language", ["python"])
+def test_a_coroutine_that_an_async_handler_returns_still_runs(start):
+    rig = start(proxy=False)
+    rig.put("forgotten")
+    rig.worker(handler="unawaited").wait_for("done")
+
+
 def test_rule_14_bodies_arrive_unchanged(start):
     rig, noise = start(), random.Random(14)
     small = [b"plain", "é€😀\u2028".encode(), b"\xef\xbb\xbfBOM", b'"quoted" \\ </a>\t\r\n', b"\n", b"\0", b"\xed\xa0\x80", bytes(range(256))]

@@ -1,10 +1,12 @@
 """A worker's arguments."""
 
+import inspect
 from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any
 
 BATCH_LIMIT = 100  # The most jobs in one response, and the most receipts in one request.
+NO_GENERATORS = "a handler must not be or return a generator, because its code would never run. Remove the yield"
 
 
 @dataclass(frozen=True)
@@ -22,6 +24,8 @@ class Settings:
             raise ValueError("a worker needs the names of at least one Topic and of a Channel")
         if not callable(self.handler):
             raise TypeError(f"the handler must be a function, not {type(self.handler).__name__}")
+        if inspect.isgeneratorfunction(self.handler) or inspect.isasyncgenfunction(self.handler):
+            raise TypeError(NO_GENERATORS)
         if not isinstance(self.concurrency, int) or self.concurrency < 1:
             raise ValueError(f"concurrency must be a whole number of at least 1, not {self.concurrency!r}")
         if not self.timeout > 0:

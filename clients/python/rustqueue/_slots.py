@@ -17,7 +17,7 @@ from ._leases import Lease, Leases
 from ._receipts import GIVE_BACK, Action
 from ._receiver import Delivery
 from ._retry import log
-from ._settings import Settings
+from ._settings import NO_GENERATORS, Settings
 
 STUCK_SECONDS = 10  # How long a handler may ignore its timeout.
 
@@ -152,6 +152,10 @@ class Slots:
             result = self._settings.handler(list(call.jobs) if self._settings.batch_size else call.jobs[0])
             if inspect.isawaitable(result):
                 result = self._event_loop.run(result, call.cancelled)
+            while inspect.iscoroutine(result):  # An async handler returned a call that it didn't await.
+                result = self._event_loop.run(result, call.cancelled)
+            if inspect.isgenerator(result) or inspect.isasyncgen(result):
+                raise TypeError(NO_GENERATORS)
         except BaseException as error:  # Even sys.exit() fails only this job.
             return None, error
         return result, None

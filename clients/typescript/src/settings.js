@@ -1,4 +1,7 @@
 // A worker's options, checked and with their defaults.
+import { types } from 'node:util';
+
+const NO_GENERATORS = 'a handler must not be or return a generator, because its code would never run';
 
 /** The most jobs in one response, and the most receipts in one request. */
 export const BATCH_LIMIT = 100;
@@ -25,7 +28,11 @@ export const STUCK_MS = 10_000;
  */
 export function singleSettings(options, handler) {
   const settings = checked(options, 1, handler);
-  return { ...settings, handler: async (/** @type {Job[]} */ [job]) => void (await handler(/** @type {Job} */ (job))) };
+  const handleOne = async (/** @type {Job[]} */ [job]) => {
+    // A batch handler needs no such check, since anything but a Map fails its jobs.
+    if (types.isGeneratorObject(await handler(/** @type {Job} */ (job)))) throw new TypeError(NO_GENERATORS);
+  };
+  return { ...settings, handler: handleOne };
 }
 
 /**
@@ -51,6 +58,7 @@ function checked(options, size, handler) {
   }
   if (typeof channel !== 'string') throw new TypeError('channel must name a Channel');
   if (typeof handler !== 'function') throw new TypeError(`the handler must be a function, not ${typeof handler}`);
+  if (types.isGeneratorFunction(handler)) throw new TypeError(NO_GENERATORS);
   if (!Number.isInteger(concurrency) || concurrency < 1) {
     throw new RangeError(`concurrency must be a whole number of at least 1, not ${concurrency}`);
   }

@@ -65,11 +65,15 @@ async function handleBatch(jobs) {
 function work(queue, { topics, channel, concurrency, timeout, grace, size, handler }) {
   const options = { topics, channel, concurrency, timeoutMs: milliseconds(timeout), graceMs: milliseconds(grace) };
   const handlers = {
-    script: (job) => handle(job),
+    script: size === undefined ? (job) => handle(job) : handleBatch,
+    generator: function* () {},
+    'async generator': async function* () {},
+    'returns generator': () => handlers.generator(),
+    'returns async generator': async () => handlers['async generator'](),
     empty: () => {},
     digest: (job) => emit({ event: 'done', name: createHash('sha256').update(job.body).digest('hex'), id: job.id }),
   };
-  if (size !== undefined) return queue.batchWorker({ ...options, size }, handleBatch).run();
+  if (size !== undefined) return queue.batchWorker({ ...options, size }, handlers[handler]).run();
   return queue.worker(options, handlers[handler]).run();
 }
 

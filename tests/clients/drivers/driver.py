@@ -98,12 +98,27 @@ def handle_batch(jobs):
     return failures
 
 
+def generator(job):
+    yield
+
+
+async def async_generator(job):
+    yield
+
+
+async def unawaited(job):
+    return handle_async(job)
+
+
 def work(queue, options):
     limits = {key: options[key] for key in ("concurrency", "timeout", "grace") if key in options}
-    handlers = {"script": handle_async if options.get("async") else handle, "empty": lambda job: None,
+    script = handle_batch if "size" in options else handle_async if options.get("async") else handle
+    handlers = {"script": script, "empty": lambda job: None,
+                "generator": generator, "async generator": async_generator, "unawaited": unawaited,
+                "returns generator": lambda job: generator(job), "returns async generator": lambda job: async_generator(job),
                 "digest": lambda job: emit(event="done", name=hashlib.sha256(job.body).hexdigest(), id=job.id)}
     if "size" in options:
-        queue.batch_worker(options["topics"], options["channel"], handle_batch, size=options["size"], **limits).run()
+        queue.batch_worker(options["topics"], options["channel"], handlers[options["handler"]], size=options["size"], **limits).run()
     else:
         queue.worker(options["topics"], options["channel"], handlers[options["handler"]], **limits).run()
 
@@ -138,5 +153,5 @@ def main(mode, options):
 
 try:
     main(sys.argv[1], json.loads(sys.argv[2]))
-except (rustqueue.Error, ValueError) as error:
+except (rustqueue.Error, TypeError, ValueError) as error:
     sys.exit(f"fatal: {error}")
