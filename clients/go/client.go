@@ -15,6 +15,8 @@ const (
 	defaultURL = "http://127.0.0.1:4151"
 	// retryPeriod outlasts the minute for which the proxy may wait for a Broker.
 	retryPeriod = 70 * time.Second
+	// A new Topic has no Channel until a worker's receive reaches its Broker, so E_UNROUTED is retried for this long.
+	unroutedPeriod = 5 * time.Second
 )
 
 // Config says where the queue is. All its fields are optional.
@@ -107,16 +109,20 @@ func (c *Client) Cancel(ctx context.Context, topic, id string, options ...Cancel
 // post retries a request for as long as that may help.
 func (c *Client) post(ctx context.Context, r request) (*response, error) {
 	deadline := time.Now().Add(retryPeriod)
+	unroutedUntil := time.Now().Add(unroutedPeriod)
 	var backoff backoff
 	for {
 		r.timeout = time.Until(deadline)
 		reply, err := c.transport.post(ctx, r)
 		pause := backoff.next()
 		failure := requestError(err)
-		if !failure.Retryable || ctx.Err() != nil || time.Until(deadline) <= pause {
+		unrouted := failure.Code == "E_UNROUTED" && time.Now().Before(unroutedUntil)
+		if !(failure.Retryable || unrouted) || ctx.Err() != nil || time.Until(deadline) <= pause {
 			return reply, err
 		}
-		c.logger.retrying(r.path, err)
+		if !unrouted {
+			c.logger.retrying(r.path, err)
+		}
 		if !sleep(ctx, pause) {
 			failure.cause = ctx.Err()
 			return nil, failure

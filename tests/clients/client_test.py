@@ -34,6 +34,18 @@ def test_rule_10_jobs_are_published_delayed_and_cancelled(start):
     assert [each["id"] for each in waiting(rig)] == [now]
 
 
+def test_rule_10_a_cancellation_waits_briefly_for_the_first_channel(start):
+    rig = start(proxy=False)
+    producer = rig.producer()
+    id = producer.value("publish", "new", [b"later"], delay=600)
+    assert producer.call("cancel", "new", id=id)["code"] == "E_UNROUTED"
+
+    refused = len(rig.relay.requests("cancel"))
+    rig.relay.fault = lambda request: rig.create("new", "workers") if len(rig.relay.requests("cancel")) == refused + 2 else None
+    assert producer.value("cancel", "new", id=id) == "cancelled" and producer.warnings() == ""
+    assert [each.status for each in rig.relay.requests("cancel")[refused:]] == [409, 200]
+
+
 def test_rule_10_a_publish_retries_only_what_may_pass(start):
     rig = start()
     producer = rig.producer()

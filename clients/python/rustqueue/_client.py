@@ -19,6 +19,8 @@ DEFAULT_URL = "http://127.0.0.1:4151"
 # One request of publish_many stays well below the limits of any Broker.
 CHUNK_BYTES = 1 << 20
 CHUNK_JOBS = 10_000
+# A new Topic has no Channel until a worker's receive reaches its Broker, so E_UNROUTED is retried for this long.
+UNROUTED_SECONDS = 5.0
 
 Failures = Mapping[str, Exception] | None
 
@@ -178,6 +180,7 @@ class Client:
         if not isinstance(query["topic"], str):
             raise TypeError(f"the Topic must be a string, not {query['topic']!r}")
         deadline = time.monotonic() + self._timeout
+        unrouted_until = time.monotonic() + UNROUTED_SECONDS
         remaining = self._timeout
         backoff = Backoff()
         while True:
@@ -186,9 +189,11 @@ class Client:
             except Error as error:
                 pause = backoff.next_pause()
                 remaining = deadline - time.monotonic() - pause
-                if not error.retryable or remaining <= 0:
+                unrouted = error.code == "E_UNROUTED" and time.monotonic() < unrouted_until
+                if not (error.retryable or unrouted) or remaining <= 0:
                     raise
-                self._warnings.retrying(path, error)
+                if not unrouted:
+                    self._warnings.retrying(path, error)
             time.sleep(pause)
 
     def _ids(self, response: Response, count: int) -> list[str]:

@@ -13,6 +13,8 @@ const CHUNK_BYTES = 1 << 20;
 const CHUNK_JOBS = 10_000;
 // Without a limit, Promise.all() over many publishes would open a connection for each.
 const CONNECTIONS = 128;
+// A new Topic has no Channel until a worker's receive reaches its Broker, so E_UNROUTED is retried for this long.
+const UNROUTED_MS = 5000;
 
 /** A connection to a queue. Make one and share it. It needs no closing, and doesn't keep the process alive. */
 export class Client {
@@ -158,6 +160,7 @@ export class Client {
   async #post(path, query, body) {
     if (typeof query.topic !== 'string') throw new TypeError(`the Topic must be a string, not ${query.topic}`);
     const deadline = performance.now() + this.#timeoutMs;
+    const unroutedUntil = performance.now() + UNROUTED_MS;
     const backoff = new Backoff();
     let remainingMs = this.#timeoutMs;
     for (;;) {
@@ -166,8 +169,10 @@ export class Client {
       } catch (error) {
         const pauseMs = backoff.nextPauseMs();
         remainingMs = deadline - performance.now() - pauseMs;
-        if (!(error instanceof QueueError) || !error.retryable || remainingMs <= 0) throw error;
-        this.#warnings.retrying(path, error);
+        if (!(error instanceof QueueError) || remainingMs <= 0) throw error;
+        const unrouted = error.code === 'E_UNROUTED' && performance.now() < unroutedUntil;
+        if (!error.retryable && !unrouted) throw error;
+        if (!unrouted) this.#warnings.retrying(path, error);
         await sleep(pauseMs);
       }
     }
