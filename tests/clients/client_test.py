@@ -123,6 +123,8 @@ def test_rule_11_promise_all_over_many_publishes_shares_connections(start):
 def test_a_misspelled_option_is_refused(start):
     rig = start(proxy=False)
     assert 'no option "delay", only delayMs' in rig.producer().value("publish_misspelled", bodies=[b"x"], delay=5)
+    assert "takes no options" in rig.producer().value("publish_many_delayed", bodies=[b"x"], delay=5)
+    assert 'no option "abort", only signal' in rig.producer().value("run_misspelled", channel="workers")
     assert not rig.relay.log
 
 

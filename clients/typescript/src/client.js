@@ -78,9 +78,11 @@ export class Client {
    *
    * @param {string} topic
    * @param {readonly (string | Uint8Array)[]} bodies
+   * @param {undefined} [options] There are none. To delay jobs, use `publish` for each.
    * @returns {Promise<string[]>}
    */
-  async publishMany(topic, bodies) {
+  async publishMany(topic, bodies, options) {
+    if (options !== undefined) throw new TypeError('publishMany takes no options. To delay jobs, use publish for each');
     if (!Array.isArray(bodies))
       throw new TypeError('publishMany takes an array of bodies. Use publish for a single one');
     /** @type {string[]} */
@@ -149,7 +151,12 @@ export class Client {
    * @returns {import('./api.js').Worker}
    */
   #worker(settings) {
-    return { run: ({ signal } = {}) => runWorker(this.#endpoint, settings, this.#log, signal) };
+    return {
+      run: async (options = {}) => {
+        refuseUnknown(options, ['signal']);
+        await runWorker(this.#endpoint, settings, this.#log, options.signal);
+      },
+    };
   }
 
   /**

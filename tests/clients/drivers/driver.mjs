@@ -82,6 +82,8 @@ function call(queue, { op, topic, bodies = [], delay, value, id, channel }) {
   if (op === 'publish') return queue.publish(topic, buffers[0], { delayMs: milliseconds(delay) });
   if (op === 'publish_at_once') return Promise.all(buffers.map((body) => queue.publish(topic, body)));
   if (op === 'publish_misspelled') return queue.publish(topic, buffers[0], { delay }).catch(String);
+  if (op === 'publish_many_delayed') return queue.publishMany(topic, buffers, { delayMs: delay }).catch(String);
+  if (op === 'run_misspelled') return queue.worker({ topics: topic, channel }, handle).run({ abort: true }).catch(String);
   if (op === 'publish_json') return queue.publishJson(topic, value);
   if (op === 'publish_many') return queue.publishMany(topic, buffers);
   return queue.cancel(topic, id, { channel });
