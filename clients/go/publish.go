@@ -19,7 +19,7 @@ const (
 // PublishOption is an option of [Client.Publish].
 type PublishOption struct{ delay time.Duration }
 
-// Delay keeps the job from workers for that long.
+// Delay keeps the job from workers for that long. A negative delay means now, as for a job that is overdue.
 func Delay(delay time.Duration) PublishOption { return PublishOption{delay} }
 
 // Publish stores a job, and returns its ID once it's on disk.

@@ -87,6 +87,9 @@ func (c WorkConfig) check() error {
 		return errors.New("a worker needs Topics and a Channel")
 	case c.Concurrency < 0 || c.Timeout < 0 || c.Grace < 0:
 		return errors.New("a worker's Concurrency, Timeout and Grace must not be negative")
+	case c.Timeout < time.Millisecond || c.Grace < time.Millisecond:
+		return fmt.Errorf("a worker's Timeout (%v) and Grace (%v) must be at least 1ms. Write 30 seconds as 30 * time.Second",
+			c.Timeout, c.Grace)
 	case c.BatchSize < 0 || c.BatchSize > batchLimit:
 		return fmt.Errorf("BatchSize must be from 1 to %d, not %d", batchLimit, c.BatchSize)
 	default:

@@ -23,10 +23,11 @@ def test_rule_10_jobs_are_published_delayed_and_cancelled(start):
     rig = start()
     producer = rig.producer()
     now = producer.value("publish_json", value={"to": "é", "n": [1]})
+    assert producer.value("cancel", id=producer.value("publish", bodies=[b"overdue"], delay=-1)) == "cancelled"
     later = producer.value("publish", bodies=[b"later"], delay=1800.5)
     found = {each["id"]: each for each in waiting(rig)}
     assert json.loads(base64.b64decode(found[now]["body_base64"])) == {"to": "é", "n": [1]} and found[later]["state"] == "deferred"
-    assert rig.relay.requests("pub")[1].query["defer"] == "1800500"
+    assert [each.query.get("defer") for each in rig.relay.requests("pub")] == [None, None, "1800500"]
     assert producer.value("cancel", id=later, channel="workers") == "cancelled"
     assert producer.value("cancel", id=later) == "finished"
     assert producer.value("cancel", id=f"{int(later, 16) + 1000:016x}") == "unknown"
@@ -125,6 +126,20 @@ def test_a_misspelled_option_is_refused(start):
     assert 'no option "delay", only delayMs' in rig.producer().value("publish_misspelled", bodies=[b"x"], delay=5)
     assert "takes no options" in rig.producer().value("publish_many_delayed", bodies=[b"x"], delay=5)
     assert 'no option "abort", only signal' in rig.producer().value("run_misspelled", channel="workers")
+    assert not rig.relay.log
+
+
+def test_a_wrong_argument_is_refused_before_any_request(start, language):
+    rig = start(proxy=False)
+    mistakes = {"python": [("publish_dict", 0, "list of bodies"), ("publish_timedelta", 5, "total_seconds()"),
+                           ("publish", float("nan"), "not nan")],
+                "typescript": [("publish_quoted", 5, "not '5'")], "golang": []}
+    for op, delay, advice in mistakes[language]:
+        producer = rig.producer()
+        producer.send(op, bodies=[b"x"], delay=delay, value={"a": 1})
+        assert advice in producer.fatal()
+    if language == "golang":
+        assert all("time.Second" in rig.worker(**{setting: 30e-9}).fatal() for setting in ("timeout", "grace"))
     assert not rig.relay.log
 
 

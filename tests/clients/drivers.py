@@ -59,10 +59,13 @@ class Driver(Program):
     def call(self, op, topic="jobs", bodies=(), **more):
         """Returns `value`, and for a failure also `error`, `status` and `code`."""
         earlier = len(self.events("result"))
+        self.send(op, topic, bodies, **more)
+        return self.wait_for("result", earlier + 1)[-1]
+
+    def send(self, op, topic="jobs", bodies=(), **more):
         line = json.dumps({"op": op, "topic": topic, "bodies": [base64.b64encode(body).decode() for body in bodies], **more})
         self.process.stdin.write(line.encode() + b"\n")
         self.process.stdin.flush()
-        return self.wait_for("result", earlier + 1)[-1]
 
     def value(self, op, topic="jobs", bodies=(), **more):
         result = self.call(op, topic, bodies, **more)

@@ -8,7 +8,7 @@ import struct
 import time
 from collections.abc import Awaitable, Callable, Iterable, Iterator, Mapping, Sequence
 
-from ._errors import Error, PartialPublish
+from ._errors import Error, PartialPublish, require_seconds
 from ._job import Job
 from ._retry import Backoff, Warnings
 from ._settings import Settings
@@ -59,6 +59,7 @@ class Client:
         ca_file: str | os.PathLike[str] | None = None,
         timeout: float = 70,
     ) -> None:
+        require_seconds("timeout", timeout)
         if not 0 < timeout < math.inf:
             raise ValueError(f"timeout must be a positive number of seconds, not {timeout}")
         self._transport = Transport(
@@ -87,8 +88,12 @@ class Client:
     def publish(self, topic: str, body: bytes | str, *, delay: float = 0) -> str:
         """Stores a job, and returns its ID once it's on disk. No worker gets the job for `delay` seconds.
 
-        Network errors and overload are retried, so the job can be stored twice.
+        A negative delay means now, as for a job that is overdue. Network errors and overload are retried, so the job
+        can be stored twice.
         """
+        require_seconds("delay", delay)
+        if not math.isfinite(delay):
+            raise ValueError(f"delay must be a number of seconds, not {delay}")
         query: dict[str, str | int] = {"topic": topic}
         if delay > 0:
             query["defer"] = math.ceil(delay * 1000)
@@ -103,8 +108,8 @@ class Client:
 
         A large input takes several requests. If one fails after the first, `PartialPublish` has the IDs so far.
         """
-        if isinstance(bodies, str | bytes):
-            raise TypeError("publish_many takes a list of bodies. Use publish for a single one")
+        if isinstance(bodies, str | bytes | Mapping):
+            raise TypeError("publish_many takes a list of bodies. Use publish or publish_json for a single one")
         ids: list[str] = []
         try:
             for chunk in _chunks([_encode(body) for body in bodies]):

@@ -2,6 +2,7 @@
 
 import math
 from collections.abc import Sequence
+from typing import SupportsFloat
 
 
 class Error(Exception):
@@ -38,6 +39,7 @@ class RetryAfter(Exception):
     """Raise this in a handler to choose the delay before the next attempt. It counts as a failed attempt."""
 
     def __init__(self, seconds: float, reason: str = "") -> None:
+        require_seconds("the delay", seconds)
         if not math.isfinite(seconds):
             raise ValueError(f"the delay must be a number of seconds, not {seconds}")
         super().__init__(seconds, reason)
@@ -46,3 +48,8 @@ class RetryAfter(Exception):
 
     def __str__(self) -> str:
         return self.reason or f"the handler asked for a retry after {self.seconds:g} s"
+
+
+def require_seconds(name: str, value: object) -> None:
+    if not isinstance(value, SupportsFloat):
+        raise TypeError(f"{name} must be a number of seconds, not {value!r}. For a timedelta, use total_seconds()")

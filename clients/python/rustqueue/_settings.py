@@ -5,6 +5,8 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any
 
+from ._errors import require_seconds
+
 BATCH_LIMIT = 100  # The most jobs in one response, and the most receipts in one request.
 NO_GENERATORS = "a handler must not be or return a generator, because its code would never run. Remove the yield"
 
@@ -28,6 +30,8 @@ class Settings:
             raise TypeError(NO_GENERATORS)
         if not isinstance(self.concurrency, int) or self.concurrency < 1:
             raise ValueError(f"concurrency must be a whole number of at least 1, not {self.concurrency!r}")
+        require_seconds("timeout", self.timeout)
+        require_seconds("grace", self.grace)
         if not self.timeout > 0:
             raise ValueError(f"timeout must be a positive number of seconds, not {self.timeout}")
         if not self.grace >= 0:

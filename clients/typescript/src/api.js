@@ -65,7 +65,8 @@
  */
 
 /**
- * Returns nothing, or a Map with an error for each job ID that failed. If it throws, all its jobs fail.
+ * Returns nothing, or a Map with an error for each job ID that failed. `undefined` or `null` in place of an error means
+ * success. If it throws, all its jobs fail.
  *
  * @typedef {(jobs: Job[]) => void | Map<string, unknown> | Promise<void | Map<string, unknown>>} BatchHandler
  */

@@ -1,5 +1,6 @@
 // The entry point: publishes and cancels jobs, and makes workers.
 import { setTimeout as sleep } from 'node:timers/promises';
+import { inspect } from 'node:util';
 
 import { resolveEndpoint } from './endpoint.js';
 import { PartialPublish, QueueError } from './errors.js';
@@ -28,7 +29,9 @@ export class Client {
   constructor(options = {}) {
     refuseUnknown(options, ['url', 'token', 'caFile', 'timeoutMs', 'logger']);
     const { timeoutMs = 70_000, logger = console } = options;
-    if (!(timeoutMs > 0)) throw new RangeError(`timeoutMs must be positive, not ${timeoutMs}`);
+    if (typeof timeoutMs !== 'number' || !(timeoutMs > 0)) {
+      throw new RangeError(`timeoutMs must be a positive number, not ${inspect(timeoutMs)}`);
+    }
     this.#endpoint = resolveEndpoint(options);
     this.#transport = new Transport(this.#endpoint, CONNECTIONS);
     this.#timeoutMs = timeoutMs;
@@ -47,13 +50,15 @@ export class Client {
    *
    * @param {string} topic
    * @param {string | Uint8Array} body
-   * @param {{ delayMs?: number }} [options] No worker gets the job for `delayMs`.
+   * @param {{ delayMs?: number }} [options] No worker gets the job for `delayMs`. A negative delay means now.
    * @returns {Promise<string>}
    */
   async publish(topic, body, options = {}) {
     refuseUnknown(options, ['delayMs']);
     const { delayMs = 0 } = options;
-    if (!Number.isFinite(delayMs)) throw new RangeError(`delayMs must be a number of milliseconds, not ${delayMs}`);
+    if (!Number.isFinite(delayMs)) {
+      throw new RangeError(`delayMs must be a number of milliseconds, not ${inspect(delayMs)}`);
+    }
     const delay = delayMs > 0 ? { defer: String(Math.ceil(delayMs)) } : undefined;
     return formatId(this.#firstId(await this.#post('/pub', { topic, ...delay }, encode(body))));
   }

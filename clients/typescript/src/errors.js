@@ -1,4 +1,5 @@
 // The errors that the library throws, and the two that a handler can throw.
+import { inspect } from 'node:util';
 
 /** A request failed, or a worker can't go on. */
 export class QueueError extends Error {
@@ -52,7 +53,9 @@ export class RetryAfter extends Error {
    * @param {string} [message]
    */
   constructor(delayMs, message = `the handler asked for a retry after ${delayMs} ms`) {
-    if (!Number.isFinite(delayMs)) throw new RangeError(`the delay must be a number of milliseconds, not ${delayMs}`);
+    if (!Number.isFinite(delayMs)) {
+      throw new RangeError(`the delay must be a number of milliseconds, not ${inspect(delayMs)}`);
+    }
     super(message);
     this.name = 'RetryAfter';
     /** The delay before the next attempt. */

@@ -35,7 +35,10 @@ export function afterReturn(jobs, failures, prefix, log) {
       log,
     );
   }
-  return jobs.flatMap((job) => (failures.has(job.id) ? afterError([job], failures.get(job.id), prefix, log) : FINISH));
+  return jobs.flatMap((job) => {
+    const error = failures.get(job.id);
+    return error === undefined || error === null ? FINISH : afterError([job], error, prefix, log);
+  });
 }
 
 /**

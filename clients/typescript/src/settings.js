@@ -1,5 +1,5 @@
 // A worker's options, checked and with their defaults.
-import { types } from 'node:util';
+import { inspect, types } from 'node:util';
 
 const NO_GENERATORS = 'a handler must not be or return a generator, because its code would never run';
 
@@ -60,13 +60,13 @@ function checked(options, size, handler) {
   if (typeof handler !== 'function') throw new TypeError(`the handler must be a function, not ${typeof handler}`);
   if (types.isGeneratorFunction(handler)) throw new TypeError(NO_GENERATORS);
   if (!Number.isInteger(concurrency) || concurrency < 1) {
-    throw new RangeError(`concurrency must be a whole number of at least 1, not ${concurrency}`);
+    throw new RangeError(`concurrency must be a whole number of at least 1, not ${inspect(concurrency)}`);
   }
   if (typeof timeoutMs !== 'number' || !(timeoutMs > 0)) throw new RangeError('timeoutMs must be a positive number');
   if (typeof graceMs !== 'number' || !(graceMs >= 0))
     throw new RangeError('graceMs must be a number, and not negative');
   if (!Number.isInteger(size) || size < 1 || size > BATCH_LIMIT) {
-    throw new RangeError(`size must be a whole number from 1 to ${BATCH_LIMIT}, not ${size}`);
+    throw new RangeError(`size must be a whole number from 1 to ${BATCH_LIMIT}, not ${inspect(size)}`);
   }
   return { topics, channel, concurrency, timeoutMs, graceMs, size };
 }

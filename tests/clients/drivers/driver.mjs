@@ -53,6 +53,7 @@ async function handleBatch(jobs) {
     const { action, escapes } = script(job);
     try {
       await handle(job, jobs.length);
+      failures.set(job.id, job.attempts === 1 ? undefined : null);
     } catch (error) {
       if (escapes) throw error;
       failures.set(job.id, error);
@@ -84,6 +85,7 @@ function call(queue, { op, topic, bodies = [], delay, value, id, channel }) {
   if (op === 'publish_misspelled') return queue.publish(topic, buffers[0], { delay }).catch(String);
   if (op === 'publish_many_delayed') return queue.publishMany(topic, buffers, { delayMs: delay }).catch(String);
   if (op === 'run_misspelled') return queue.worker({ topics: topic, channel }, handle).run({ abort: true }).catch(String);
+  if (op === 'publish_quoted') return queue.publish(topic, buffers[0], { delayMs: String(delay) });
   if (op === 'publish_json') return queue.publishJson(topic, value);
   if (op === 'publish_many') return queue.publishMany(topic, buffers);
   return queue.cancel(topic, id, { channel });

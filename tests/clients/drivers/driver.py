@@ -1,5 +1,5 @@
 """Drives the Python library, as ../README.md describes. With the option `async`, the handler is a coroutine."""
-import asyncio, base64, hashlib, json, multiprocessing, os, sys, threading, time
+import asyncio, base64, datetime, hashlib, json, multiprocessing, os, sys, threading, time
 
 import rustqueue
 
@@ -89,6 +89,7 @@ def handle_batch(jobs):
         action, _, escapes = script(job)
         try:
             handle(job, len(jobs))
+            failures[job.id] = None
         except Exception as error:
             if escapes:
                 raise
@@ -127,6 +128,10 @@ def call(queue, op, topic, bodies=(), delay=0, value=None, id="", channel=None):
     bodies = [base64.b64decode(body) for body in bodies]
     if op == "publish":
         return queue.publish(topic, bodies[0], delay=delay)
+    if op == "publish_dict":
+        return queue.publish_many(topic, value)
+    if op == "publish_timedelta":
+        return queue.publish(topic, bodies[0], delay=datetime.timedelta(seconds=delay))
     if op == "publish_json":
         return queue.publish_json(topic, value)
     if op == "publish_many":
