@@ -109,7 +109,8 @@ export type Job = {
  */
 export type Handler = (job: Job) => unknown;
 /**
- * Returns nothing, or a Map with an error for each job ID that failed. If it throws, all its jobs fail.
+ * Returns nothing, or a Map with an error for each job ID that failed. `undefined` or `null` in place of an error means
+ * success. If it throws, all its jobs fail.
  */
 export type BatchHandler = (jobs: Job[]) => void | Map<string, unknown> | Promise<void | Map<string, unknown>>;
 export type Worker = {

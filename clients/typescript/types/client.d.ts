@@ -10,7 +10,7 @@ export class Client {
      *
      * @param {string} topic
      * @param {string | Uint8Array} body
-     * @param {{ delayMs?: number }} [options] No worker gets the job for `delayMs`.
+     * @param {{ delayMs?: number }} [options] No worker gets the job for `delayMs`. A negative delay means now.
      * @returns {Promise<string>}
      */
     publish(topic: string, body: string | Uint8Array, options?: {
@@ -33,9 +33,10 @@ export class Client {
      *
      * @param {string} topic
      * @param {readonly (string | Uint8Array)[]} bodies
+     * @param {undefined} [options] There are none. To delay jobs, use `publish` for each.
      * @returns {Promise<string[]>}
      */
-    publishMany(topic: string, bodies: readonly (string | Uint8Array)[]): Promise<string[]>;
+    publishMany(topic: string, bodies: readonly (string | Uint8Array)[], options?: undefined): Promise<string[]>;
     /**
      * Cancels a job in one Channel, or in all of them. A user's token needs `channel`.
      *
@@ -56,8 +57,9 @@ export class Client {
      */
     worker(options: import("./api.js").WorkerOptions, handler: import("./api.js").Handler): import("./api.js").Worker;
     /**
-     * Like `worker`, but `handler` gets several jobs at once. It never waits for a batch to fill. Jobs that have failed
-     * before arrive one at a time, so a bad job can't make dead letters of the others.
+     * Like `worker`, but `handler` gets several jobs at once. It never waits for a batch to fill. Jobs that have been
+     * delivered before arrive one at a time, so a bad job costs the rest of its batch only one attempt. A job that kills
+     * the process also costs an attempt for each job in the other slots, every time.
      *
      * @param {import('./api.js').BatchWorkerOptions} options
      * @param {import('./api.js').BatchHandler} handler
