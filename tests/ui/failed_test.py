@@ -147,8 +147,7 @@ def test_with_a_broker_down_and_a_console_that_restarts(browser, workspace):
         confirm(page, "Retry 4 jobs")
         panel.get_by_text("Retried 4 jobs.").wait_for()
         world.brokers[2].restart()
-        panel.get_by_role("button", name="Reload list").click()
-        until("its jobs are still there", lambda: shown_ids(panel) == jobs[2::3])
+        until("its jobs appear without a reload", lambda: shown_ids(panel) == jobs[2::3])
     assert world.work() == [2, 2, 0]
 
 

@@ -2,6 +2,7 @@ import { Button } from "@carbon/react";
 import { useEffect, useId, useRef, useState } from "react";
 import { useCluster } from "../../../data/cluster";
 import type { FailedAction, FailedPage } from "../../../data/failedJobs";
+import { later } from "../../../data/http";
 import { isFiltered, pageAddress, UNFILTERED, type Target, type View } from "../../../lib/failedJobs";
 import { useAddress } from "../../../lib/useAddress";
 import { useFormat } from "../../../lib/useFormat";
@@ -16,6 +17,8 @@ import { Result } from "./Result";
 import { Rows } from "./Rows";
 import { useChange } from "./useChange";
 import { usePage } from "./usePage";
+
+const MISSING_BROKER_MS = 5000;
 
 interface Props extends Target {
   /** How many jobs its Brokers have seen fail. When that changes, the list is loaded again. */
@@ -37,7 +40,8 @@ export function FailedJobs({ topic, channel, failures }: Props) {
   const [seenFailures, setSeenFailures] = useState(failures);
   const { change, ended, follow } = useChange(target);
   const isUnlocked = access === "open";
-  if (failures !== seenFailures && picked.length === 0 && order === null) setSeenFailures(failures);
+  const isChoosing = picked.length > 0 || order !== null;
+  if (failures !== seenFailures && !isChoosing) setSeenFailures(failures);
   const { page, problem, isCurrent } = usePage(pageAddress(target, view), [isUnlocked, reloads, ended, seenFailures].join());
   // The jobs of a later page can all be gone.
   if (isCurrent && page?.jobs.length === 0 && view.cursors.length > 0) setView({ ...view, cursors: view.cursors.slice(0, -1) });
@@ -52,6 +56,11 @@ export function FailedJobs({ topic, channel, failures }: Props) {
   useEffect(() => {
     if (ended > 0) refreshCluster();
   }, [ended, refreshCluster]);
+  // A Broker that comes back brings its jobs along. Rows must not move while somebody is choosing them, though.
+  useEffect(() => {
+    if (page === null || page.missing_brokers.length === 0 || isChoosing) return;
+    return later(() => setReloads((before) => before + 1), MISSING_BROKER_MS);
+  }, [page, isChoosing]);
   const section = useLinkTarget();
 
   const show = (next: View) => {
