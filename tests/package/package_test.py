@@ -112,9 +112,9 @@ def test_l24_the_assets(bench):
     assert from_host <= {"libc.so.6", "libm.so.6"}, "the archive lacks %s" % from_host
     assert "is valid" in good([unpacked / "bin" / "rustqueued", "--check-config", "--config", "rustqueue.example.toml"], unpacked), \
         "the example configuration"
-    with tarfile.open(out / names[3]) as tar:
+    with tarfile.open(out / ("rustqueue-%s-source.tar.gz" % VERSION)) as tar:
         assert top + "CMakeLists.txt" in tar.getnames(), "sources: %s" % tar.getnames()[:5]
-    with tarfile.open(out / names[4]) as tar:
+    with tarfile.open(out / ("rustqueue-%s.tgz" % VERSION)) as tar:
         assert {"rustqueue/Chart.yaml", "rustqueue/values.yaml", "rustqueue/templates/queue.yaml"} <= set(tar.getnames()), \
             "chart: %s" % tar.getnames()
 
