@@ -70,7 +70,7 @@ char* escape_into(char* out, std::string_view text) {
     }
     const Character next = first_character(text);
     if (!next.valid || next.code < 0x20 || (next.code >= 0x7f && next.code <= 0x9f)) return nullptr;
-    out = std::copy_n(text.data(), next.bytes, out);
+    out = std::copy_n(text.begin(), next.bytes, out);
     text.remove_prefix(next.bytes);
   }
   return out;
