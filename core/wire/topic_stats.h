@@ -55,9 +55,15 @@ struct ChannelCounts {
   std::uint64_t rate_per_hour = 0;                     // If every consumer has announced a rate limit: their sum.
   std::optional<std::uint64_t> unready_seconds{};      // It has consumers, and all of them have had RDY 0 for so long.
   std::optional<std::uint64_t> ready_seconds{};        // The longest time for which a consumer has kept the same RDY above 0.
-  std::optional<std::uint64_t> last_finish_seconds{};  // It has consumers, and its last FIN was so long ago.
+  std::optional<std::uint64_t> last_finish_seconds{};  // It has consumers or admits HTTP workers, and its last FIN is so old.
   // The current series of consumers that disconnected while they held messages, and how long ago it began and last grew.
   std::uint64_t lost_consumers = 0, first_lost_seconds = 0, last_lost_seconds = 0;
+  // The leases of HTTP workers: the age of the oldest since its delivery, its last answer or its restoration, and how long ago
+  // the last one ended. The latter is absent while one is held, and before the first.
+  std::optional<std::uint64_t> oldest_lease_seconds{}, last_lease_seconds{};
+  // The current series of expired leases, and how long ago it began and last grew. Leases that were held at the same time are one
+  // round, so a single worker that dies causes only one.
+  std::uint64_t expiry_rounds = 0, first_expiry_seconds = 0, last_expiry_seconds = 0;
   // For how long its average consumer has held no message and had no credit, because its FINs and REQs were not durable yet.
   std::optional<std::uint64_t> fsync_wait_ms{};
   bool declared = false;                          // The topics file lists it.

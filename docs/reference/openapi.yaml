@@ -1278,6 +1278,11 @@ components:
         lost_consumers: {type: integer, format: int64}
         first_lost_seconds: {type: integer, format: int64}
         last_lost_seconds: {type: integer, format: int64}
+        oldest_lease_seconds: {type: integer, format: int64}
+        last_lease_seconds: {type: integer, format: int64}
+        expiry_rounds: {type: integer, format: int64}
+        first_expiry_seconds: {type: integer, format: int64}
+        last_expiry_seconds: {type: integer, format: int64}
         blocked_by_ack_window: {type: boolean}
         dead_letters_refused: {type: string, description: Why its dead letters cannot be stored at present.}
         dead_letters_pending: {type: integer, format: int64}
@@ -1343,6 +1348,11 @@ components:
         lost_consumers: {type: integer, format: int64}
         first_lost_seconds: {type: integer, format: int64}
         last_lost_seconds: {type: integer, format: int64}
+        oldest_lease_seconds: {type: integer, format: int64}
+        last_lease_seconds: {type: integer, format: int64}
+        expiry_rounds: {type: integer, format: int64}
+        first_expiry_seconds: {type: integer, format: int64}
+        last_expiry_seconds: {type: integer, format: int64}
         outcomes: {$ref: "#/components/schemas/Outcomes"}
     Outcomes:
       type: object

@@ -7,6 +7,14 @@
 namespace rq::broker {
 namespace {
 
+void put_leases(JsonWriter& json, const queue::ChannelStats& channel) {
+  if (channel.oldest_lease_seconds) json.key("oldest_lease_seconds").value(*channel.oldest_lease_seconds);
+  if (channel.last_lease_seconds) json.key("last_lease_seconds").value(*channel.last_lease_seconds);
+  if (channel.expiry_rounds > 0) json.key("expiry_rounds").value(channel.expiry_rounds);
+  if (channel.first_expiry_seconds > 0) json.key("first_expiry_seconds").value(channel.first_expiry_seconds);
+  if (channel.last_expiry_seconds > 0) json.key("last_expiry_seconds").value(channel.last_expiry_seconds);
+}
+
 void put_client(JsonWriter& json, const ClientRow& row, const std::string& topic_filter) {
   json.begin_object();
   json.key("client_id").value(row.client_id).key("hostname").value(row.hostname).key("version").value(row.protocol);
@@ -80,6 +88,7 @@ class StatsJson final : public StatsWalk {
     if (channel.lost_consumers > 0) json_.key("lost_consumers").value(channel.lost_consumers);
     if (channel.first_lost_seconds > 0) json_.key("first_lost_seconds").value(channel.first_lost_seconds);
     if (channel.last_lost_seconds > 0) json_.key("last_lost_seconds").value(channel.last_lost_seconds);
+    put_leases(json_, channel);
     const queue::Outcomes& ended = channel.outcomes;
     json_.key("outcomes").begin_object().key("finished").value(ended.finished).key("requeued").value(ended.requeued);
     json_.key("timed_out").value(ended.timed_out).key("dead_letters").value(ended.dead_letters).end_object();

@@ -15,11 +15,13 @@ void measure_consumers(const Shared& shared, const ChannelLane& lane, ChannelSta
     const Consumer& consumer = *shared.consumers.find(id);
     row.rate_per_hour += consumer.options.rate_per_hour;
     all_limited = all_limited && consumer.options.rate_per_hour > 0;
-    // Workers that pull have no standing RDY, and one that hangs shows when its lease runs out.
+    // Workers that pull have no standing RDY, and they extend their leases for as long as a job takes.
     if (consumer.options.role != Role::connection) {
       ++row.http_clients;
       row.ready_seconds = row.ready_seconds.value_or(0);
       if (consumer.rdy > 0 || lane.pulls.watched) row.last_receive_seconds = 0;
+      if (consumer.outstanding > 0)
+        row.oldest_lease_seconds = std::max(row.oldest_lease_seconds.value_or(0), consumer.unanswered_seconds(now));
       continue;
     }
     row.unanswered_seconds = std::max(row.unanswered_seconds, consumer.unanswered_seconds(now));
@@ -33,6 +35,18 @@ void measure_consumers(const Shared& shared, const ChannelLane& lane, ChannelSta
   if (lane.fsync_wait_ns > 0) row.fsync_wait_ms = lane.fsync_wait_ns / kMillisecond;
 }
 
+// HTTP workers are no consumers of this Broker while they work for another one, so these figures outlast them.
+void measure_pulls(const ChannelLane& lane, ChannelStats& row, Instant now) {
+  if (lane.finished_at) row.last_finish_seconds = seconds_between(*lane.finished_at, now);
+  if (lane.lease_ended_at && !row.oldest_lease_seconds) row.last_lease_seconds = seconds_between(*lane.lease_ended_at, now);
+  const ChannelLane::ExpiredLeases& expired = lane.expired_leases;
+  if (expired.rounds == 0) return;
+  if (lane.timeouts_since_finish == 0 && now - expired.last >= ChannelLane::LostConsumers::kGapNsMax) return;
+  row.expiry_rounds = expired.rounds;
+  row.first_expiry_seconds = seconds_between(expired.first, now);
+  row.last_expiry_seconds = seconds_between(expired.last, now);
+}
+
 }  // namespace
 
 void measure_progress(const Shared& shared, const ChannelLane& lane, std::uint64_t requeued, ChannelStats& row, Now now) {
@@ -40,6 +54,7 @@ void measure_progress(const Shared& shared, const ChannelLane& lane, std::uint64
   const std::int64_t recent_ns = (row.in_flight_count > 0 ? 120 : 10) * kSecond;
   if (shared.options.http_consumers) row.last_receive_seconds = seconds_between(lane.pulls.asked_at, now.mono);
   measure_consumers(shared, lane, row, now.mono);
+  if (shared.options.http_consumers) measure_pulls(lane, row, now.mono);
   if (const ChannelLane::LostConsumers& lost = lane.lost_consumers; lost.goes_on(now.mono)) {
     row.lost_consumers = lost.count;
     row.first_lost_seconds = seconds_between(lost.first, now.mono);

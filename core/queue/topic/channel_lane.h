@@ -108,6 +108,19 @@ class ChannelLane {
     void add(Instant now) { *this = goes_on(now) ? LostConsumers{count + 1, first, now} : LostConsumers{1, now, now}; }
   };
   LostConsumers lost_consumers;
+  // Leases of HTTP workers that expired. Only one that was granted after the last round adds a round.
+  struct ExpiredLeases {
+    std::uint64_t rounds = 0;
+    Instant first{}, last{};
+
+    void add(Instant granted, Instant now) {
+      if (rounds > 0 && granted < last) return;
+      const bool goes_on = rounds > 0 && granted - last < LostConsumers::kGapNsMax;
+      *this = goes_on ? ExpiredLeases{rounds + 1, first, now} : ExpiredLeases{1, now, now};
+    }
+  };
+  ExpiredLeases expired_leases;
+  std::optional<Instant> lease_ended_at;  // of the last one that had a message
   Outcomes outcomes;
   std::uint64_t letters_told = 0;          // those of `outcomes` that the log knows of
   std::int64_t fsync_wait_ns = 0;          // as in wire::ChannelCounts

@@ -179,9 +179,12 @@ void Dispatcher::expire(ChannelLane& lane, Now now) {
   std::optional<storage::WalCommand> command;
   const std::uint64_t timeouts = lane.channel().expire(now, released, command, topic_.expiry.cutoff_ns(now));
   if (!released.empty()) lane.note_changed();
-  for (const Channel::Released& entry : released)
-    if (Consumer* consumer = timeouts > 0 ? shared_.consumers.find(entry.owner) : nullptr)
-      consumer->silence_resumes_until = now.mono + consumer->lease_ns();
+  for (const Channel::Released& entry : released) {
+    Consumer* consumer = timeouts > 0 ? shared_.consumers.find(entry.owner) : nullptr;
+    if (consumer == nullptr) continue;
+    consumer->silence_resumes_until = now.mono + consumer->lease_ns();
+    if (consumer->is_lease()) lane.expired_leases.add(consumer->answered_at, now.mono);
+  }
   for (const Channel::Released& entry : released)
     if (entry.spent) note_expired_lease(lane, entry);
   take_back(released);
@@ -229,6 +232,7 @@ void Dispatcher::detach(Consumer& consumer, bool abandons, Now now) {
   shared_.slots_in_use -= consumer.outstanding;
   std::erase(lane.consumers, consumer.id);
   if (consumer.options.role == Role::lease) --lane.pulls.leases;
+  if (consumer.is_lease() && consumer.answered_at != Instant{}) lane.lease_ended_at = now.mono;
   if (consumer.options.role == Role::watcher) {
     RQ_CHECK(lane.pulls.leases == 0);
     lane.pulls = {.asked_at = lane.pulls.asked_at};
