@@ -32,13 +32,15 @@ std::uint64_t RequestFailures::hash_of(const Key& key) {
   return hash;
 }
 
-void RequestFailures::failed(const Request& request, std::string_view error, bool denied, Instant now) {
-  const Key key = key_of(request, denied);
+void RequestFailures::failed(const Request& request, std::string_view error, Cause cause, Instant now) {
+  if (cause == Cause::covered) return;
+  const Key key = key_of(request, cause == Cause::denied);
   const auto found = series_.find(key);
   Series* series = found != series_.end() ? &found->second : begin_series(key, now);
   if (series == nullptr) return;
   ++series->failures;
   series->latest = now;
+  series->only_watches = series->only_watches && request.is_watch;
   series->error = error.substr(0, kErrorBytesMax);
   RQ_CHECK(series_.size() <= kSeriesMax);  // I2
 }
@@ -71,8 +73,9 @@ RequestFailures::Series* RequestFailures::begin_series(const Key& key, Instant n
 void RequestFailures::end_series(const Request& request) {
   for (const bool with_user : {false, true}) {
     const Key key = key_of(request, with_user);
-    if (const auto found = series_.find(key); found != series_.end()) series_.erase(found);
-    if (candidates_.empty()) continue;
+    const auto found = series_.find(key);
+    if (found != series_.end() && (!request.is_watch || found->second.only_watches)) series_.erase(found);
+    if (candidates_.empty() || request.is_watch) continue;
     const std::uint64_t hash = hash_of(key);
     if (Candidate& place = candidates_[hash % kCandidates]; place.fingerprint == fingerprint_of(hash)) place = {};
   }

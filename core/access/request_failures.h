@@ -2,7 +2,8 @@
 // limit that is too low. No health check notices those.
 //
 //  I1 A series belongs to one operation and name, and a denial also to its user. It counts after kFailuresMin failures that span
-//     kSpanNs. A matching success ends it, and so do kMemoryNs without a failure.
+//     kSpanNs. A matching success ends it, and so do kMemoryNs without a failure. A watch matches only watches, because it
+//     also succeeds while every receive is refused.
 //  I2 Memory is bounded: kSeriesMax series with short texts, and one fixed list of candidates while those are all in use.
 //  I3 A flood of names that are tried only briefly displaces no series that has lasted longer, and keeps no new one out.
 #pragma once
@@ -25,6 +26,14 @@ struct Request {
   Operation operation = Operation::publish;
   std::string_view topic, channel{};  // as the client sent them
   std::string_view user{};
+  bool is_watch = false;  // It only asks whether messages wait.
+};
+
+// Why a request was refused, as far as the record cares.
+enum class Cause : std::uint8_t {
+  other,
+  denied,   // The user lacks the grant, so the success of another user proves nothing.
+  covered,  // A drain, a stop, a fault or a full disk or Topic has a finding of its own.
 };
 
 class RequestFailures {
@@ -34,8 +43,7 @@ class RequestFailures {
   static constexpr std::size_t kSeriesMax = 256, kReportedMax = 16;
   static constexpr std::size_t kNameBytesMax = 80, kErrorBytesMax = 240;
 
-  // `denied`: the user lacks the grant, so the success of another user proves nothing.
-  void failed(const Request& request, std::string_view error, bool denied, Instant now);
+  void failed(const Request& request, std::string_view error, Cause cause, Instant now);
   void succeeded(const Request& request) {
     if (!idle()) end_series(request);
   }
@@ -59,6 +67,7 @@ class RequestFailures {
     std::uint64_t failures = 0;
     Instant began{}, latest{};
     std::string error{};
+    bool only_watches = true;
 
     std::int64_t span_ns() const { return latest - began; }
   };

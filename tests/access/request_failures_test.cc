@@ -12,7 +12,7 @@ class FailedRequests : public testing::Test {
   void fail_for(const Request& request, int seconds, bool denied = false) {
     for (int passed = 0; passed <= seconds; passed += 5) {
       if (passed > 0) now = now + 5 * kSecond;
-      table.failed(request, "E_SOMETHING", denied, now);
+      table.failed(request, "E_SOMETHING", denied ? Cause::denied : Cause::other, now);
     }
   }
   std::string reported() {
@@ -54,6 +54,28 @@ TEST_F(FailedRequests, EndWithAMatchingSuccessOrAfterFiveQuietMinutes) {
   EXPECT_TRUE(table.idle());
 }
 
+TEST_F(FailedRequests, AWatchEndsOnlyASeriesOfWatches) {
+  const Request receive{Request::Operation::subscribe, "mails", "sender"};
+  Request watch = receive;
+  watch.is_watch = true;
+  fail_for(watch, 120);
+  table.succeeded(watch);
+  EXPECT_EQ(reported(), "");
+  fail_for(receive, 120);
+  fail_for(watch, 0);
+  table.succeeded(watch);
+  EXPECT_EQ(reported(), "subscribe mails/sender ;");
+  table.succeeded(receive);
+  EXPECT_EQ(reported(), "");
+}
+
+TEST_F(FailedRequests, TheCauseDecidesAndNotTheText) {
+  table.failed(orders, "E_SOMETHING", Cause::covered, now);
+  EXPECT_TRUE(table.idle());
+  table.failed(orders, "E_DRAINING", Cause::other, now);
+  EXPECT_EQ(table.size(), 1u);
+}
+
 TEST_F(FailedRequests, ADenialEndsOnlyWithASuccessOfTheSameUser) {
   fail_for(orders, 120, true);
   table.succeeded({.topic = "orders", .user = "other"});
@@ -65,8 +87,9 @@ TEST_F(FailedRequests, ADenialEndsOnlyWithASuccessOfTheSameUser) {
 TEST_F(FailedRequests, AMillionBadNamesNeitherGrowTheTableNorHideASeriesThatBeginsAmongThem) {
   for (int name = 0; name < 1'000'000; ++name) {
     now = now + 200 * kMicrosecond;
-    for (int attempt = 0; attempt < 2; ++attempt) table.failed({.topic = fmt::format("bad {}", name)}, "E_BAD_TOPIC", false, now);
-    if (name % 25'000 == 10'000) table.failed(orders, "E_UNAUTHORIZED", true, now);
+    for (int attempt = 0; attempt < 2; ++attempt)
+      table.failed({.topic = fmt::format("bad {}", name)}, "E_BAD_TOPIC", Cause::other, now);
+    if (name % 25'000 == 10'000) table.failed(orders, "E_UNAUTHORIZED", Cause::denied, now);
   }
   EXPECT_EQ(table.size(), RequestFailures::kSeriesMax);
   EXPECT_EQ(reported(), "publish orders/ shop;");
@@ -78,7 +101,7 @@ TEST_F(FailedRequests, AMillionBadNamesNeitherGrowTheTableNorHideASeriesThatBegi
 TEST_F(FailedRequests, TheClientsTextIsShortenedAndLosesItsControlCharacters) {
   const std::string name = "<b>\x1b[2J\n" + std::string(1'000, 'x');
   fail_for({.topic = name}, 120);
-  table.failed({.topic = name}, "E_BAD_TOPIC " + name, false, now);
+  table.failed({.topic = name}, "E_BAD_TOPIC " + name, Cause::other, now);
   const wire::FailingRequests one = table.report(now).at(0);
   EXPECT_TRUE(one.topic.starts_with(R"("<b>\x1b[2J\nxx)")) << one.topic;
   EXPECT_TRUE(one.error.starts_with(R"(E_BAD_TOPIC <b>\x1b[2J\nxx)")) << one.error;

@@ -135,7 +135,7 @@ void Session::take_commands(Now now) {
         run_body(now);
         break;
       case Step::skipped:
-        refuse(std::exchange(refused_, {}), now);
+        refuse(std::exchange(refused_, {}), refused_for_, now);
         break;
       case Step::line_too_long:
         fail("E_INVALID command line too long", now);

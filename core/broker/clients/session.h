@@ -172,8 +172,8 @@ class Session {
   void note_refusal(access::Blame blame, std::string_view cause, bool auth_server_failed = false);
   access::Request publish_to(std::string_view topic) const;
   access::Request subscription_to(std::string_view topic, std::string_view channel) const;
-  void note_failure(const access::Request& request, std::string_view error, queue::Code code = queue::Code::ok);
-  void fail_request(const access::Request& request, std::string text, Now now);
+  void note_failure(const access::Request& request, std::string_view error, access::Cause cause);
+  void fail_request(const access::Request& request, std::string text, Now now, access::Cause cause = access::Cause::other);
   bool awaits_publish_body() const { return kind_ == Kind::pub || kind_ == Kind::mpub || kind_ == Kind::dpub; }
 
   // session_publish.cc
@@ -192,7 +192,8 @@ class Session {
   void release_body();                         // the body being received is given up
   std::optional<std::string> refusal() const;  // draining, disk pressure
   void count_refusal(std::string_view text, std::uint64_t charge);
-  void refuse(std::string text, Now now);  // certainly not stored; the connection goes on unless configured otherwise
+  // The publish is certainly not stored. The connection goes on unless configured otherwise.
+  void refuse(std::string text, access::Cause cause, Now now);
   void reject(Answer& answer, std::string text) const;
   bool ends_at_publish_error() const;
   void settle_publish(Answer& answer, const queue::Outcome& outcome, bool at_once);
@@ -204,7 +205,8 @@ class Session {
   queue::WaiterId next_waiter() const;  // of the answer that add_answer() adds next
   Answer& add_answer(Kind kind, Now now);
   void answer_ready(std::string error, bool fatal, Now now);  // in order, behind what is owed
-  void fail(std::string text, Now now);                       // fatal error: nothing further is taken
+  // A fatal error: nothing further is taken. `cause` is recorded if it interrupts a publish.
+  void fail(std::string text, Now now, access::Cause cause = access::Cause::other);
   void stop_taking();
   void pop_answers(Now now);
   void respond(nsq::FrameType type, std::string_view payload);
@@ -249,6 +251,7 @@ class Session {
   std::int64_t defer_ms_ = 0;
   std::uint64_t charge_ = 0;  // taken for the body being received
   std::string refused_;       // the answer when the body is being discarded
+  access::Cause refused_for_ = access::Cause::other;
 
   nsq::Negotiated settings_;
   std::string client_id_, hostname_, user_agent_;

@@ -48,15 +48,12 @@ access::Request Session::subscription_to(std::string_view topic, std::string_vie
   return {access::Request::Operation::subscribe, topic, channel, auth_ ? std::string_view(auth_->identity()) : ""};
 }
 
-// `code` is the engine's, if that has refused the request. These codes have findings of their own.
-void Session::note_failure(const access::Request& request, std::string_view error, queue::Code code) {
-  using queue::Code;
-  if (code == Code::exiting || code == Code::topic_full || code == Code::storage || code == Code::management_unavailable) return;
-  record_failure(env_.access, request, error, env_.gates, env_.turn.now().mono);
+void Session::note_failure(const access::Request& request, std::string_view error, access::Cause cause) {
+  record_failure(env_.access, request, cause, error, env_.gates, env_.turn.now().mono);
 }
 
-void Session::fail_request(const access::Request& request, std::string text, Now now) {
-  note_failure(request, text);
+void Session::fail_request(const access::Request& request, std::string text, Now now, access::Cause cause) {
+  note_failure(request, text, cause);
   fail(std::move(text), now);
 }
 

@@ -30,9 +30,9 @@ void Session::answer_ready(std::string error, bool fatal, Now now) {
   pop_answers(now);
 }
 
-void Session::fail(std::string text, Now now) {
+void Session::fail(std::string text, Now now, access::Cause cause) {
   if (!taking_) return;
-  if (awaits_publish_body()) note_failure(publish_to(topic_of_publish()), text);
+  if (awaits_publish_body()) note_failure(publish_to(topic_of_publish()), text, cause);
   ++env_.counters.protocol_errors;
   taking_ = false;
   mark_dirty();

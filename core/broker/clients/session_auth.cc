@@ -72,7 +72,7 @@ void Session::on_users_changed(Now now) {
     return fail(unauthorized_text("SUB", topic_, channel_), now);
   }
   if (taking_ && awaits_publish_body() && !env_.auth.permits(auth_, Permission::publish, topic_of_publish(), "", remote_))
-    fail(unauthorized_text(name_of(kind_), topic_of_publish(), ""), now);
+    fail(unauthorized_text(name_of(kind_), topic_of_publish(), ""), now, access::Cause::denied);
 }
 
 std::string Session::auth_reply() const {
@@ -107,7 +107,7 @@ bool Session::authorized(AuthGrants::Permission permission, std::string_view top
   }
   if (env_.auth.permits(auth_, permission, topic, channel, remote_)) return true;
   const bool publishes = permission == AuthGrants::Permission::publish;
-  fail_request(publishes ? publish_to(topic) : subscription_to(topic, channel), auth_refusal(), now);
+  fail_request(publishes ? publish_to(topic) : subscription_to(topic, channel), auth_refusal(), now, access::Cause::denied);
   return false;
 }
 

@@ -8,6 +8,7 @@
 #include "core/base/hex.h"
 #include "core/base/text.h"
 #include "core/broker/clients/session.h"
+#include "core/broker/node/refusals.h"
 #include "core/nsq/names.h"
 #include "core/nsq/numbers.h"
 #include "core/nsq/quote.h"
@@ -157,7 +158,7 @@ void Session::on_subscribed(const queue::SubscribeDone& done, Now now) {
         answer.error = fmt::format("E_SUB_FAILED SUB failed {}", reason_text(done.outcome));
         break;
     }
-    note_failure(subscription_to(topic_, channel_), answer.error, done.outcome.code);
+    note_failure(subscription_to(topic_, channel_), answer.error, cause_of(done.outcome.code));
     ++env_.counters.protocol_errors;
   }
   if (phase_ == Phase::commands) complete(now);

@@ -191,6 +191,7 @@ void Session::run_publish_size() {
     return;
   }
   auto refused = refusal();
+  refused_for_ = refused ? access::Cause::covered : access::Cause::other;
   const bool intrudes = intrudes_on_reserve(charge, env_.node_budget.used(), env_.config.limits.node_publish_inflight_bytes);
   if (!refused && (intrudes || !env_.node_budget.take(charge)))
     refused = fmt::format("E_THROTTLED {} publish budget", name_of(kind_));
@@ -239,7 +240,7 @@ void Session::publish(Slice body, Now now) {
   if (auto refused = refusal()) {  // the gate closed while the body was read
     count_refusal(*refused, charge_);
     release_body();
-    return refuse(std::move(*refused), now);
+    return refuse(std::move(*refused), access::Cause::covered, now);
   }
   const std::uint32_t body_bytes = body.size();
   std::vector<Slice> bodies;
@@ -259,7 +260,8 @@ void Session::publish(Slice body, Now now) {
   if (outcome.ok()) return env_.access.requests().succeeded(publish_to(topic_of_publish()));
   settle_publish(answer, outcome, true);
   // With limits.disconnect_on_retriable_publish_error, the client gets no frame.
-  note_failure(publish_to(topic_of_publish()), answer.error.empty() ? reason_text(outcome) : answer.error, outcome.code);
+  note_failure(publish_to(topic_of_publish()), answer.error.empty() ? reason_text(outcome) : answer.error,
+               cause_of(outcome.code));
   if (ends_at_publish_error()) stop_taking();
   pop_answers(now);
 }
@@ -328,8 +330,8 @@ void Session::count_refusal(std::string_view text, std::uint64_t charge) {
   env_.counters.publish_throttled_bytes += charge;
 }
 
-void Session::refuse(std::string text, Now now) {
-  note_failure(publish_to(topic_of_publish()), text);
+void Session::refuse(std::string text, access::Cause cause, Now now) {
+  note_failure(publish_to(topic_of_publish()), text, cause);
   complete(now);
   Answer answer;
   reject(answer, std::move(text));

@@ -127,9 +127,11 @@ void HttpApi::note_response(const Exchange& exchange, const http::Response& resp
     const std::string* value = query ? query->find(key) : nullptr;
     return value != nullptr ? std::string_view(*value) : std::string_view();
   };
-  const access::Request request{*exchange.operation_kind, name("topic"), publishes ? "" : name("channel"), exchange.user};
+  const access::Request request{*exchange.operation_kind, name("topic"), publishes ? "" : name("channel"), exchange.user,
+                                exchange.is_watch};
   if (!failed) return env_.access.requests().succeeded(request);
-  record_failure(env_.access, request, response.body, env_.gates, now_.mono);
+  const bool denied = response.status == 401 || response.status == 403;
+  record_failure(env_.access, request, denied ? access::Cause::denied : exchange.cause, response.body, env_.gates, now_.mono);
 }
 
 void HttpApi::act_users(Exchange& exchange) {

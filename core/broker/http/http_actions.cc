@@ -155,8 +155,10 @@ void HttpApi::act_publish(Exchange& exchange) {
   if (!env_.gates.accepting()) return respond(exchange, http::error_response(503, "E_DRAINING"));
   if (refuse_after_fault(exchange)) return;
   const std::uint64_t surplus = charge_beyond_record(exchange.charge, body.size(), request.bodies.size());
-  if (env_.gates.lacks_space(env_.counters, env_.node_budget.used() - surplus))
+  if (env_.gates.lacks_space(env_.counters, env_.node_budget.used() - surplus)) {
+    exchange.cause = access::Cause::covered;
     return respond(exchange, disk_pressure_response(env_.gates));
+  }
   Waiter waiter;
   waiter.messages = request.bodies.size();
   for (const Slice& message : request.bodies) waiter.bytes += message.size();
@@ -164,6 +166,7 @@ void HttpApi::act_publish(Exchange& exchange) {
   const queue::Outcome outcome = env_.engine.publish(request.topic, std::move(request.bodies), request.defer_ms, id, now_);
   if (outcome.ok()) return;
   take_waiter(id, outcome);  // refused at once: no event follows
+  exchange.cause = cause_of(outcome.code);
   respond(exchange, outcome_response(outcome));
 }
 
@@ -175,6 +178,7 @@ void HttpApi::on_done(const queue::PublishDone& done) {
   }
   Exchange* exchange = find_alive(waiter.exchange);
   if (exchange == nullptr) return;
+  exchange->cause = cause_of(done.outcome.code);
   if (!done.outcome.ok()) return respond(*exchange, outcome_response(done.outcome));
   respond(*exchange, published_response(exchange->routed->target.query, done.first_id, waiter.messages));
 }

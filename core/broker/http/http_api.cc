@@ -177,6 +177,7 @@ void HttpApi::begin(Exchange& exchange) {
   const Route route = exchange.routed->route;
   if (is_publish(route)) exchange.operation_kind = access::Request::Operation::publish;
   if (route == Route::receive || route == Route::watch) exchange.operation_kind = access::Request::Operation::subscribe;
+  exchange.is_watch = route == Route::watch;
   exchange.refusal = refusal(exchange);
   if (exchange.refusal) {
     exchange.routed.reset();
@@ -247,6 +248,7 @@ bool HttpApi::charge_body(Exchange& exchange, std::uint64_t bytes) {
   RQ_SOMETIMES(true, "http.publish_throttled");
   ++env_.counters.publish_throttled_requests;
   env_.counters.publish_throttled_bytes += charge;
+  if (env_.gates.disk_pressure) exchange.cause = access::Cause::covered;
   http::Response response = env_.gates.disk_pressure
                                 ? disk_pressure_response(env_.gates)
                                 : http::error_response(429, "E_THROTTLED", "publish budget (limits.node_publish_inflight_bytes)");

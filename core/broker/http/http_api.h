@@ -120,6 +120,8 @@ class HttpApi {
     std::unique_ptr<AuditLog::Entry> audit;
     std::unique_ptr<Sending> sending;
     std::optional<access::Request::Operation> operation_kind;  // if its failures are recorded
+    access::Cause cause = access::Cause::other;                // of its refusal
+    bool is_watch = false;
     std::string user;
     bool held_again = false;
   };

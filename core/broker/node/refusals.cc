@@ -2,8 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <utility>
-
 #include "core/nsq/rejections.h"
 
 namespace rq::broker {
@@ -43,10 +41,6 @@ constexpr RefusalKey kRefusalKeys[] = {
     {"E_WS_CAPACITY", "", "websocket.max_connections,websocket.max_connections_per_topic"},
 };
 
-// A valid name has no space, so no client can put these words into such an error.
-constexpr std::pair<std::string_view, std::string_view> kReportedElsewhere[] = {
-    {"E_THROTTLED", "disk pressure"}, {"E_THROTTLED", nsq::kTopicFull}, {"E_THROTTLED", nsq::kTooManyDelays}, {"E_DRAINING", ""}};
-
 // The code of an HTTP error is the value of its first member.
 std::string_view from_code(std::string_view error) {
   constexpr std::string_view kMember = R"({"message":)";
@@ -72,15 +66,18 @@ void log_refusal(io::Host& host, std::string_view key) {
   if (!key.empty()) host.log.log(io::Level::warn, "refused_by_setting", fmt::format("key={}", key));
 }
 
-void record_failure(access::Watch& watch, const access::Request& request, std::string_view error, const Gates& gates,
-                    Instant now) {
-  const std::string_view coded = from_code(error);
-  for (const auto& [code, words] : kReportedElsewhere)
-    if (coded.starts_with(code) && coded.find(words) != std::string_view::npos) return;
-  const bool denied = coded.starts_with("E_UNAUTHORIZED") || coded.starts_with("E_FORBIDDEN");
+access::Cause cause_of(queue::Code code) {
+  using queue::Code;
+  const bool covered =
+      code == Code::exiting || code == Code::topic_full || code == Code::storage || code == Code::management_unavailable;
+  return covered ? access::Cause::covered : access::Cause::other;
+}
+
+void record_failure(access::Watch& watch, const access::Request& request, access::Cause cause, std::string_view error,
+                    const Gates& gates, Instant now) {
   const std::string_view key = key_behind(error, gates);
-  if (key.empty() || error.find(key) != std::string_view::npos) return watch.requests().failed(request, error, denied, now);
-  watch.requests().failed(request, fmt::format("{} ({})", error, key), denied, now);
+  if (key.empty() || error.find(key) != std::string_view::npos) return watch.requests().failed(request, error, cause, now);
+  watch.requests().failed(request, fmt::format("{} ({})", error, key), cause, now);
 }
 
 http::Response disk_pressure_response(const Gates& gates) {

@@ -7,6 +7,7 @@
 #include "core/broker/node/admission.h"
 #include "core/http/response.h"
 #include "core/io/ports.h"
+#include "core/queue/api/events.h"
 
 namespace rq::broker {
 
@@ -16,10 +17,12 @@ std::string_view key_behind(std::string_view error, const Gates& gates);
 // Logs `refused_by_setting` unless `key` is empty. The log throttles it, like every warning.
 void log_refusal(io::Host& host, std::string_view key);
 
-// Adds a refused publish or subscription to the record that `doctor` reads, unless a drain, a stop or a full disk or Topic is the
-// cause. Those have findings of their own. `error` is a frame or the body of an HTTP error.
-void record_failure(access::Watch& watch, const access::Request& request, std::string_view error, const Gates& gates,
-                    Instant now);
+access::Cause cause_of(queue::Code code);  // of a request that the Engine has refused
+
+// Adds a refused publish or subscription to the record that `doctor` reads. `error` is a frame or the body of an HTTP error. It
+// is only shown, with the key that the log names.
+void record_failure(access::Watch& watch, const access::Request& request, access::Cause cause, std::string_view error,
+                    const Gates& gates, Instant now);
 
 http::Response disk_pressure_response(const Gates& gates);
 
