@@ -183,6 +183,9 @@ void write_response(std::string& out, const Response& response, const ResponseFr
   if (!response.content_type.empty()) write_header(out, "Content-Type", response.content_type);
   if (response.nsq_header) write_header(out, "X-NSQ-Content-Type", "nsq; version=1.0");
   response.headers.write(out);
+  // RFC 9110 requires a challenge, and some clients throw an error instead of returning a 401 that has none.
+  if (response.status == 401 && response.headers.find("WWW-Authenticate") == nullptr)
+    write_header(out, "WWW-Authenticate", "Bearer");
   if (response.dated && !framing.date.empty()) write_header(out, "Date", framing.date);
   const bool with_body = has_body(response.status);
   if (with_body && framing.length == ResponseFraming::Length::counted)
