@@ -129,6 +129,7 @@ ClientCall& Client::current(CallId id) const {
 }
 
 const ResponseHead& Client::head(CallId id) const { return current(id).head(); }
+Instant Client::connected_at(CallId id) const { return current(id).connected_at(); }
 Slice Client::body(CallId id) { return current(id).take_body(); }
 
 void Client::send(CallId id, Slice part) {
@@ -199,7 +200,8 @@ ClientPool& Client::pool_of(const Origin& origin) {
   const auto [first, last] = pools_.equal_range(origin.address);
   for (auto at = first; at != last; ++at)
     if (at->second->origin == origin) return *at->second;
-  return *pools_.emplace(origin.address, std::make_unique<ClientPool>(ClientPool{origin}))->second;
+  return *pools_.emplace(origin.address, std::make_unique<ClientPool>(ClientPool{origin, limits_.handshakes_by_origin_max}))
+              ->second;
 }
 
 void Client::leave(ClientPool& pool) {
@@ -300,6 +302,7 @@ void Client::check_invariants() const {
   }
   for (const auto& [address, pool] : pools_) {
     RQ_CHECK(pool->open <= limits_.connections_by_origin_max && pool->origin.address == address);
+    RQ_CHECK(pool->handshakes <= pool->handshakes_max && (pool->unsecured.empty() || pool->handshakes == pool->handshakes_max));
     users += pool->users;
   }
   RQ_CHECK(open == open_ && open_ <= limits_.connections_max && idle == idle_.size());

@@ -20,6 +20,8 @@
 //  I3 While a part is with the owner nothing is read for its call; while the server takes nothing the owner hears no `sent`.
 //  I4 A request is sent a second time only on a new connection, when a kept one ended before a byte of the answer came, all of
 //     the request is still here, and either none of it was taken or the caller said `repeatable`.
+//  I5 At most handshakes_by_origin_max TLS handshakes run with one origin. Further connections wait, the oldest first, and their
+//     connect_ns starts again with each one that succeeds. So a burst is not held against a server that works through it.
 #pragma once
 
 #include <cstdint>
@@ -108,6 +110,7 @@ struct ClientLimits {
   std::size_t calls_max = 4'096;  // one more fails at once
   std::size_t head_bytes_max = 16 * 1024;
   std::int64_t idle_ns = 10 * kSecond;  // then a kept connection is closed
+  std::size_t handshakes_by_origin_max = SIZE_MAX;
 };
 
 class ClientCall;
@@ -133,6 +136,7 @@ class Client {
   const ResponseHead& head(CallId id) const;  // of one whose head or end was told
   Slice take_part(CallId id);                 // once after each `part`; the next one is read from then on
   Slice body(CallId id);                      // gathered; once, after `end`
+  Instant connected_at(CallId id) const;      // when it got a usable connection; never() until then
   void cancel(CallId id);                     // nothing more is told of it
   // Closes our half of the connection, which tells the server that nobody waits any more. An answer that crosses that is still
   // told, for `ns` at most. If the server cannot have the whole request yet, the call fails with kTimedOut now.

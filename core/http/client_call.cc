@@ -136,6 +136,7 @@ void ClientCall::start_again(Now now) {
   link_ = CallFailure::Stage::connecting;
   answer_ = ResponseParser(head_bytes_max_, to_head_);
   waits_ = Waits::connection;
+  connected_at_ = Instant::never();
   connect_at_ = phase_at_ = now.mono + limits_.connect_ns;
 }
 
@@ -229,6 +230,8 @@ std::int64_t ClientCall::limit_ns(Waits waits) const {
 
 void ClientCall::watch(Now now) {
   if (moved_) moved_at_ = now.mono;
+  if (link_ == CallFailure::Stage::securing) phase_at_ = connect_deadline();
+  if (link_ == CallFailure::Stage::sending) connected_at_ = std::min(connected_at_, now.mono);
   const Waits next = waits();
   const bool moved = std::exchange(moved_, false) && next != Waits::head;
   if (next == Waits::connection || (next == waits_ && !moved)) return;

@@ -18,9 +18,13 @@ namespace rq::http {
 // The connections to one origin.
 struct ClientPool {
   Origin origin;
-  std::size_t users = 0;                  // calls and connections that refer to it
-  std::size_t open = 0;                   // connections
-  std::vector<ClientConnection*> idle{};  // of them, the one that was used last at the end
+  std::size_t handshakes_max;
+  std::size_t users = 0;                       // calls and connections that refer to it
+  std::size_t open = 0;                        // connections
+  std::vector<ClientConnection*> idle{};       // of them, the one that was used last at the end
+  std::size_t handshakes = 0;                  // connections whose turn it is
+  std::vector<ClientConnection*> unsecured{};  // those that wait for their turn, the oldest first
+  Instant secured_at{};                        // of the latest handshake that succeeded while others waited
 };
 
 class ClientCall final : public DeadlineNode, private BodySink {
@@ -45,7 +49,8 @@ class ClientCall final : public DeadlineNode, private BodySink {
 
   // --- the connection
   void reached(CallFailure::Stage stage) { link_ = stage; }  // connecting, securing, or sending: it is open
-  Instant connect_deadline() const { return connect_at_; }
+  Instant connect_deadline() const { return std::max(connect_at_, pool_.secured_at + limits_.connect_ns); }
+  Instant connected_at() const { return connected_at_; }
   Instant tcp_deadline(Instant now) const { return std::min(connect_at_, now + limits_.tcp_ns); }
   bool closes() const { return closes_ || withdrawn_; }
   void withdraw(Instant until);
@@ -107,6 +112,7 @@ class ClientCall final : public DeadlineNode, private BodySink {
   Waits waits_ = Waits::connection;
   bool moved_ = false;  // bytes went either way in this turn
   Instant connect_at_, phase_at_, all_at_, moved_at_;
+  Instant connected_at_ = Instant::never();
 };
 
 }  // namespace rq::http

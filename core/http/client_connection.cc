@@ -38,12 +38,8 @@ void ClientConnection::settle() {
                                call_->tcp_deadline(host_.clock.now()));
     case Step::tunnelling:
       return continue_tunnel();
-    case Step::securing: {
-      if (op_.in_flight) return;
-      io::TlsClientOptions options = pool_.origin.tls_options;
-      if (options.server_name.empty()) options.server_name = host_of(pool_.origin.address);
-      return host_.net.start_tls_client(op_, stream_, options, call_->connect_deadline());
-    }
+    case Step::securing:
+      return secure();
     case Step::open:
       break;
     case Step::closed:
@@ -61,6 +57,35 @@ void ClientConnection::settle() {
   if (call_ != nullptr && call_->withdrawn() && call_->sent_all() && !std::exchange(shut_, true))
     host_.net.shutdown_write(stream_);
   if (!read_.in_flight && (call_ == nullptr || call_->listens())) host_.net.read_some(read_, stream_, chunks_);
+}
+
+void ClientConnection::secure() {
+  if (turn_ == Turn::none && pool_.handshakes < pool_.handshakes_max) {
+    turn_ = Turn::held;
+    ++pool_.handshakes;
+  } else if (turn_ == Turn::none) {
+    turn_ = Turn::awaited;
+    pool_.unsecured.push_back(this);
+  }
+  if (turn_ != Turn::held || op_.in_flight) return;
+  io::TlsClientOptions options = pool_.origin.tls_options;
+  if (options.server_name.empty()) options.server_name = host_of(pool_.origin.address);
+  host_.net.start_tls_client(op_, stream_, options, call_->connect_deadline());
+}
+
+void ClientConnection::end_turn() {
+  const Turn turn = std::exchange(turn_, Turn::none);
+  if (turn == Turn::awaited) std::erase(pool_.unsecured, this);
+  if (turn != Turn::held) return;
+  if (pool_.unsecured.empty()) {
+    --pool_.handshakes;
+    return;
+  }
+  if (step_ == Step::open) pool_.secured_at = host_.clock.now();
+  ClientConnection& next = *pool_.unsecured.front();
+  pool_.unsecured.erase(pool_.unsecured.begin());
+  next.turn_ = Turn::held;
+  next.touch();
 }
 
 // The proxy and this client take turns, so only one call is in flight.
@@ -94,6 +119,7 @@ void ClientConnection::on_op(io::Op& op) {
     return;
   } else {
     step_ = Step::open;
+    end_turn();
   }
   call_->reached(step_ == Step::open ? CallFailure::Stage::sending : CallFailure::Stage::securing);
 }
@@ -171,6 +197,7 @@ void ClientConnection::drop() {
 void ClientConnection::close() {
   RQ_CHECK(call_ == nullptr);
   step_ = Step::closed;
+  end_turn();
   touch();
   if (stream_ != io::StreamId::none) host_.net.close(std::exchange(stream_, io::StreamId::none));
 }

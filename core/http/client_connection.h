@@ -46,10 +46,13 @@ class ClientConnection final : public DeadlineNode {  // armed while it is idle
 
  private:
   enum class Step : std::uint8_t { connecting, tunnelling, securing, open, closed };
+  enum class Turn : std::uint8_t { none, awaited, held };  // at shaking hands
   void on_op(io::Op& op);
   void on_read(io::ReadOp& op);
   void wrote(const io::Op& op);
   void continue_tunnel();
+  void secure();
+  void end_turn();
   void lose(const io::Error& error);
   void fail(std::string_view why);
   void finish(bool clean);
@@ -63,6 +66,7 @@ class ClientConnection final : public DeadlineNode {  // armed while it is idle
   io::ReadOp read_;
   io::StreamId stream_ = io::StreamId::none;
   Step step_ = Step::connecting;
+  Turn turn_ = Turn::none;
   bool connect_op_ = false;  // op_ is a connect
   bool touched_ = false;
   bool used_ = false;           // it has carried a call to its end
