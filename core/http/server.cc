@@ -95,6 +95,7 @@ void Server::end_work(Connection& connection) {
 
 void Server::settle(Now now) {
   RQ_CHECK(now.mono == shared_->now.mono);
+  shared_->handshakes.clear();
   render();
   listener_.settle(now);
   tls_listener_.settle(now);
@@ -195,7 +196,8 @@ const Request& Server::request(ExchangeId id) const { return open(id).request();
 std::string Server::peer(ExchangeId id) const { return shared_->host.net.info(open(id).stream()).address; }
 bool Server::reserved(ExchangeId id) const { return open(id).reserved(); }
 std::uint64_t Server::failed_handshakes() const { return shared_->failed_handshakes; }
-bool Server::has_tls(ExchangeId id) const { return open(id).has_tls(); }
+std::span<const Handshake> Server::handshakes() const { return shared_->handshakes; }
+bool Server::on_tls_port(ExchangeId id) const { return open(id).on_tls_port(); }
 Slice Server::body(ExchangeId id) { return open(id).body(); }
 HandedOver Server::hand_over(ExchangeId id) { return open(id).hand_over(); }
 

@@ -29,6 +29,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -70,6 +71,13 @@ struct ServerLimits {
   std::int64_t body_ns = 30 * kSecond;  // for a whole body, or each part of a streamed one
   std::uint64_t reserved_max = 0;       // connections beyond connections_max, for health checks
   bool odd_heads = false;               // serves those of odd_heads.h
+  bool tls_on_plain_port = false;       // A client may begin with a TLS handshake there. It is asked for no certificate.
+};
+
+// How a client's TLS handshake ended. One that sends nothing or just hangs up, as probes do, has none.
+struct Handshake {
+  std::string peer;          // of a failure
+  std::string_view failure;  // a literal; empty after a success
 };
 
 // Long texts are made one after the other. An urgent one does not wait for those that are not.
@@ -98,6 +106,7 @@ class Server {
   void listen_with_tls(std::string_view address);  // Both ports share the limits.
   const io::Listener& tls_listener() const { return tls_listener_; }
   std::uint64_t failed_handshakes() const;
+  std::span<const Handshake> handshakes() const;  // of this turn, until settle()
 
   // --- the turn
   void expire(Now now);
@@ -110,7 +119,7 @@ class Server {
   const Request& request(ExchangeId id) const;  // behind its head
   std::string peer(ExchangeId id) const;        // "ip:port" of who asks
   bool reserved(ExchangeId id) const;           // it came on a reserved connection
-  bool has_tls(ExchangeId id) const;
+  bool on_tls_port(ExchangeId id) const;
   Slice body(ExchangeId id);       // once, after `request`
   Slice take_part(ExchangeId id);  // after `part`; the next one is read from then on. Empty: there is none, or no more
   // After `request` when its body was not taken, or the head of one without a body: the stream is the caller's, as it is.

@@ -1,12 +1,11 @@
 // The connection: reading, framing, deadlines. What becomes of a body stands in server_body.cc, how answers are written in
-// server_output.cc.
+// server_output.cc, and how TLS begins in server_tls.cc.
 #include "core/http/server_connection.h"
 
 #include <utility>
 
 #include "core/base/check.h"
 #include "core/base/probe.h"
-#include "core/io/handshake_log.h"
 
 namespace rq::http {
 
@@ -25,10 +24,9 @@ Server::Connection::~Connection() {
   if (armed()) shared_.deadlines.disarm(*this);
 }
 
-void Server::Connection::start(bool tls) {
-  tls_ = tls;
+void Server::Connection::start(bool on_tls_port) {
+  on_tls_port_ = on_tls_port;
   arm(reserved_ ? kReservedHeadTimeoutNs : kHeadTimeoutNs);
-  if (tls_) shared_.host.net.start_tls(handshake_, stream_, {}, shared_.now.mono + kHeadTimeoutNs);
   read_more();
 }
 
@@ -63,15 +61,6 @@ void Server::Connection::on_write(io::Op& op) {
   mark_dirty();
 }
 
-void Server::Connection::on_handshake(io::Op& op) {
-  if (op.error.code == io::Errc::tls && phase_ != Phase::closed) {  // A probe that only connects and closes is no failure.
-    ++shared_.failed_handshakes;
-    io::log_failed_handshake(shared_.host.log, shared_.host.net.info(stream_).address, op.error);
-  }
-  if (op.error) lost_ = true;
-  mark_dirty();
-}
-
 void Server::Connection::mark_dirty() {
   if (dirty_) return;
   dirty_ = true;
@@ -82,6 +71,7 @@ void Server::Connection::mark_dirty() {
 
 std::optional<Arrived> Server::Connection::work() {
   if (phase_ != Phase::closed && lost_) close();
+  if (!handshake_.in_flight && std::exchange(stops_when_secured_, false)) stop();
   return go_on();
 }
 
@@ -168,6 +158,10 @@ std::optional<Arrived> Server::Connection::take_input() {
       if (peer_done_) return cut_short();
       read_more();
       return std::nullopt;
+    }
+    if (!heard_) {
+      take_first_byte();
+      continue;
     }
     if (phase_ == Phase::body && parser_.request().chunked && needed() > room_) return ask(What::room, 413);
     if (auto told = take_piece()) return told;
@@ -293,8 +287,13 @@ HandedOver Server::Connection::hand_over() {
 // --- the end
 
 void Server::Connection::stop() {
+  // With TLS 1.3 a client sends its request before the server has finished the handshake, so it needs the farewell too.
+  if (phase_ == Phase::head && handshake_.in_flight) {
+    stops_when_secured_ = true;
+    return arm(kLingerNs);
+  }
   const bool idle = phase_ == Phase::head && !parser_.started() && input_.empty();
-  if (idle && (owes_farewell_ || (!served_ && shared_.farewell.close))) return respond(shared_.farewell);
+  if (idle && can_respond() && (owes_farewell_ || (!served_ && shared_.farewell.close))) return respond(shared_.farewell);
   if (idle || phase_ == Phase::linger) close();
 }
 
@@ -305,7 +304,7 @@ void Server::Connection::give_way() {
   if (reserved_) --shared_.reserved;
   if (std::exchange(apart_, false)) --shared_.apart;
   const bool long_idle = between_requests() && deadline() - shared_.now.mono <= kIdleTimeoutNs - kLongIdleNs;
-  if (phase_ == Phase::head && !long_idle && !handshake_.in_flight) {
+  if (phase_ == Phase::head && !long_idle && can_respond()) {
     Response refusal = error_response(503, "E_CONNECTION_LIMIT", "too many connections");
     refusal.headers.add("Retry-After", "1");
     refusal.close = true;

@@ -46,12 +46,13 @@ struct Server::Shared {
   std::uint64_t output_bytes = 0, rendered_bytes = 0;
   std::size_t held = 0;
   std::uint64_t failed_handshakes = 0;
-  std::size_t reserved = 0;     // connections, closed ones that still have a slot included
-  std::size_t leaving = 0;      // connections that have given way, and count against neither limit
-  std::size_t apart = 0;        // connections that count against their owner's limit instead
-  std::uint64_t accepted = 0;   // connections so far
-  std::uint32_t exchanges = 0;  // so far; their numbers begin again after 2^32
-  bool closing = false;         // answers end their connections
+  std::vector<Handshake> handshakes;  // of this turn
+  std::size_t reserved = 0;           // connections, closed ones that still have a slot included
+  std::size_t leaving = 0;            // connections that have given way, and count against neither limit
+  std::size_t apart = 0;              // connections that count against their owner's limit instead
+  std::uint64_t accepted = 0;         // connections so far
+  std::uint32_t exchanges = 0;        // so far; their numbers begin again after 2^32
+  bool closing = false;               // answers end their connections
   Response farewell;
   Now now;           // of this turn, from expire() on
   std::string date;  // of now
@@ -76,7 +77,7 @@ class Server::Connection final : public DeadlineNode {
   ~Connection();
   Connection(const Connection&) = delete;
 
-  void start(bool tls);  // A handshake counts as part of the first head.
+  void start(bool on_tls_port);  // A handshake counts as part of the first head.
   // Each goes on until the owner is to be told something, or nothing is left to do.
   std::optional<Arrived> work();     // what its input and finished writes allow; called once a turn when dirty
   std::optional<Arrived> proceed();  // the owner has seen what it was told
@@ -95,7 +96,7 @@ class Server::Connection final : public DeadlineNode {
   bool reserved() const { return reserved_; }
   bool leaving() const { return leaving_; }
   bool is_apart() const { return apart_; }
-  bool has_tls() const { return tls_; }
+  bool on_tls_port() const { return on_tls_port_; }
   bool closed() const { return phase_ == Phase::closed; }
   bool serving() const { return phase_ == Phase::held || phase_ == Phase::whole || phase_ == Phase::writing; }
   bool held() const { return phase_ == Phase::held; }
@@ -139,7 +140,6 @@ class Server::Connection final : public DeadlineNode {
 
   void on_read(io::Op& op);
   void on_write(io::Op& op);
-  void on_handshake(io::Op& op);
   void mark_dirty();
   void arm(std::int64_t timeout_ns);
   void arm_write();
@@ -162,6 +162,12 @@ class Server::Connection final : public DeadlineNode {
     return phase_ == Phase::head || phase_ == Phase::body || phase_ == Phase::parts || phase_ == Phase::discard ||
            phase_ == Phase::linger;
   }
+
+  // server_tls.cc
+  void take_first_byte();
+  void on_handshake(io::Op& op);
+  void note_failed_handshake(const io::Error& error);
+  bool can_respond() const { return !handshake_.in_flight && (heard_ || !on_tls_port_); }
 
   // server_body.cc
   void begin_body(Phase phase);
@@ -188,7 +194,9 @@ class Server::Connection final : public DeadlineNode {
   Phase phase_ = Phase::head;
   What asked_ = What::head;  // of Phase::asked
   bool dirty_ = false;
-  bool tls_ = false;
+  bool on_tls_port_ = false;
+  bool heard_ = false;  // The first byte has come, and has decided about TLS.
+  bool stops_when_secured_ = false;
   bool served_ = false;  // at least one request was answered here
   bool close_after_ = false;
   bool owes_farewell_ = false;

@@ -23,8 +23,9 @@ class NetFilter : public Net {
   void read_some(ReadOp& op, StreamId stream, ChunkPool& chunks) override { inner_.read_some(op, stream, chunks); }
   void write_some(Op& op, StreamId stream, std::span<const ConstBuf> pieces) override { inner_.write_some(op, stream, pieces); }
   void relay(Op& op, StreamId from, StreamId to) override { inner_.relay(op, from, to); }
-  void start_tls(Op& op, StreamId stream, std::span<const ConstBuf> leftover, Instant deadline) override {
-    inner_.start_tls(op, stream, leftover, deadline);
+  void start_tls(Op& op, StreamId stream, std::span<const ConstBuf> leftover, ClientCertificate asked,
+                 Instant deadline) override {
+    inner_.start_tls(op, stream, leftover, asked, deadline);
   }
   void start_tls_client(Op& op, StreamId stream, const TlsClientOptions& options, Instant deadline) override {
     inner_.start_tls_client(op, stream, options, deadline);

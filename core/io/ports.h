@@ -115,6 +115,10 @@ struct TlsClientOptions {
   bool operator==(const TlsClientOptions&) const = default;
 };
 
+// Whether the server side of TLS asks its client for a certificate.
+enum class ClientCertificate : std::uint8_t { as_configured, not_asked };
+inline constexpr std::byte kTlsFirstByte{0x16};  // of every client's handshake, and of no HTTP request
+
 // One asynchronous call. `done` runs at depth 0 of a later turn, with `in_flight` already false.
 struct Op {
   Op* next = nullptr;  // for the port and the inbox
@@ -221,13 +225,13 @@ struct Net {
   // was read before and belongs to the new layer; its bytes are copied. Completes when the handshake has ended, with timed_out at
   // the deadline and tls when the peers do not agree; after an error the stream can only be closed. From then on calls move plain
   // bytes, and close and shutdown_write say so to the peer.
-  virtual void start_tls(Op&, StreamId, std::span<const ConstBuf> leftover, Instant deadline) = 0;
+  virtual void start_tls(Op&, StreamId, std::span<const ConstBuf> leftover, ClientCertificate, Instant deadline) = 0;
   // The client side; the options are copied. Without roots of its own it trusts those of the system, and a CA file beside them
   // that the world was configured with. Files and texts that are not usable are the error tls, or that of the file.
   virtual void start_tls_client(Op&, StreamId, const TlsClientOptions&, Instant deadline) = 0;
   virtual PeerInfo info(StreamId) const = 0;
   virtual std::string local_address(StreamId) const = 0;  // "ip:port" of a listener or stream
-  // The peer has closed its side or reset the stream, even if no read has shown that yet.
+  // The peer has closed its side, ended TLS or reset the stream, even if no read has shown that yet.
   virtual bool peer_closed(StreamId) const = 0;
   // Of the certificate that start_tls() shows. Without one there is no validity, and no host is proved.
   virtual std::optional<Validity> certificate_validity() const = 0;

@@ -18,7 +18,7 @@ void Socket::serve_tls(const std::vector<Slice>& received, Instant deadline) {
   leftover.reserve(received.size());
   for (const Slice& slice : received) leftover.push_back(slice.bytes());
   tls_ = true;
-  host_.net.start_tls(connect_, stream_, leftover, deadline);
+  host_.net.start_tls(connect_, stream_, leftover, io::ClientCertificate::as_configured, deadline);
 }
 
 void Socket::open_tls(const std::string& server_name, Instant deadline) {

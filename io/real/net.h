@@ -53,7 +53,7 @@ class RealNet final : public io::Net, private EndpointOwner {
   void read_some(io::ReadOp&, io::StreamId, ChunkPool&) override;
   void write_some(io::Op&, io::StreamId, std::span<const ConstBuf>) override;
   void relay(io::Op&, io::StreamId from, io::StreamId to) override;  // without threads
-  void start_tls(io::Op&, io::StreamId, std::span<const ConstBuf> leftover, Instant deadline) override;
+  void start_tls(io::Op&, io::StreamId, std::span<const ConstBuf> leftover, io::ClientCertificate, Instant deadline) override;
   void start_tls_client(io::Op&, io::StreamId, const io::TlsClientOptions&, Instant deadline) override;
   io::PeerInfo info(io::StreamId) const override;
   std::string local_address(io::StreamId) const override;
@@ -144,7 +144,7 @@ class RealNet final : public io::Net, private EndpointOwner {
   struct HandshakeJob;
   Slot* find_handshake(io::StreamId id);  // null once it has ended
   void expect_handshake(Slot& slot, io::Op& op, Instant deadline);
-  void begin_handshake(Slot& slot, SSL_CTX& context, const std::string* server_name, std::span<const ConstBuf> leftover = {});
+  void begin_handshake(Slot& slot, std::unique_ptr<TlsMachine> machine);
   void finish_preparation(ClientPreparation& preparation);
   void finish_handshake_job(HandshakeJob& job);
   void start_handshake_job(io::StreamId id, std::unique_ptr<TlsMachine> machine);

@@ -79,13 +79,17 @@ bool RealNet::certificate_proves(std::string_view host) const {
   return tls_server_ != nullptr && real::certificate_proves(*tls_server_, std::string(host));
 }
 
-void RealNet::start_tls(io::Op& op, io::StreamId id, std::span<const ConstBuf> leftover, Instant deadline) {
+void RealNet::start_tls(io::Op& op, io::StreamId id, std::span<const ConstBuf> leftover, io::ClientCertificate asked,
+                        Instant deadline) {
   io::submit(op);
   Slot* slot = find_stream(id);
   if (slot == nullptr) return stale(op, "tls");
   if (tls_server_ == nullptr || pool_ == nullptr) return turn_.complete(op, kUnusable);
   expect_handshake(*slot, op, deadline);
-  begin_handshake(*slot, *tls_server_, nullptr, leftover);
+  auto machine = std::make_unique<TlsMachine>(*tls_server_);
+  if (asked == io::ClientCertificate::not_asked) machine->ask_for_no_certificate();
+  for (const ConstBuf piece : leftover) machine->feed(piece);
+  begin_handshake(*slot, std::move(machine));
 }
 
 void RealNet::start_tls_client(io::Op& op, io::StreamId id, const io::TlsClientOptions& options, Instant deadline) {
@@ -94,7 +98,8 @@ void RealNet::start_tls_client(io::Op& op, io::StreamId id, const io::TlsClientO
   if (slot == nullptr) return stale(op, "tls");
   if (pool_ == nullptr) return turn_.complete(op, kUnusable);
   expect_handshake(*slot, op, deadline);
-  if (tls_client_ != nullptr && is_common(options)) return begin_handshake(*slot, *tls_client_, &options.server_name);
+  if (tls_client_ != nullptr && is_common(options))
+    return begin_handshake(*slot, std::make_unique<TlsMachine>(*tls_client_, &options.server_name));
   pool_->submit(*new ClientPreparation(*this, id, options, tls_client_ == nullptr ? nullptr : share(*tls_client_)));
 }
 
@@ -103,7 +108,7 @@ void RealNet::finish_preparation(ClientPreparation& preparation) {
   Slot* slot = find_handshake(preparation.stream);
   if (slot == nullptr) return;
   if (preparation.error) return handshake_done(slot->endpoint, preparation.error, nullptr);
-  begin_handshake(*slot, *preparation.context, &preparation.options.server_name);
+  begin_handshake(*slot, std::make_unique<TlsMachine>(*preparation.context, &preparation.options.server_name));
 }
 
 void RealNet::expect_handshake(Slot& slot, io::Op& op, Instant deadline) {
@@ -113,10 +118,8 @@ void RealNet::expect_handshake(Slot& slot, io::Op& op, Instant deadline) {
   handshaking_.emplace(deadline, id_of(slot));
 }
 
-// The machine keeps the context for as long as it needs it.
-void RealNet::begin_handshake(Slot& slot, SSL_CTX& context, const std::string* server_name, std::span<const ConstBuf> leftover) {
-  auto machine = std::make_unique<TlsMachine>(context, server_name);
-  for (const ConstBuf piece : leftover) machine->feed(piece);
+// The machine keeps its context for as long as it needs it.
+void RealNet::begin_handshake(Slot& slot, std::unique_ptr<TlsMachine> machine) {
   order(slot, {Call::Kind::handshake, nullptr, nullptr, std::move(machine)});
 }
 

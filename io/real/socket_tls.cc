@@ -110,6 +110,8 @@ Step Socket::receive_tls(MutBuf into) {
     const TlsMachine::Result result = tls_->read(into, got);
     int os = 0;
     if (writable_ && !send_records(os) && os != 0) return {true, stream_error(os, "read_some")};
+    // A peer may send close_notify and keep its socket open. After this call, a poll from any thread finds that it has hung up.
+    if (tls_->peer_has_ended()) ::shutdown(fd_, SHUT_RD);
     if (result == TlsMachine::Result::done) return {true, {}, got};
     if (result == TlsMachine::Result::ended) return {true, {io::Errc::eof, 0, "read_some"}};
     if (result == TlsMachine::Result::failed) return {true, {io::Errc::tls, 0, tls_->failure()}};

@@ -95,6 +95,8 @@ TlsMachine::TlsMachine(SSL_CTX& context, const std::string* server_name)
 
 TlsMachine::~TlsMachine() { SSL_free(ssl_); }
 
+void TlsMachine::ask_for_no_certificate() { SSL_set_verify(ssl_, SSL_VERIFY_NONE, nullptr); }
+
 void TlsMachine::feed(ConstBuf received) {
   if (!established_) {
     handshake_bytes_ += received.size();
@@ -141,6 +143,8 @@ TlsMachine::Result TlsMachine::read(MutBuf out, std::size_t& got) {
   if (error == SSL_ERROR_ZERO_RETURN) return Result::ended;
   return fail();
 }
+
+bool TlsMachine::peer_has_ended() const { return (SSL_get_shutdown(ssl_) & SSL_RECEIVED_SHUTDOWN) != 0; }
 
 TlsMachine::Result TlsMachine::fail() {
   failure_ = SSL_is_server(ssl_) ? explain_server_failure(*ssl_) : explain_client_failure(*ssl_);

@@ -28,6 +28,8 @@ class TlsMachine {
   ~TlsMachine();
   TlsMachine(const TlsMachine&) = delete;
 
+  void ask_for_no_certificate();  // of a server, before its handshake, whatever its context says
+
   void feed(ConstBuf received);
   Result handshake();                          // It can take milliseconds.
   bool has_work() const { return has_work_; }  // handshake() has not seen all input, or a client has not begun
@@ -38,8 +40,9 @@ class TlsMachine {
   Result read(MutBuf out, std::size_t& got);
   // False: read() needs feed() first. To ask OpenSSL costs as much as a small record, whose buffer it takes and gives back.
   bool may_read() const { return !drained_; }
-  bool write(ConstBuf plain);  // not empty; all of it is taken, or false: failed
-  void end();                  // tells the peer that nothing more comes
+  bool peer_has_ended() const;  // read() has met its close_notify, perhaps behind the bytes that it returned
+  bool write(ConstBuf plain);   // not empty; all of it is taken, or false: failed
+  void end();                   // tells the peer that nothing more comes
 
   const char* failure() const { return failure_; }  // a literal: "tls", or "tls: " and the cause where it is known
 

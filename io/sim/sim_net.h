@@ -41,7 +41,7 @@ class SimNet final : public EventTarget {
   void read_some(Station, io::ReadOp&, io::StreamId, ChunkPool&);
   void write_some(Station, io::Op&, io::StreamId, std::span<const ConstBuf>);
   void relay(Station station, io::Op& op, io::StreamId from, io::StreamId to) { relays_.start(station, op, from, to); }
-  void start_tls(Station, io::Op&, io::StreamId, std::span<const ConstBuf> leftover, Instant deadline);
+  void start_tls(Station, io::Op&, io::StreamId, std::span<const ConstBuf> leftover, io::ClientCertificate, Instant deadline);
   void start_tls_client(Station, io::Op&, io::StreamId, const io::TlsClientOptions&, Instant deadline);
   io::PeerInfo info(Station, io::StreamId) const;
   std::string local_address(Station, io::StreamId) const;
@@ -93,7 +93,8 @@ class SimNet final : public EventTarget {
     io::Op* write = nullptr;
     std::vector<ConstBuf> pieces;
     io::Op* handshake = nullptr;
-    bool tls = false, tls_client = false;
+    bool tls = false, tls_client = false, asks_for_certificate = false;
+    std::string server_name;          // that this client verifies
     const char* rejection = nullptr;  // why this client has rejected its server's certificate
     std::string common_name;
   };
@@ -193,8 +194,9 @@ class NetPort final : public io::Net {
   void relay(io::Op& op, io::StreamId from, io::StreamId to) override {
     if (running_) net_.relay(station_, op, from, to);
   }
-  void start_tls(io::Op& op, io::StreamId id, std::span<const ConstBuf> leftover, Instant deadline) override {
-    if (running_) net_.start_tls(station_, op, id, leftover, deadline);
+  void start_tls(io::Op& op, io::StreamId id, std::span<const ConstBuf> leftover, io::ClientCertificate asked,
+                 Instant deadline) override {
+    if (running_) net_.start_tls(station_, op, id, leftover, asked, deadline);
   }
   void start_tls_client(io::Op& op, io::StreamId id, const io::TlsClientOptions& options, Instant deadline) override {
     if (running_) net_.start_tls_client(station_, op, id, options, deadline);

@@ -1,7 +1,7 @@
 // TLS as the simulator models it: its round trips, its failures and what it proves, over plain bytes. OpenSSL draws its own
 // random numbers and would make a seed's trace different each time, so it stays in io/real.
 //
-//   client   "TLS hello <common name>\n", the name empty without a certificate
+//   client   "\x16TLS from <common name>\n", the name empty without a certificate
 //   server   "TLS ready\n"; then plain bytes in both directions
 //
 // Anything else from the client, or no name where NetFaults::tls_name_needed asks for one, fails the handshake: "TLS alert\n".
@@ -15,7 +15,8 @@
 namespace rq::sim {
 namespace {
 
-constexpr std::string_view kHello = "TLS hello ", kReady = "TLS ready\n", kAlert = "TLS alert\n";
+constexpr std::string_view kHello = "\x16TLS from ", kReady = "TLS ready\n", kAlert = "TLS alert\n";
+constexpr const char* kNoTls = "tls: the server does not speak TLS on this port";  // It has responded in HTTP.
 constexpr std::size_t kLineBytesMax = 256;
 
 // A certificate is the common name in it, as text; one that is in a file is called like the file.
@@ -29,7 +30,8 @@ struct Rejection {
   const char *client, *server;
 };
 
-std::optional<Rejection> verify(const std::optional<Certificate>& shown, const std::string& trusted_ca, WallTime now) {
+std::optional<Rejection> verify(const std::optional<Certificate>& shown, const std::string& trusted_ca, std::string_view name,
+                                WallTime now) {
   if (!shown) return std::nullopt;
   if (shown->ca != trusted_ca)
     return Rejection{"tls: the server's certificate is not signed by a trusted CA",
@@ -37,17 +39,19 @@ std::optional<Rejection> verify(const std::optional<Certificate>& shown, const s
   if (shown->validity.expires <= now)
     return Rejection{"tls: the server's certificate has expired or is not valid yet",
                      "tls: the client says that the server's certificate has expired"};
-  if (shown->has_names) return std::nullopt;
+  if (shown->has_names && (shown->only_name.empty() || name.empty() || name == shown->only_name)) return std::nullopt;
   return Rejection{"tls: the server's certificate is not valid for this name or address",
                    "tls: the client rejected the server's certificate; check its names, dates and CA"};
 }
 
 }  // namespace
 
-void SimNet::start_tls(Station station, io::Op& op, io::StreamId id, std::span<const ConstBuf> leftover, Instant deadline) {
+void SimNet::start_tls(Station station, io::Op& op, io::StreamId id, std::span<const ConstBuf> leftover,
+                       io::ClientCertificate asked, Instant deadline) {
   io::submit(op);
   Endpoint* endpoint = mine(station, id);
   if (endpoint == nullptr || endpoint->listener) return stale(station, op, "tls");
+  endpoint->asks_for_certificate = asked == io::ClientCertificate::as_configured;
   std::string front;
   for (const ConstBuf piece : leftover) put_bytes(front, piece);
   endpoint->in.bytes.insert(endpoint->in.taken, front);
@@ -61,6 +65,7 @@ void SimNet::start_tls_client(Station station, io::Op& op, io::StreamId id, cons
   Endpoint* endpoint = mine(station, id);
   if (endpoint == nullptr || endpoint->listener) return stale(station, op, "tls");
   endpoint->tls_client = true;
+  endpoint->server_name = options.server_name;
   say(*endpoint, std::string(kHello) + name_in(options.certificate) + "\n");
   begin_handshake(*endpoint, op, deadline);
 }
@@ -91,18 +96,21 @@ void SimNet::try_handshake(Endpoint& endpoint) {
     if (in.end && in.unread() == 0) finish_handshake(endpoint, io::Errc::eof);
     return;
   }
-  if (!endpoint.tls_client && !wrong && feed != std::string_view::npos) {
+  if (endpoint.asks_for_certificate && !wrong && feed != std::string_view::npos) {
     endpoint.common_name = arrived.substr(kHello.size(), feed - kHello.size());
   }
-  const bool nameless = !endpoint.tls_client && kernel_.net.tls_name_needed && endpoint.common_name.empty();
+  const bool nameless = endpoint.asks_for_certificate && kernel_.net.tls_name_needed && endpoint.common_name.empty();
+  if (endpoint.tls_client && arrived.starts_with('H')) return finish_handshake(endpoint, io::Errc::tls, kNoTls);
   if (wrong || feed == std::string_view::npos || nameless) {
     if (!endpoint.tls_client) say(endpoint, kAlert);
     return finish_handshake(endpoint, io::Errc::tls, endpoint.rejection != nullptr ? endpoint.rejection : "tls");
   }
   const WallTime now{kernel_.options.wall_start_ns + kernel_.now.ns};
-  const auto rejection = verify(certificate(endpoint.station), stations_[endpoint.peer_station].tls->trusted_ca, now);
+  Endpoint* client = find(endpoint.peer);
+  const auto rejection = verify(certificate(endpoint.station), stations_[endpoint.peer_station].tls->trusted_ca,
+                                client != nullptr ? std::string_view(client->server_name) : std::string_view(), now);
   if (!endpoint.tls_client && rejection) {
-    if (Endpoint* client = find(endpoint.peer)) client->rejection = rejection->client;
+    if (client != nullptr) client->rejection = rejection->client;
     say(endpoint, kAlert);
     return finish_handshake(endpoint, io::Errc::tls, rejection->server);
   }

@@ -105,6 +105,7 @@ struct Certificate {
   io::Validity validity{};
   bool has_names = true;
   std::string ca{};
+  std::string only_name{};  // If set, a client that verifies another name rejects it.
 };
 struct TlsFiles {
   std::optional<Certificate> certificate{};  // Without one, a server reports none, and every client accepts it.

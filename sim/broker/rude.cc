@@ -112,9 +112,9 @@ void Rude::failing_handshake() {
   link_->send("  V2" + identify_with("tls_v1"));
   const std::uint64_t how = random_.below(4);
   if (how == 0) link_->send(noise(300));
-  if (how == 1) link_->send("TLS hello");  // and nothing more
+  if (how == 1) link_->send("\x16TLS from");  // and nothing more
   if (how == 2) link_->shutdown_write();
-  if (how == 3) link_->send("TLS hello rude\n" + noise(100));
+  if (how == 3) link_->send("\x16TLS from rude\n" + noise(100));
 }
 
 // Few bytes that stand for many: one endless line, many commands, or a body that is refused.

@@ -155,7 +155,9 @@ void Client::send_split(std::string_view bytes, std::size_t piece) {
   for (std::size_t at = 0; at < bytes.size(); at += piece) shard().link_.send_piece(bytes.substr(at, piece));
   process_.poke();
 }
-std::string Client::tls_hello(std::string_view common_name) { return std::string("TLS hello ").append(common_name).append("\n"); }
+std::string Client::tls_hello(std::string_view common_name) {
+  return std::string("\x16TLS from ").append(common_name).append("\n");
+}
 void Client::start_tls(std::string_view common_name) {
   send_plain(tls_hello(common_name));
   await_tls();

@@ -83,7 +83,7 @@ std::string Layers::begin_next() {
   received_ = std::exchange(plain, {});
   if (layer == Layer::tls) {
     tls_awaited_ = true;
-    return "TLS hello sim\n";
+    return "\x16TLS from sim\n";
   }
   encoder_ = layer == Layer::snappy ? codec::snappy_encoder() : codec::deflate_encoder(6);
   decoder_ = layer == Layer::snappy ? codec::snappy_decoder() : codec::deflate_decoder();

@@ -37,8 +37,9 @@ class Tap final : public io::Net {
   }
   void read_some(io::ReadOp& op, io::StreamId stream, ChunkPool& pool) override { net_.read_some(op, stream, pool); }
   void relay(io::Op& op, io::StreamId from, io::StreamId to) override { net_.relay(op, from, to); }
-  void start_tls(io::Op& op, io::StreamId stream, std::span<const ConstBuf> leftover, Instant deadline) override {
-    net_.start_tls(op, stream, leftover, deadline);
+  void start_tls(io::Op& op, io::StreamId stream, std::span<const ConstBuf> leftover, io::ClientCertificate asked,
+                 Instant deadline) override {
+    net_.start_tls(op, stream, leftover, asked, deadline);
   }
   void start_tls_client(io::Op& op, io::StreamId stream, const io::TlsClientOptions& options, Instant deadline) override {
     net_.start_tls_client(op, stream, options, deadline);

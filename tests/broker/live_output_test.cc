@@ -32,7 +32,7 @@ class Pipe final : public io::Net {
   void look_up(io::Op&, std::string_view, Instant, std::vector<std::string>&) override { RQ_CHECK(false); }
   void read_some(io::ReadOp&, io::StreamId, ChunkPool&) override { RQ_CHECK(false); }
   void relay(io::Op&, io::StreamId, io::StreamId) override { RQ_CHECK(false); }
-  void start_tls(io::Op&, io::StreamId, std::span<const ConstBuf>, Instant) override { RQ_CHECK(false); }
+  void start_tls(io::Op&, io::StreamId, std::span<const ConstBuf>, io::ClientCertificate, Instant) override { RQ_CHECK(false); }
   void start_tls_client(io::Op&, io::StreamId, const io::TlsClientOptions&, Instant) override { RQ_CHECK(false); }
   io::PeerInfo info(io::StreamId) const override { return {}; }
   bool peer_closed(io::StreamId) const override { return false; }

@@ -102,7 +102,7 @@ TEST_F(TcpUpgrade, StatsShowWhatAConnectionUses) {
 TEST_F(TcpUpgrade, InputBehindIdentifyBelongsToTheNewLayer) {
   Client& client = h.client();
   ASSERT_TRUE(client.connect(h.tcp_address(), ""));  // the model's line is no frame
-  client.send("  V2" + identify(R"({"feature_negotiation":true,"tls_v1":true})") + "TLS hello \nNOP\nASDF\n");
+  client.send("  V2" + identify(R"({"feature_negotiation":true,"tls_v1":true})") + "\x16TLS from \nNOP\nASDF\n");
   ASSERT_TRUE(client.wait_closed());
   const std::string& raw = client.raw();
   const std::size_t ready = raw.find("TLS ready\n");

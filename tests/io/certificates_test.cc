@@ -90,7 +90,7 @@ class CertificatesTest : public testing::Test {
     net().accept(accept, listener_);
     net().connect(connect, net().local_address(listener_), deadline);
     EXPECT_TRUE(run_until([&] { return !accept.in_flight && !connect.in_flight; }));
-    net().start_tls(server, accept.stream(), {}, deadline);
+    net().start_tls(server, accept.stream(), {}, io::ClientCertificate::as_configured, deadline);
     net().start_tls_client(client, connect.stream(), options, deadline);
     EXPECT_TRUE(run_until([&] { return !client.in_flight; }));
     const std::string name = net().info(connect.stream()).common_name;

@@ -97,7 +97,7 @@ class NetThreads : public testing::TestWithParam<unsigned> {
     }
     if (!link.tls) return;
     const Instant deadline = runtime_->loop().now() + static_cast<std::int64_t>(random_.below(3)) * kSecond + kMillisecond;
-    net().start_tls(link.server.handshake, link.server.id, {}, deadline);
+    net().start_tls(link.server.handshake, link.server.id, {}, io::ClientCertificate::as_configured, deadline);
     net().start_tls_client(link.client.handshake, link.client.id, {.server_name = "127.0.0.1"}, deadline);
     link.client.shaking = link.server.shaking = true;
   }

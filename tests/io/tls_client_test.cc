@@ -69,7 +69,7 @@ class TlsClients : public testing::TestWithParam<unsigned> {
   Outcome shake(const io::TlsClientOptions& options) {
     WaitOp accept, connecting, server, client;
     connect(accept, connecting);
-    net().start_tls(server, accept.stream(), {}, in_seconds(60));
+    net().start_tls(server, accept.stream(), {}, io::ClientCertificate::as_configured, in_seconds(60));
     net().start_tls_client(client, connecting.stream(), options, in_seconds(60));
     EXPECT_TRUE(run_until([&] { return !client.in_flight; }));
     if (client.error) net().close(connecting.stream());
@@ -178,7 +178,7 @@ TEST_P(TlsClients, HandshakesThatWaitForAWorkerCanBeClosedTimeOutOrGoOn) {
   std::deque<Pair> pairs(45);
   for (std::size_t i = 0; i < pairs.size(); ++i) {
     connect(pairs[i].accept, pairs[i].connecting);
-    net().start_tls(pairs[i].server, pairs[i].accept.stream(), {}, in_seconds(60));
+    net().start_tls(pairs[i].server, pairs[i].accept.stream(), {}, io::ClientCertificate::as_configured, in_seconds(60));
     net().start_tls_client(pairs[i].client, pairs[i].connecting.stream(), good(), in_seconds(i % 3 == 0 ? 1 : 60));
   }
   EXPECT_TRUE(run_until([&] { return !pairs[42].client.in_flight; }));
@@ -204,7 +204,7 @@ TEST_P(TlsClients, NoHandshakeIsBegunForAClientThatLeftWhileItWaited) {
     connect(accept, connecting);
     net().close(connecting.stream());
     const ConstBuf hello = bytes_of("this is no hello");
-    net().start_tls(server, accept.stream(), {&hello, 1}, in_seconds(60));
+    net().start_tls(server, accept.stream(), {&hello, 1}, io::ClientCertificate::as_configured, in_seconds(60));
   }
   const Instant later = in_seconds(1);
   while (runtime_->loop().now() < later) runtime_->loop().step(shard_, later);

@@ -18,6 +18,7 @@ LiveFeed::LiveFeed(LiveEnv& env, std::uint32_t slot, std::uint64_t number, LiveS
       topic_(std::move(start.topic)),
       accept_(std::move(start.accept)),
       date_(std::move(start.date)),
+      on_tls_port_(start.on_tls_port),
       epoch_(start.epoch),
       input_(std::move(start.input)) {
   io::bind<&LiveFeed::on_read>(read_, this);

@@ -40,6 +40,7 @@ struct LiveStart {
   std::string accept;                 // Sec-WebSocket-Accept
   std::optional<std::string> secret;  // of the Authorization header, when AUTH is configured
   std::string date;                   // for a refusal
+  bool on_tls_port = false;
 };
 
 // What all feeds of a Broker share.
@@ -136,6 +137,7 @@ class LiveFeed {
   const std::uint64_t number_;
   const io::StreamId stream_;
   const std::string topic_, accept_, date_;
+  const bool on_tls_port_;
   const std::uint64_t epoch_;
   io::ReadOp read_;
   io::Op write_;

@@ -36,7 +36,8 @@ void LiveFeed::ask(std::string secret, Now now) {
   asking_ = true;
   secret_ = std::move(secret);
   const io::PeerInfo peer = env_.host.net.info(stream_);
-  env_.auth.ask(kAuthSlots | slot_, {std::string(host_of(remote_)), peer.tls, peer.common_name, secret_}, now);
+  // TLS on the plain port checks no client certificate, so it must not earn the grants that an auth server gives for TLS.
+  env_.auth.ask(kAuthSlots | slot_, {std::string(host_of(remote_)), on_tls_port_, peer.common_name, secret_}, now);
 }
 
 void LiveFeed::on_auth(AuthAnswer answer, Now now) {

@@ -29,7 +29,7 @@ void Session::step_upgrade(Now now) {
     std::vector<ConstBuf> leftover;
     for (const Slice& slice : held) leftover.push_back(slice.bytes());
     const auto limit = static_cast<std::int64_t>(env_.config.limits.client_handshake_timeout_ms) * kMillisecond;
-    env_.host.net.start_tls(tls_op_, stream_, leftover, now.mono + limit);
+    env_.host.net.start_tls(tls_op_, stream_, leftover, io::ClientCertificate::as_configured, now.mono + limit);
     return;
   }
   upgrade_ = Upgrade::none;

@@ -344,6 +344,7 @@ void HttpApi::hand_over_feed(Exchange& exchange, std::optional<std::string> secr
   start.accept = ws::accept_key(server_.request(exchange.id).headers.joined("Sec-WebSocket-Key"));
   start.secret = std::move(secret);
   start.date = server_.date();
+  start.on_tls_port = server_.on_tls_port(exchange.id);
   http::HandedOver taken = server_.hand_over(exchange.id);
   start.stream = taken.stream;
   start.input = std::move(taken.input);

@@ -57,7 +57,8 @@ HttpApi::HttpApi(const HttpApiEnv& env)
       server_(env.host, {.connections_max = env.config.limits.max_http_connections,
                          .body_ns = static_cast<std::int64_t>(env.config.limits.http_body_timeout_ms) * kMillisecond,
                          .reserved_max = kReservedConnections,
-                         .odd_heads = true}) {}
+                         .odd_heads = true,
+                         .tls_on_plain_port = env.config.security.tls.present}) {}
 
 // --- the turn
 
@@ -150,7 +151,7 @@ void HttpApi::on_head(http::ExchangeId id) {
   exchange.id = id;
   // The proxy keeps connections, and must not take a publish that crosses their end for a crash.
   if (is_from_proxy(server_.request(id))) server_.promise_farewell(id);
-  if (env_.config.security.tls.required_for_http && !server_.has_tls(id)) {
+  if (env_.config.security.tls.required_for_http && !server_.on_tls_port(id)) {
     exchange.refusal = tls_required(server_.tls_listener().port());
     if (server_.reserved(id)) respond_closing(exchange, std::move(*exchange.refusal));
     return;
