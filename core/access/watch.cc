@@ -48,6 +48,11 @@ void Watch::checked_http_publish(std::string_view peer, bool has_valid_token, In
   if (over_http_.refusals > 0) over_http_ = {};
 }
 
+void Watch::checked_https_handshake(std::string_view peer, std::string_view failure, Instant now) {
+  if (!failure.empty()) return over_https_.add({peer, fmt::format("on the HTTPS port, {}", failure), Blame::either_side}, now);
+  if (over_https_.refusals > 0) over_https_ = {};
+}
+
 void Watch::note_holders(const Holders& holders, Instant now) {
   recount_at_ = now + kRecountNs;
   const auto most = std::ranges::max_element(holders, {}, &Holders::value_type::second);
@@ -72,7 +77,7 @@ void Watch::tick(const io::Listener& listener, std::uint64_t open, Now now) {
   tick_at_ = now.mono + kSecond;
   if (open < settings_.connections_max - settings_.connections_max / 10 && std::exchange(at_limit_, false)) failures_ = {};
   if (listener.cannot_accept()) refused({.peer = {}, .cause = "accept fails, usually because `ulimit -n` is too low"}, now.mono);
-  for (Series* series : {&failures_, &denials_, &with_tls_, &over_http_})
+  for (Series* series : {&failures_, &denials_, &with_tls_, &over_http_, &over_https_})
     if (now.mono - series->latest >= kMemoryNs) *series = {};
   requests_.expire(now.mono);
   remind_of_certificate(now);
@@ -100,6 +105,7 @@ wire::AccessState Watch::state(bool has_clients) const {
     report(with_tls_, with_tls_.blame == Blame::server, "; only clients without TLS are admitted");
   report(denials_, !has_clients && settings_.checks_credentials);
   report(over_http_, false);
+  report(over_https_, false);
   return out;
 }
 
@@ -119,7 +125,7 @@ void Watch::remind_of_certificate(Now now) {
   const wire::AccessState state = certificate_state();
   const std::int64_t seconds = now.wall.ns / kSecond;
   const bool was_expired = std::exchange(expired_, state.certificate_expired(seconds));
-  if (was_expired && !expired_) failures_ = with_tls_ = {};
+  if (was_expired && !expired_) failures_ = with_tls_ = over_https_ = {};
   if (!expired_ && !state.certificate_expires_soon(seconds)) return;
   if (expired_ == was_expired && now.mono < remind_at_) return;
   remind_at_ = now.mono + kReminderNs;

@@ -10,6 +10,7 @@
 //  I4 A client without TLS proves nothing about TLS. Refusals of clients with TLS are reported once they have lasted for
 //     kTlsPatienceNs, whoever else is admitted.
 //  I5 HTTP publishes without a valid token have a series that only an HTTP publish with one ends. It is never an outage.
+//  I6 Failed HTTPS handshakes have a series that only a successful one ends. Anybody can cause them, so it is never an outage.
 #pragma once
 
 #include <cstdint>
@@ -58,6 +59,7 @@ class Watch {
   void refused(const Refusal& refusal, Instant now);
   void grant_renewed();
   void checked_http_publish(std::string_view peer, bool has_valid_token, Instant now);
+  void checked_https_handshake(std::string_view peer, std::string_view failure, Instant now);  // empty: it has succeeded
   void tick(const io::Listener& listener, std::uint64_t open, Now now);  // in every turn; it works once a second
 
   RequestFailures& requests() { return requests_; }  // of the clients that were admitted
@@ -87,7 +89,7 @@ class Watch {
 
   io::Host& host_;
   const Settings settings_;
-  Series failures_, denials_, with_tls_, over_http_;
+  Series failures_, denials_, with_tls_, over_http_, over_https_;
   RequestFailures requests_;
   std::uint64_t refusals_total_ = 0;
   std::string holder_;  // of the most connections, at the latest count

@@ -17,6 +17,7 @@ namespace {
 
 constexpr std::string_view kBadRequest = "E_BAD_REQUEST invalid proxy request";
 constexpr std::string_view kBodyTooLong = "E_BAD_BODY body exceeds proxy limit (--max-body-bytes)";
+constexpr std::string_view kNotForApplications = "E_NOT_FOUND the HTTPS port serves only the routes of producers and workers";
 constexpr std::uint64_t kFanOutCallsMax = 4'096;  // in addition to one call for each client connection
 
 // A Broker that is down counts too: the response of the remaining one would pass for that of the whole queue.
@@ -39,9 +40,11 @@ Forwarder::Forwarder(io::Host& host, const Inventory& inventory, Balancer& balan
       server_(host, {.connections_max = limits.connections_max, .body_ns = limits.body_ns, .odd_heads = true}),
       client_(host, {.connections_max = limits.connections_max + kFanOutCallsMax,
                      .connections_by_origin_max = std::size_t{2} * kAttemptsPerBrokerMax,
-                     .calls_max = limits.connections_max + kFanOutCallsMax}),
+                     .calls_max = limits.connections_max + kFanOutCallsMax,
+                     .handshakes_by_origin_max = BrokerTls::kHandshakesMax}),
       via_(fmt::format("1.1 rustqueue-proxy-{:x}", host.random.split("proxy.via").below(UINT64_MAX))),
-      receives_(host, server_, via_, limits.connections_max) {}
+      broker_tls_(host.log, inventory),
+      receives_(host, server_, broker_tls_, via_, limits.connections_max) {}
 
 // --- the turn
 
@@ -132,6 +135,8 @@ void Forwarder::begin(http::ExchangeId id) {
   if (!target || !target->path.starts_with('/')) return refuse(exchange, 400, kBadRequest, true);
   exchange.target = std::move(*target);
   const std::string& path = exchange.target.path;
+  exchange.tls = server_.on_tls_port(id);
+  if (exchange.tls && !is_for_applications(path)) return refuse(exchange, 404, kNotForApplications, request.has_body());
   if (const std::string_view method = only_method(path); !method.empty() && request.method != method) {
     http::Response response = proxy_error(405, "E_METHOD_NOT_ALLOWED");
     response.headers.add("Allow", method);

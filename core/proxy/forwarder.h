@@ -1,5 +1,5 @@
-// The proxy's HTTP port. It forwards each request to the Brokers that its route asks for (http_rules.h) and relays the response.
-// forwarder.cc faces the clients, and forwarder_attempts.cc the Brokers. forwarder_pull.cc has the requests of workers.
+// The proxy's HTTP and HTTPS ports. It forwards each request to the Brokers that its route asks for (http_rules.h) and relays the
+// response. forwarder.cc faces the clients, and forwarder_attempts.cc the Brokers. forwarder_pull.cc has the requests of workers.
 //
 //  I1 A request that a Broker may have acted on is never sent again, unless its method is safe. The client can tell the cases
 //     apart: after the proxy's 503 nothing has happened, and after its 502 the outcome is unknown.
@@ -26,6 +26,7 @@
 #include "core/http/client.h"
 #include "core/http/server.h"
 #include "core/proxy/balancer.h"
+#include "core/proxy/broker_tls.h"
 #include "core/proxy/cancel_rules.h"
 #include "core/proxy/http_rules.h"
 #include "core/proxy/inventory.h"
@@ -60,6 +61,7 @@ class Forwarder {
   Forwarder(io::Host& host, const Inventory& inventory, Balancer& balancer, const ForwardLimits& limits);
 
   void listen(std::string_view address) { server_.listen(address); }
+  void listen_with_tls(std::string_view address) { server_.listen_with_tls(address); }
   const http::Server& server() const { return server_; }
 
   // --- the turn
@@ -82,6 +84,7 @@ class Forwarder {
   std::uint64_t retries() const { return retries_; }      // requests that went to a further Broker
   const Histogram& attempts() const { return durations_; }
   const Receives& receives() const { return receives_; }
+  const BrokerTls& broker_tls() const { return broker_tls_; }
 
  private:
   struct Exchange {
@@ -92,6 +95,7 @@ class Forwarder {
     std::string caller;  // of an administrative request or a denied publish, for the log
     int status = 0;      // of the response
     bool safe = false;
+    bool tls = false;           // on both hops
     bool marks_worker = false;  // Without the mark, a Broker refuses the request of a worker.
     bool wants_json = false;    // for the errors of the proxy itself
     Slice body;
@@ -151,6 +155,7 @@ class Forwarder {
   http::Response response_of(const Exchange& exchange, http::CallId call, Attempt&& attempt) const;
   void on_response(Exchange& exchange, std::size_t number, http::Response response, Now now);
   void on_failure(Exchange& exchange, std::size_t number, const http::CallFailure& failure, Now now);
+  void on_failed_handshake(Exchange& exchange, std::size_t number, std::string_view reason, Now now);
   void conclude_fan_out(Exchange& exchange);
 
   io::Host& host_;
@@ -160,6 +165,7 @@ class Forwarder {
   http::Server server_;
   http::Client client_;
   const std::string via_;  // this process in a Via header, by which it recognises its own requests
+  BrokerTls broker_tls_;
   Receives receives_;
   std::vector<Exchange> exchanges_;  // by slot
   std::map<http::CallId, Attempt> attempts_;

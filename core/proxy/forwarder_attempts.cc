@@ -24,12 +24,19 @@ constexpr std::string_view kResponseOverBudget = "proxy response byte budget is 
 
 std::optional<Balancer::Choice> Forwarder::choose(const Exchange& exchange, Instant now) {
   const bool publishes = exchange.route == HttpRoute::publish;
-  if (publishes && exchange.tried.empty()) {
+  std::vector<wire::Producer> avoided = exchange.tls ? broker_tls_.paused(now) : std::vector<wire::Producer>();
+  if (publishes && exchange.tried.empty() && avoided.empty()) {
     if (auto tried = balancer_.take_trial(exchange.body.size(), nullptr, now))
       return Balancer::Choice{std::move(*tried), 0, true};
   }
   const Balancer::Need need = exchange.worth_waiting ? Balancer::Need::any : Balancer::Need::responsive;
-  return balancer_.choose(Port::http, {need, exchange.tried, exchange.topic, exchange.met_full_topic, publishes}, now);
+  const auto choose_without = [&](std::span<const wire::Producer> excluded) {
+    return balancer_.choose(Port::http, {need, excluded, exchange.topic, exchange.met_full_topic, publishes}, now);
+  };
+  if (avoided.empty()) return choose_without(exchange.tried);
+  avoided.insert(avoided.end(), exchange.tried.begin(), exchange.tried.end());
+  std::optional<Balancer::Choice> choice = choose_without(avoided);
+  return choice ? choice : choose_without(exchange.tried);
 }
 
 // Starts the next attempt at the least loaded Broker, or responds if there is none left. Requests pile up at a frozen Broker, so
@@ -102,6 +109,7 @@ void Forwarder::start_attempt(Exchange& exchange, const wire::Producer& broker, 
   call.limits.connect_ns = last ? kLastConnectNs : kConnectNs;
   call.limits.all_ns = exchange.route == HttpRoute::publish ? slowness::kLongestCommitNs : kRequestNs;
   if (exchange.route == HttpRoute::receipt) call.limits.all_ns = kReceiptNs;
+  if (exchange.tls) broker_tls_.secure(call, broker);
   const http::CallId id = client_.start(std::move(call), now);
   attempts_.emplace(id, Attempt{exchange.id, exchange.tried.size(), {}, 0});
   exchange.attempted_at = now.mono;
@@ -150,6 +158,8 @@ void Forwarder::serve_calls(Now now) {
     durations_.add_us(static_cast<std::uint64_t>((now.mono - exchange.attempted_at) / kMicrosecond));
     if (event->what == What::end) {
       on_response(exchange, number, response_of(exchange, event->id, std::move(attempt)), now);
+    } else if (event->failure.stage == http::CallFailure::Stage::securing && !event->failure.may_have_arrived()) {
+      on_failed_handshake(exchange, number, event->failure.reason, now);
     } else {
       on_failure(exchange, number, event->failure, now);
     }
@@ -188,6 +198,7 @@ http::Response Forwarder::response_of(const Exchange& exchange, http::CallId cal
 
 void Forwarder::on_response(Exchange& exchange, std::size_t number, http::Response response, Now now) {
   const wire::Producer& broker = exchange.tried[number];
+  if (exchange.tls) broker_tls_.on_response(join_host_port(broker.address, broker.http_port));
   if (!exchange.results.empty()) {
     if (!exchange.cancel) response.body.resize(std::min<std::size_t>(response.body.size(), kSmallAnswerBytes));
     response.body.shrink_to_fit();
@@ -252,6 +263,21 @@ void Forwarder::on_failure(Exchange& exchange, std::size_t number, const http::C
   } else if (!exchange.last_word) {
     exchange.last_word = proxy_error(503, "E_NO_BROKER no broker is reachable; " + cause);
   }
+  dispatch_or_wait(exchange, now);
+}
+
+// The balancer isn't told, because plain requests may still get through. A check finds out whether a silent Broker hangs.
+void Forwarder::on_failed_handshake(Exchange& exchange, std::size_t number, std::string_view reason, Now now) {
+  RQ_SOMETIMES(true, "proxy.https: a handshake with a Broker fails");
+  const wire::Producer& broker = exchange.tried[number];
+  const std::string cause = broker_tls_.on_failure(join_host_port(broker.address, broker.http_port), reason, now.mono);
+  if (reason == http::kTimedOut) balancer_.suspect(broker);
+  if (!exchange.results.empty()) {
+    exchange.results[number].failure = reason;
+    return conclude_fan_out(exchange);
+  }
+  if (exchange.route == HttpRoute::receipt) return respond(exchange, pull::unavailable(cause));
+  if (!exchange.last_word) exchange.last_word = proxy_error(503, "E_NO_BROKER no broker is reachable over TLS; " + cause);
   dispatch_or_wait(exchange, now);
 }
 

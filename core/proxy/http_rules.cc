@@ -75,6 +75,13 @@ std::string_view only_method(std::string_view path) {
   return path == "/stats" || is_own_path(path) ? "GET" : "";
 }
 
+bool is_for_applications(std::string_view path) {
+  constexpr std::string_view kPaths[] = {"/pub",  "/mpub",     wire::kCancelPath, "/topic/create", "/channel/create",
+                                         "/ping", "/v1/health"};
+  if (const auto verb = pull::verb_of(path)) return verb != pull::Verb::watch;
+  return std::ranges::count(kPaths, path) > 0;
+}
+
 bool is_safe(std::string_view method) { return method == "GET" || method == "HEAD" || method == "OPTIONS"; }
 
 std::string origin_form(std::string_view target) {

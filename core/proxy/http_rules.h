@@ -32,7 +32,9 @@ constexpr bool is_pull(HttpRoute route) { return route == HttpRoute::receive || 
 // `path` is decoded, as the Broker will see it.
 HttpRoute route_of(std::string_view method, std::string_view path);
 std::string_view only_method(std::string_view path);  // empty: the Broker decides
-bool is_safe(std::string_view method);                // a Broker may receive such a request twice
+// Whether the HTTPS port serves this path. It may face other networks, so it has only what applications need.
+bool is_for_applications(std::string_view path);
+bool is_safe(std::string_view method);  // a Broker may receive such a request twice
 
 // An absolute target without its scheme and authority. Any other target is returned unchanged.
 std::string origin_form(std::string_view target);

@@ -35,8 +35,16 @@ void Inventory::learn(std::size_t source, std::uint64_t revision, Brokers publis
 }
 
 const std::string& Inventory::name_of(const wire::Producer& broker) const {
+  if (const auto lost = std::ranges::find(lost_, broker, &Lost::broker); lost != lost_.end()) return lost->name;
   const auto at = names_.find(broker.address);
   return at == names_.end() ? broker.address : at->second;
+}
+
+std::string Inventory::name_at(const std::string& address) const {
+  if (const auto at = names_.find(address); at != names_.end()) return at->second;
+  const auto was_there = [&](const Lost& lost) { return lost.broker.address == address; };
+  const auto lost = std::find_if(lost_.rbegin(), lost_.rend(), was_there);
+  return lost == lost_.rend() ? address : lost->name;
 }
 
 Instant Inventory::confirmed_at(const wire::Producer& broker) const {

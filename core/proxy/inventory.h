@@ -54,7 +54,8 @@ class Inventory {
   const wire::Producer* lost_since(std::uint64_t node_id, Instant since) const;  // It was listed then, and is no more.
   bool sources_agree() const { return agree_; }
   const Brokers& stalled() const { return stalled_; }              // by any instance; empty while stale
-  const std::string& name_of(const wire::Producer& broker) const;  // that it broadcasts
+  const std::string& name_of(const wire::Producer& broker) const;  // that it broadcasts, or did until it was lost
+  std::string name_at(const std::string& address) const;  // of the Broker that is there, or else of the last one that was
   bool stale() const { return stale_; }
   Instant confirmed_at() const { return confirmed_at_; }     // the latest response that the lists contain
   Instant confirmed_at(const wire::Producer& broker) const;  // the latest one that had this Broker

@@ -29,6 +29,7 @@ void Proxy::start(Now now) {
   started_at_ = now.mono;
   tcp_.listen(options_.tcp_address);
   forwarder_.listen(options_.http_address);
+  if (!options_.https_address.empty()) forwarder_.listen_with_tls(options_.https_address);
 }
 
 // --- the turn
@@ -50,6 +51,8 @@ void Proxy::settle(Now now) {
   tcp_.settle(now);
   for (auto own = forwarder_.next_own(now); own != http::ExchangeId::none; own = forwarder_.next_own(now))
     forwarder_.answer(own, own_response(forwarder_.target_of(own), now.mono));
+  for (const http::Handshake& handshake : forwarder_.server().handshakes())
+    tcp_.access().checked_https_handshake(handshake.peer, handshake.failure, now.mono);
   forwarder_.settle(now);
   RQ_VERIFY((balancer_.check_invariants(), true));
   look_after_end();
@@ -88,8 +91,10 @@ wire::ProxyStatus Proxy::status(Instant now) const {
   wire::ProxyStatus status{balancer_.usable(), inventory_.stale(), age_seconds, addresses_.unresolved(), {}};
   status.collected_at_ms = static_cast<std::uint64_t>(host_.clock.wall().ms());
   status.access = tcp_.access_state();
+  status.refused_receives = forwarder_.receives().recent_refusals(now);
   for (const wire::Producer& broker : inventory_.all()) {
     if (auto avoided = balancer_.report(broker, now)) status.avoided.push_back(std::move(*avoided));
+    if (auto avoided = forwarder_.broker_tls().report(broker, now)) status.avoided.push_back(std::move(*avoided));
   }
   return status;
 }
@@ -105,10 +110,12 @@ std::string Proxy::metrics_text(Instant now) const {
   text.counter("rustqueue_proxy_tcp_unbuffered_publishes_total",
                "TCP publishes that could not be retried because the retry buffer was full.", counters.unkept);
   text.gauge("rustqueue_proxy_tcp_retry_buffer_bytes", "Bytes of TCP publishes that are kept for a retry.", retry_budget_.used());
-  text.counter("rustqueue_proxy_tls_handshake_failures_total", "TLS handshakes of producers that failed.",
-               counters.failed_handshakes);
+  text.counter("rustqueue_proxy_tls_handshake_failures_total", "TLS handshakes of NSQ producers and HTTPS clients that failed.",
+               counters.failed_handshakes + forwarder_.server().failed_handshakes());
   const Receives& receives = forwarder_.receives();
   text.gauge("rustqueue_proxy_waiting_receives", "HTTP receives that wait for a message.", receives.size());
+  text.counter("rustqueue_proxy_refused_receives_total", "HTTP receives refused because too many were waiting.",
+               receives.refusals());
   text.counter("rustqueue_proxy_received_messages_total", "Messages relayed to HTTP consumers.", receives.messages());
   text.counter("rustqueue_proxy_received_batches_total", "Batches relayed to HTTP consumers.", receives.batches());
   text.counter("rustqueue_proxy_receive_timeouts_total", "Receives that a Broker did not answer in time.", receives.timeouts());
@@ -148,19 +155,23 @@ void Proxy::take_step(Shutdown::Step step) {
   }
 }
 
+void Proxy::note_listeners() {
+  const io::Listener &tcp = tcp_.listener(), &plain = forwarder_.server().listener(), &https = forwarder_.server().tls_listener();
+  for (const io::Listener* listener : {&tcp, &plain, &https})
+    if (listener->failed() && !ended_) ended_ = io::End{1, listener->failure()};
+  const bool has_https = !options_.https_address.empty();
+  if (serving_ || !tcp.listening() || !plain.listening() || https.listening() != has_https) return;
+  serving_ = true;
+  host_.log.log(io::Level::info, "serving",
+                fmt::format("tcp_port={} http_port={}{}", tcp.port(), plain.port(),
+                            has_https ? fmt::format(" https_port={}", https.port()) : ""));
+}
+
 void Proxy::look_after_end() {
+  note_listeners();
   if (ended_) return;
-  const http::Server& http = forwarder_.server();
-  if (tcp_.listener().failed() || http.failed()) {
-    ended_ = io::End{1, tcp_.listener().failed() ? tcp_.listener().failure() : http.failure()};
-    return;
-  }
-  if (!serving_ && tcp_.listener().listening() && http.listening()) {
-    serving_ = true;
-    host_.log.log(io::Level::info, "serving", fmt::format("tcp_port={} http_port={}", tcp_.listener().port(), http.port()));
-  }
   // Until the last client is gone, it may have to change Brokers.
-  if (!shutdown_.has_taken(Shutdown::Step::refuse) || tcp_.size() > 0 || http.connections() > 0) return;
+  if (!shutdown_.has_taken(Shutdown::Step::refuse) || tcp_.size() > 0 || forwarder_.server().connections() > 0) return;
   sources_.stop();
   forwarder_.close_all();
   if (forwarder_.at_rest() && sources_.at_rest()) ended_ = io::End{0, {}};

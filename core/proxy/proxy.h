@@ -26,6 +26,7 @@ namespace rq::proxy {
 struct Options {
   std::vector<http::Url> discoveries;
   std::string tcp_address = ":4150", http_address = ":4151";
+  std::string https_address;  // empty: none
   TcpLimits tcp;
   ForwardLimits forwards;
   std::int64_t grace_ns = 30 * kSecond;
@@ -56,6 +57,7 @@ class Proxy final : public io::Program {
   http::Response own_response(const http::Target& target, Instant now) const;
   std::string metrics_text(Instant now) const;
   void take_step(Shutdown::Step step);
+  void note_listeners();
   void look_after_end();
 
   io::Host& host_;

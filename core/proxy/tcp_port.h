@@ -57,6 +57,7 @@ class TcpPort {
 
   std::size_t size() const { return entries_.size(); }
   const TcpCounters& counters() const { return context_.counters; }
+  access::Watch& access() { return context_.access; }
   wire::AccessState access_state() const {
     bool has_clients = false;
     if (context_.access.refusing()) entries_.for_each([&](const Entry& entry) { has_clients |= entry.session.admitted(); });

@@ -31,7 +31,7 @@ std::string proxy_status_json(const ProxyStatus& status) {
   }
   json.end_array().key("collected_at_ms").value(status.collected_at_ms);
   put_value(json.key("access"), status.access);
-  json.end_object();
+  json.key("refused_receives").value(status.refused_receives).end_object();
   return out;
 }
 
@@ -46,6 +46,7 @@ tl::expected<ProxyStatus, std::string> read_proxy_status(ConstBuf json) {
   document.add("collected_at_ms", status.collected_at_ms, JsonObject::Need::optional);
   add_members(access, status.access);
   document.add("access", access, JsonObject::Need::optional);
+  document.add("refused_receives", status.refused_receives, JsonObject::Need::optional);
   if (const JsonDefect defect = read_json(json, document)) return tl::unexpected(*defect);
   return status;
 }

@@ -28,8 +28,11 @@ std::variant<ProxyLine, int> parse_proxy_line(int argc, char** argv) {
       "Listen address for NSQ producers, IP:PORT or :PORT for all interfaces");
   add(app, "--http-address", "RUSTQUEUE_PROXY_HTTP_ADDRESS", line.http_address,
       "Listen address for HTTP, IP:PORT or :PORT for all interfaces");
+  add(app, "--https-address", "RUSTQUEUE_PROXY_HTTPS_ADDRESS", line.https_address,
+      "Listen address for producers and workers over HTTPS, such as :4152; it needs --tls-cert-file, and Brokers with "
+      "certificates");
   add(app, "--max-connections", "RUSTQUEUE_PROXY_MAX_CONNECTIONS", line.max_connections,
-      "Maximum number of connections on each of the two ports");
+      "Maximum number of NSQ connections, and separately of HTTP and HTTPS connections together");
   add(app, "--tcp-max-connection-age-seconds", "RUSTQUEUE_PROXY_TCP_MAX_CONNECTION_AGE_SECONDS",
       line.tcp_max_connection_age_seconds,
       "Move each producer connection to another Broker after about this time, to rebalance them; 0 disables it");
@@ -38,7 +41,8 @@ std::variant<ProxyLine, int> parse_proxy_line(int argc, char** argv) {
   app.add_flag("--tcp-opaque", line.tcp_opaque, "Forward TCP connections as plain bytes, and close them instead of moving them")
       ->envname("RUSTQUEUE_PROXY_TCP_OPAQUE");
   add(app, "--tls-cert-file", "RUSTQUEUE_PROXY_TLS_CERT_FILE", line.tls_cert_file,
-      "The proxy's certificate; with it, producers that use TLS are moved between Brokers instead of tunnelled");
+      "The proxy's certificate, for HTTPS and NSQ; with it, NSQ producers that use TLS are moved between Brokers instead of "
+      "tunnelled");
   add(app, "--tls-key-file", "RUSTQUEUE_PROXY_TLS_KEY_FILE", line.tls_key_file, "Private key of that certificate");
   add(app, "--broker-ca-file", "RUSTQUEUE_PROXY_BROKER_CA_FILE", line.broker_ca_file,
       "CA of the Brokers' certificates, which is trusted beside those of the system");

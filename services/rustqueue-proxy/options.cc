@@ -26,6 +26,7 @@ std::string gateway_complaint(const ProxyLine& line) {
     return fmt::format("--max-inflight-bytes must be at least {} for a Kodo Gateway", gateway::kBudgetBytesMin);
   if (!line.http_address.ends_with(":4151")) return "--http-address must have port 4151 for a Kodo Gateway";
   if (!line.tls_cert_file.empty()) return "--tls-cert-file: a Kodo Gateway has no TLS; remove the flag";
+  if (!line.https_address.empty()) return "--https-address: a Kodo Gateway has no TLS; remove the flag";
   if (line.tcp_opaque) return "--tcp-opaque: a Kodo Gateway has no tunnels; remove the flag";
   const std::string ordinal = line.kodo_ordinal.empty() ? line.pod_name.substr(line.pod_name.rfind('-') + 1) : line.kodo_ordinal;
   if (ordinal != "0" && ordinal != "1" && ordinal != "2")
@@ -54,6 +55,8 @@ std::string complaint(const ProxyLine& line) {
   if (line.max_inflight_bytes > UINT32_MAX) return "--max-inflight-bytes must not exceed 4294967295";
   if (line.tls_cert_file.empty() != line.tls_key_file.empty()) return "--tls-cert-file and --tls-key-file must be given together";
   if (line.tls_cert_file.empty() && !line.broker_ca_file.empty()) return "--broker-ca-file requires --tls-cert-file";
+  if (line.tls_cert_file.empty() && !line.https_address.empty())
+    return "--https-address requires --tls-cert-file and --tls-key-file";
   const std::uint64_t longest = std::max({line.http_body_timeout_ms / 1'000, line.tcp_command_timeout_ms.value_or(0) / 1'000,
                                           line.shutdown_grace_seconds, line.tcp_max_connection_age_seconds});
   if (longest > kTimerSecondsMax) return "timeouts and the connection age must not exceed ten years";
@@ -74,6 +77,7 @@ tl::expected<proxy::Options, std::string> proxy_options(const ProxyLine& line) {
   if (options.discoveries.empty()) return tl::unexpected<std::string>("--discovery-urls contains no URL");
   options.tcp_address = line.tcp_address;
   options.http_address = line.http_address;
+  options.https_address = line.https_address;
   options.tcp.connections_max = line.max_connections;
   options.tcp.age_seconds = line.tcp_max_connection_age_seconds;
   options.tcp.retry_bytes_max = line.tcp_retry_buffer_bytes;

@@ -41,6 +41,7 @@ void GiveBacks::give_back(const Source& source, const http::ResponseHead& head, 
   call.gather_bytes_max = kResultsBytesMax;
   call.repeatable = true;
   call.limits.all_ns = kLateNs;
+  if (source.tls) broker_tls_.secure(call);
   requeues_.insert(client_.start(std::move(call), now));
 }
 

@@ -13,6 +13,7 @@
 #include <string_view>
 
 #include "core/http/client.h"
+#include "core/proxy/broker_tls.h"
 
 namespace rq::proxy {
 
@@ -26,9 +27,10 @@ class GiveBacks {
   struct Source {
     std::string broker, topic, channel;
     http::Headers headers;  // with the worker's credentials
+    bool tls;
   };
 
-  explicit GiveBacks(http::Client& client) : client_(client) {}
+  GiveBacks(http::Client& client, const BrokerTls& broker_tls) : client_(client), broker_tls_(broker_tls) {}
 
   // From now on the call's events belong in on_event(). If its head was told before, pass that to give_back().
   void adopt(http::CallId receive, Source source, Now now);
@@ -40,6 +42,7 @@ class GiveBacks {
 
  private:
   http::Client& client_;
+  const BrokerTls& broker_tls_;
   std::map<http::CallId, Source> receives_;
   std::set<http::CallId> requeues_;
   std::uint64_t messages_ = 0;

@@ -16,13 +16,18 @@ namespace {
 // can starve another, and it queues whatever exceeds that.
 http::ClientLimits client_limits(std::uint64_t connections_max) {
   const std::uint64_t most = connections_max + connections_max / 2 + 2 * (WatchBudget::kPollsInFlightMax + GiveBacks::kCallsMax);
-  return {.connections_max = most, .connections_by_origin_max = most, .calls_max = SIZE_MAX};
+  return {.connections_max = most,
+          .connections_by_origin_max = most,
+          .calls_max = SIZE_MAX,
+          .handshakes_by_origin_max = BrokerTls::kHandshakesMax};
 }
 
 }  // namespace
 
-Receives::Receives(io::Host& host, http::Server& server, std::string via, std::uint64_t connections_max)
-    : server_(server),
+Receives::Receives(io::Host& host, http::Server& server, BrokerTls& broker_tls, std::string via, std::uint64_t connections_max)
+    : log_(host.log),
+      server_(server),
+      broker_tls_(broker_tls),
       via_(std::move(via)),
       receives_max_(std::max<std::uint64_t>(1, connections_max / 2)),
       client_(host, client_limits(connections_max)),
@@ -40,11 +45,8 @@ void Receives::set_brokers(Brokers brokers) {
 // --- workers
 
 void Receives::add(http::ExchangeId id, pull::Request request, Now now) {
-  if (receives_.size() >= receives_max_) {
-    const auto why = "waiting receives have half of the proxy's connections (--max-connections)";
-    return server_.answer(id, http::error_response(429, "E_THROTTLED", why));
-  }
-  Queue& queue = queue_for(server_.request(id), request);
+  if (receives_.size() >= receives_max_) return refuse_for_room(id, now.mono);
+  Queue& queue = queue_for(id, request);
   if (queue.receives++ == 0) idle_.erase({queue.idle_since, queue.number});
   const std::int64_t asked_ns = std::exchange(request.wait_ms, 0) * kMillisecond;
   const std::int64_t wait_ns = std::max(kWaitNsMin, stopping_ ? std::min(asked_ns, kPatienceNs) : asked_ns);
@@ -55,11 +57,25 @@ void Receives::add(http::ExchangeId id, pull::Request request, Now now) {
   put_back(id, now);
 }
 
-Receives::Queue& Receives::queue_for(const http::Request& head, const pull::Request& request) {
-  const auto [at, added] = queues_.try_emplace(fmt::format("{}\n{}\n{}\n{}", request.topic, request.channel,
-                                                           head.header("Authorization"), head.header("X-RustQueue-Token")));
+void Receives::refuse_for_room(http::ExchangeId id, Instant now) {
+  recent_refusals_ = recent_refusals(now) + 1;
+  refused_at_ = now;
+  ++refusals_;
+  if (recent_refusals_ == 1)
+    log_.log(io::Level::warn, "receive_limit",
+             fmt::format("limit={} peer={} key=--max-connections", receives_max_, server_.peer(id)));
+  const auto why = "waiting receives have half of the proxy's connections (--max-connections)";
+  server_.answer(id, http::error_response(429, "E_THROTTLED", why));
+}
+
+// A line's watches carry its credential, so HTTPS workers must not share one with plain ones.
+Receives::Queue& Receives::queue_for(http::ExchangeId id, const pull::Request& request) {
+  const http::Request& head = server_.request(id);
+  const bool tls = server_.on_tls_port(id);
+  const auto [at, added] = queues_.try_emplace(fmt::format("{}\n{}\n{}\n{}\n{:d}", request.topic, request.channel,
+                                                           head.header("Authorization"), head.header("X-RustQueue-Token"), tls));
   if (added) {
-    at->second = {.key = &at->first, .number = ++last_number_, .topic = request.topic, .channel = request.channel};
+    at->second = {.key = &at->first, .number = ++last_number_, .topic = request.topic, .channel = request.channel, .tls = tls};
     by_number_.emplace(last_number_, &at->second);
   }
   return at->second;
@@ -120,7 +136,7 @@ void Receives::forget(http::ExchangeId id, Now now) {
 void Receives::settle(Now now) {
   serve_calls(now);
   while (!head_deadlines_.empty() && head_deadlines_.begin()->first <= now.mono)
-    on_no_response(abandon(head_deadlines_.begin()->second, now), http::kTimedOut, now);
+    on_head_overdue(head_deadlines_.begin()->second, now);
   for (; !wakes_.empty() && wakes_.begin()->first.first <= now.mono; wakes_.erase(wakes_.begin()))
     dirty_.emplace(wakes_.begin()->second->number, wakes_.begin()->second);
   while (!dirty_.empty()) serve(*dirty_.extract(dirty_.begin()).mapped(), now);

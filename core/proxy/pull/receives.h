@@ -1,5 +1,5 @@
-// The receives that wait at the proxy. Those with the same Topic, Channel and credential form a line, and share one watch on each
-// Broker (line.h). receives.cc faces the workers, receives_watches.cc finds messages, and receives_calls.cc fetches them.
+// The receives that wait at the proxy. Those with the same Topic, Channel, credential and scheme form a line, and share one watch
+// on each Broker (line.h). receives.cc faces the workers, receives_watches.cc finds messages, and receives_calls.cc fetches them.
 //
 //  I1 A receive is in its line's queue, or at one Broker. If the messages do not suffice for the whole queue, the newest receive
 //     goes first, because a load balancer may keep a request open long after its worker has left. Otherwise the oldest does.
@@ -22,6 +22,7 @@
 
 #include "core/http/client.h"
 #include "core/http/server.h"
+#include "core/proxy/broker_tls.h"
 #include "core/proxy/pull/give_backs.h"
 #include "core/proxy/pull/line.h"
 #include "core/proxy/pull/watch_budget.h"
@@ -37,9 +38,10 @@ class Receives {
   static constexpr std::int64_t kOvertimeNs = 5 * kSecond;  // beyond its wait, in which a receive may still try further Brokers
   static constexpr std::int64_t kIdleLineNs = 900 * kSecond;
   static constexpr std::size_t kIdleLinesMax = 1'024;
+  static constexpr std::int64_t kRefusalsEndNs = 60 * kSecond;  // Workers ask again much sooner.
 
   // `via` is this process in a Via header.
-  Receives(io::Host& host, http::Server& server, std::string via, std::uint64_t connections_max);
+  Receives(io::Host& host, http::Server& server, BrokerTls& broker_tls, std::string via, std::uint64_t connections_max);
 
   struct Brokers {
     std::vector<std::string> addresses{};     // sorted, without those whose disk hangs
@@ -66,6 +68,8 @@ class Receives {
   std::uint64_t batches() const { return batches_; }
   std::uint64_t timeouts() const { return timeouts_; }
   std::uint64_t given_back() const { return give_backs_.messages(); }
+  std::uint64_t refusals() const { return refusals_; }  // for lack of room
+  std::uint64_t recent_refusals(Instant now) const { return now - refused_at_ < kRefusalsEndNs ? recent_refusals_ : 0; }
   const WatchBudget& budget() const { return budget_; }
   void check_invariants() const;
 
@@ -75,6 +79,7 @@ class Receives {
     const LineKey* key = nullptr;
     std::uint64_t number = 0;  // It orders the sets below.
     std::string topic{}, channel{};
+    bool tls = false;
     http::Headers headers{};  // of a recent receive, for the requests that the proxy makes itself
     Line line{};
     std::uint64_t brokers_version = 0;
@@ -111,7 +116,8 @@ class Receives {
   };
 
   // receives.cc
-  Queue& queue_for(const http::Request& head, const pull::Request& request);
+  void refuse_for_room(http::ExchangeId id, Instant now);
+  Queue& queue_for(http::ExchangeId id, const pull::Request& request);
   void put_back(http::ExchangeId id, Now now);
   void leave_queue(http::ExchangeId id, const Receive& receive);
   void serve(Queue& queue, Now now);
@@ -134,6 +140,7 @@ class Receives {
   // receives_calls.cc
   http::Headers headers_of(http::ExchangeId id) const;
   http::Call call_for(http::ExchangeId id, const std::string& broker, const pull::Request& request) const;
+  http::CallId start(http::Call call, const Queue& queue, Now now);
   void forward(http::ExchangeId id, const Line::Broker& broker, Now now);
   void extend_lease(http::CallId id, Call& call, Now now);
   void serve_calls(Now now);
@@ -143,6 +150,7 @@ class Receives {
   void on_part(http::CallId id, Call& call, Now now);
   void on_end(http::CallId id, Now now);
   void on_failure(http::CallId id, const http::CallFailure& failure, Now now);
+  void on_head_overdue(http::CallId id, Now now);
   void on_no_response(const Call& call, std::string_view reason, Now now);
   Call end_call(http::CallId id);
   Call abandon(http::CallId id, Now now);
@@ -150,12 +158,14 @@ class Receives {
   void count_messages(const http::ResponseHead& head);
   http::Response relayed(http::CallId id, const Call& call) const;
 
+  io::LogSink& log_;
   http::Server& server_;
+  BrokerTls& broker_tls_;
   const std::string via_;
   const std::uint64_t receives_max_;
   http::Client client_;
   WatchBudget budget_;
-  GiveBacks give_backs_{client_};
+  GiveBacks give_backs_{client_, broker_tls_};
   Brokers brokers_;
   std::uint64_t brokers_version_ = 0;
   std::map<LineKey, Queue> queues_;
@@ -167,6 +177,8 @@ class Receives {
   std::set<std::pair<Instant, http::CallId>> head_deadlines_;  // of the receives at a Broker
   std::set<http::CallId> extensions_;                          // Nobody waits for their responses.
   std::uint64_t last_number_ = 0, messages_ = 0, batches_ = 0, timeouts_ = 0;
+  std::uint64_t refusals_ = 0, recent_refusals_ = 0;
+  Instant refused_at_{};
   bool stopping_ = false;
 };
 

@@ -1,6 +1,7 @@
 // Receives at the Brokers, and what follows from the responses to all calls.
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "core/base/check.h"
@@ -39,6 +40,11 @@ http::Call Receives::call_for(http::ExchangeId id, const std::string& broker, co
   return {.origin = {broker}, .method = "POST", .target = request.target(), .headers = headers_of(id), .repeatable = true};
 }
 
+http::CallId Receives::start(http::Call call, const Queue& queue, Now now) {
+  if (queue.tls) broker_tls_.secure(call);
+  return client_.start(std::move(call), now);
+}
+
 void Receives::forward(http::ExchangeId id, const Line::Broker& broker, Now now) {
   Receive& receive = receives_.at(id);
   leave_queue(id, receive);
@@ -46,7 +52,7 @@ void Receives::forward(http::ExchangeId id, const Line::Broker& broker, Now now)
   // A 0.15.0 Broker would refuse the parameter. It ignores the header, and sends one message.
   if (receive.max) call.headers.add(pull::kMaxHeader, std::to_string(*receive.max));
   call.limits = {.connect_ns = broker.head_ns, .silence_ns = kBodySilenceNs};
-  receive.call = client_.start(std::move(call), now);
+  receive.call = start(std::move(call), *receive.queue, now);
   head_deadlines_.emplace(now.mono + broker.head_ns, receive.call);
   calls_.emplace(receive.call, Call{Call::Kind::receive, receive.queue, broker.address, id, now.mono, broker.head_ns, true});
 }
@@ -67,7 +73,7 @@ void Receives::extend_lease(http::CallId id, Call& call, Now now) {
                                    .receipts = *receipts,
                                    .lists_receipts = receipts->size() > 1});
   extension.limits = {.connect_ns = kSecond, .all_ns = kSecond};
-  extensions_.insert(client_.start(std::move(extension), now));
+  extensions_.insert(start(std::move(extension), *call.queue, now));
 }
 
 Receives::Call Receives::end_call(http::CallId id) {
@@ -98,7 +104,7 @@ Receives::Call Receives::abandon(http::CallId id, Now now) {
 }
 
 GiveBacks::Source Receives::source_of(const Call& call) {
-  return {call.broker, call.queue->topic, call.queue->channel, call.queue->headers};
+  return {call.broker, call.queue->topic, call.queue->channel, call.queue->headers, call.queue->tls};
 }
 
 // --- responses
@@ -144,6 +150,7 @@ void Receives::on_extension_event(const http::CallEvent& event) {
 // A large response leaves its place at the Broker here, because a slow worker must not hold up the others.
 void Receives::on_head(http::CallId id, Call& call, Now now) {
   const http::ResponseHead& head = client_.head(id);
+  if (call.queue->tls) broker_tls_.on_response(call.broker);
   if (call.kind != Call::Kind::receive) return;
   call.has_head = true;
   head_deadlines_.erase({call.began + call.head_ns, id});
@@ -203,7 +210,20 @@ void Receives::on_failure(http::CallId id, const http::CallFailure& failure, Now
     return forget(call.receive, now);
   }
   if (call.has_head) give_backs_.give_back(source_of(call), client_.head(id), now);
-  on_no_response(call, failure.reason, now);
+  if (failure.stage != http::CallFailure::Stage::securing) return on_no_response(call, failure.reason, now);
+  const std::string cause = broker_tls_.on_failure(call.broker, failure.reason, now.mono);
+  if (failure.reason == http::kTimedOut) return on_no_response(call, failure.reason, now);
+  Line::on_refusal(call.queue->line.broker(call.broker), pull::unavailable(cause), now.mono);
+  if (call.kind == Call::Kind::receive) put_back(call.receive, now);
+}
+
+// Over TLS the Broker's time starts after the handshake, which may wait behind many others and has a limit of its own.
+void Receives::on_head_overdue(http::CallId id, Now now) {
+  Call& call = calls_.at(id);
+  const Instant began = call.queue->tls ? std::min(client_.connected_at(id), now.mono) : call.began;
+  if (began + call.head_ns <= now.mono) return on_no_response(abandon(id, now), http::kTimedOut, now);
+  head_deadlines_.erase({std::exchange(call.began, began) + call.head_ns, id});
+  head_deadlines_.emplace(began + call.head_ns, id);
 }
 
 void Receives::on_no_response(const Call& call, std::string_view reason, Now now) {

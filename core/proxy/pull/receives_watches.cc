@@ -54,7 +54,7 @@ http::CallId Receives::start_watch(Call::Kind kind, Queue& queue, const std::str
   const pull::Request request{.verb = pull::Verb::watch, .topic = queue.topic, .channel = queue.channel, .wait_ms = wait_ms};
   http::Call call{.origin = {broker}, .target = request.target(), .headers = queue.headers, .repeatable = true};
   call.limits = {.connect_ns = kWatchSlackNs, .all_ns = wait_ms * kMillisecond + kWatchSlackNs};
-  const http::CallId id = client_.start(std::move(call), now);
+  const http::CallId id = start(std::move(call), queue, now);
   calls_.emplace(id, Call{kind, &queue, broker});
   return id;
 }

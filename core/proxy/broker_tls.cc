@@ -1,0 +1,76 @@
+#include "core/proxy/broker_tls.h"
+
+#include <fmt/format.h>
+
+#include <utility>
+
+#include "core/base/check.h"
+#include "core/base/host_port.h"
+#include "core/base/json_writer.h"
+
+namespace rq::proxy {
+namespace {
+
+void use_tls(http::Call& call, std::string_view name) {
+  RQ_CHECK(!call.origin.tls && !name.empty());
+  call.origin.tls = true;
+  call.origin.tls_options.server_name = name;
+  if (call.limits.connect_ns == http::CallLimits::kNone) return;
+  call.limits.tcp_ns = call.limits.connect_ns;
+  call.limits.connect_ns += BrokerTls::kHandshakeNs;
+}
+
+std::string_view likely_cause(std::string_view reason) {
+  if (reason.ends_with("does not speak TLS on this port")) return "; that Broker has no certificate, or is older than 0.16.0";
+  if (reason.ends_with("trusted CA")) return "; check the proxy's --broker-ca-file";
+  return {};
+}
+
+}  // namespace
+
+void BrokerTls::secure(http::Call& call, const wire::Producer& broker) const { use_tls(call, inventory_.name_of(broker)); }
+
+void BrokerTls::secure(http::Call& call) const { use_tls(call, inventory_.name_at(std::string(host_of(call.origin.address)))); }
+
+std::string BrokerTls::on_failure(const std::string& address, std::string_view reason, Instant now) {
+  std::erase_if(failures_, [&](const auto& entry) { return now - entry.second.latest >= kMemoryNs; });
+  const std::string name = inventory_.name_at(std::string(host_of(address)));
+  std::string cause = fmt::format("{}{}", reason, likely_cause(reason));
+  Series& series = failures_.try_emplace(address, Series{.began = now}).first->second;
+  const bool is_about_tls = reason.starts_with("tls");
+  if (is_about_tls != series.is_about_tls) series.began = now;
+  if (series.cause != cause)
+    log_.log(io::Level::warn, "broker_tls_failed",
+             fmt::format("broker={} name={} reason={}", address, json_quoted(name), json_quoted(cause)));
+  series = {series.began, now, std::move(cause), is_about_tls};
+  return fmt::format("the TLS handshake with {} at {} failed: {}", name, address, series.cause);
+}
+
+void BrokerTls::on_response(const std::string& address) { failures_.erase(address); }
+
+const BrokerTls::Series* BrokerTls::series_of(const wire::Producer& broker) const {
+  const auto found = failures_.find(join_host_port(broker.address, broker.http_port));
+  return found == failures_.end() ? nullptr : &found->second;
+}
+
+std::vector<wire::Producer> BrokerTls::paused(Instant now) const {
+  std::vector<wire::Producer> brokers;
+  if (failures_.empty()) return brokers;
+  for (const wire::Producer& broker : inventory_.known())
+    if (const Series* series = series_of(broker); series != nullptr && now - series->latest < kPauseNs) brokers.push_back(broker);
+  return brokers;
+}
+
+std::optional<wire::AvoidedBroker> BrokerTls::report(const wire::Producer& broker, Instant now) const {
+  const Series* series = series_of(broker);
+  if (series == nullptr || !series->is_about_tls) return std::nullopt;
+  if (series->latest - series->began < kReportedNs || now - series->latest >= kMemoryNs) return std::nullopt;
+  return wire::AvoidedBroker{.node_id = broker.node_id,
+                             .name = inventory_.name_of(broker),
+                             .address = broker.address,
+                             .http_port = broker.http_port,
+                             .reason = std::string(wire::AvoidedBroker::kTlsFailed),
+                             .detail = series->cause};
+}
+
+}  // namespace rq::proxy
