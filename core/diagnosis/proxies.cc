@@ -6,9 +6,27 @@
 #include "core/diagnosis/diagnoser.h"
 
 namespace rq::diagnosis {
+namespace {
+
+constexpr std::uint64_t kRefusedReceivesMin = 3;
+
+Text avoidance_text(std::string_view reason, std::span<const std::string_view> proxies, std::string_view detail) {
+  if (reason == wire::AvoidedBroker::kTlsFailed)
+    return quoting(say("HTTPS requests through {} can't reach it, because the TLS handshake fails",
+                       "经 {} 的 HTTPS 请求无法到达它，因为 TLS 握手失败", listed(proxies)),
+                   detail);
+  const Text why = reason == "slow" ? say("it responds much more slowly than the others", "它的应答比其他 Broker 慢得多")
+                   : reason == "timed_out"   ? say("it has left a publish unanswered", "它有发布没有应答")
+                   : reason == "unreachable" ? say("it cannot be reached from there", "从那里连接不到它")
+                                             : say("it is {}", "其状态为 {}", reason);
+  return say("publishes through {} avoid it, because {}", "经 {} 的发布会避开它，因为{}", listed(proxies), why);
+}
+
+}  // namespace
 
 void Diagnoser::judge_proxies(std::span<const ProxyReport> proxies, std::vector<Finding>& out) const {
-  std::vector<std::string_view> silent, without_broker, without_discovery, without_dns;
+  std::vector<std::string_view> silent, without_broker, without_discovery, without_dns, full;
+  std::uint64_t refused_receives = 0;
   std::string_view failure, unresolved;
   for (const auto& [name, status] : proxies) {
     if (!status) {
@@ -18,6 +36,10 @@ void Diagnoser::judge_proxies(std::span<const ProxyReport> proxies, std::vector<
     }
     if (status->brokers == 0) without_broker.push_back(name);
     if (status->discovery_stale) without_discovery.push_back(name);
+    if (status->refused_receives >= kRefusedReceivesMin) {
+      full.push_back(name);
+      refused_receives += status->refused_receives;
+    }
     if (status->unresolved.empty()) continue;
     without_dns.push_back(name);
     unresolved = status->unresolved.front();
@@ -43,30 +65,37 @@ void Diagnoser::judge_proxies(std::span<const ProxyReport> proxies, std::vector<
     tell(kWarning, "proxy_without_dns",
          say("{} cannot resolve {}; a proxy keeps the addresses that it knows, so do not restart it until DNS is back",
              "{} 无法解析 {}；代理会保留已知的地址，在 DNS 恢复之前请不要重启它", listed(without_dns), unresolved));
+  if (!full.empty())
+    tell(
+        kWarning, "clients_refused",
+        say("{} refused {} receives of HTTP workers, because waiting ones hold half of its connections; raise --max-connections, "
+            "or add proxies",
+            "{} 拒绝了 HTTP 工作进程的 {} 次接收请求，因为等待中的请求已占用其一半连接；请调高 --max-connections 或增加代理",
+            listed(full), refused_receives));
 }
 
 // A refusal earns a pause of only seconds, and a stalled Broker has a finding of its own.
 void Diagnoser::judge_avoided(std::span<const ProxyReport> proxies, std::vector<Finding>& out) const {
-  std::map<std::pair<std::string, std::string_view>, std::vector<std::string_view>> avoiders;  // by Broker and reason
+  struct Avoidance {
+    std::vector<std::string_view> proxies;
+    std::string_view detail;
+  };
+  std::map<std::pair<std::string, std::string_view>, Avoidance> avoidances;  // by Broker and reason
   for (const auto& [name, status] : proxies) {
     if (!status) continue;
     for (const wire::AvoidedBroker& avoided : status->avoided) {
       const bool known = std::ranges::count(brokers_, avoided.node_id, &BrokerReport::node_id) == 1;
       std::string broker = known ? std::string(std::ranges::find(brokers_, avoided.node_id, &BrokerReport::node_id)->name)
                                  : join_host_port(avoided.name, avoided.http_port);
-      if (avoided.reason != "refused" && !stalled_.contains(broker))
-        avoiders[{std::move(broker), avoided.reason}].push_back(name);
+      if (avoided.reason == "refused" || stalled_.contains(broker)) continue;
+      Avoidance& avoidance = avoidances[{std::move(broker), avoided.reason}];
+      avoidance.proxies.push_back(name);
+      avoidance.detail = avoided.detail;
     }
   }
-  for (const auto& [key, names] : avoiders) {
-    const std::string_view reason = key.second;
-    const Text why = reason == "slow" ? say("it responds much more slowly than the others", "它的应答比其他 Broker 慢得多")
-                     : reason == "timed_out"   ? say("it has left a publish unanswered", "它有发布没有应答")
-                     : reason == "unreachable" ? say("it cannot be reached from there", "从那里连接不到它")
-                                               : say("it is {}", "其状态为 {}", reason);
-    out.push_back(about({.name = key.first}, kWarning, "broker_avoided",
-                        say("publishes through {} avoid it, because {}", "经 {} 的发布会避开它，因为{}", listed(names), why)));
-  }
+  for (const auto& [key, avoidance] : avoidances)
+    out.push_back(
+        about({.name = key.first}, kWarning, "broker_avoided", avoidance_text(key.second, avoidance.proxies, avoidance.detail)));
 }
 
 }  // namespace rq::diagnosis
