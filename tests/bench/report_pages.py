@@ -1,6 +1,6 @@
 """Writes the results of report.py between the markers of the performance page and the README."""
 import re, textwrap
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from pathlib import Path
 
 from tests.bench import backlog, delays, finishes, life, outage, river, run
@@ -12,6 +12,7 @@ from tests.support import ROOT
 CHART = "docs/images/peers.svg"
 BLOCK = re.compile(r"(?s)<!-- report: (\w+) -->\n(?:(?!<!--).)*<!-- end -->")
 RATES = ["Workload", "Disk", "RustQueue", "`nsqd`", "Ratio"]
+BATCHES = ["Receive and finish", "Workers", "Jobs/s", "Ratio to River's best", "Server CPU (µs)"]
 TITLES = {"pub-1": "Publish 1 KiB, 1 producer", "pub-16": "Publish 1 KiB, 16 producers", "pub-64": "Publish 100 B, 64 producers",
           "mpub-1k": "Publish batches of 64 x 1 KiB, 8 producers", "sub": "Consume 1 KiB, 4 tuned consumers"}
 LIFE_COUNTS = {"Acknowledged": "Messages acknowledged", life.MISSING: "Deliveries lost", "Repeated": "Deliveries repeated",
@@ -58,7 +59,10 @@ def rate_rows(results: Results) -> list[list[str]]:
 
 
 def summary_block(results: Results) -> str:
-    return caveat(results) + run.lines(RATES, [row[:len(RATES)] for row in rate_rows(results)])
+    """HTTP comes first, because the README recommends it. The much higher rates of NSQ must not pass for its own."""
+    http = ["Receive and finish 1 KiB over HTTP", *BATCHES[1:-1]], batch_rows(results, [best_river(results)])
+    nsq = ["Over the NSQ protocol", "Disk", "RustQueue (/s)", "`nsqd` (/s)", "Ratio"], rate_rows(results)
+    return caveat(results) + "\n\n".join(run.lines(head, [row[:len(head)] for row in rows]) for head, rows in (http, nsq))
 
 
 def throughput_block(results: Results) -> str:
@@ -135,8 +139,13 @@ def cliffs_block(results: Results) -> str:
         [f"Clean stop with {of('stop', 'topics', count)} Topics", f"{of('stop', 'seconds')} s"]])
 
 
-def batches_block(results: Results) -> str:
-    best = max(results.value("pull-batches", f"river-{workers}") for workers in river.CONCURRENCIES)
+def best_river(results: Results) -> int:
+    """The number of workers with which River is fastest."""
+    return max(river.CONCURRENCIES, key=lambda workers: results.value("pull-batches", f"river-{workers}"))
+
+
+def batch_rows(results: Results, river_workers: Iterable[int]) -> list[list[str]]:
+    best = results.value("pull-batches", f"river-{best_river(results)}")
 
     def row(title: str, workers: int, key: str, cpu: str) -> list[str]:
         rate = results.value("pull-batches", key)
@@ -145,9 +154,13 @@ def batches_block(results: Results) -> str:
     def title(load: backlog.Load) -> str:
         return f"{f'Batches of {load.batch}' if load.batch else 'Single jobs'} {'through the proxy' if load.proxied else 'at the Broker'}"
     peer = "River {river} on Postgres {postgres}".format_map(results.run["versions"])
-    return run.lines(["Receive and finish", "Workers", "Jobs/s", "Ratio to River's best", "Server CPU (µs)"], [
+    return [
         *(row(title(load), load.workers, name, number(results.value("pull-batches", f"{name} µs"))) for name, load in backlog.LOADS.items()),
-        *(row(peer, workers, f"river-{workers}", "") for workers in river.CONCURRENCIES)])
+        *(row(peer, workers, f"river-{workers}", "") for workers in river_workers)]
+
+
+def batches_block(results: Results) -> str:
+    return run.lines(BATCHES, batch_rows(results, river.CONCURRENCIES))
 
 
 def pull_block(results: Results) -> str:

@@ -45,11 +45,25 @@ def test_a_workload_of_two_tables_has_one_figure(tmp_path: Path) -> None:
         assert "| 2,720 |" in block(results) and "| 836,000 |" in block(results)
 
 
-def test_batches_are_compared_with_the_best_rate_of_river(tmp_path: Path) -> None:
+def with_batches(folder: Path) -> Results:
     figures = {key: 60_000.0 for name in backlog.LOADS for key in (name, f"{name} µs")}
     figures |= {f"river-{workers}": 20_000 if workers == 500 else 10_000 for workers in river.CONCURRENCIES}
-    rows = report_pages.batches_block(saved(tmp_path, {"pull-batches": figures})).splitlines()[2:]
+    return saved(folder, {"pull-batches": figures})
+
+
+def test_batches_are_compared_with_the_best_rate_of_river(tmp_path: Path) -> None:
+    rows = report_pages.batches_block(with_batches(tmp_path)).splitlines()[2:]
     assert [row.split("|")[4].strip() for row in rows] == ["3.00"] * 4 + ["0.50", "1.00", "0.50"]
+
+
+def test_the_readme_leads_with_http_beside_river_and_quotes_the_performance_page(tmp_path: Path) -> None:
+    results = with_batches(tmp_path)
+    http, nsq = (table.splitlines() for table in report_pages.summary_block(results).split("\n\n"))
+    assert "HTTP" in http[0] and "NSQ" in nsq[0]
+    assert http[2 + len(backlog.LOADS):] == ["| River 1.0 on Postgres 1.0 | 500 | 20,000 | 1.00 |"]
+    report_pages.write(results, tmp_path)
+    page = (tmp_path / "docs/performance.md").read_text()
+    assert [row for row in http[2:] + nsq[2:] if row not in page] == []
 
 
 def test_a_lower_rate_and_a_higher_cost_are_both_worse_than_the_baseline() -> None:
