@@ -5,6 +5,8 @@ queue:
   # Every Node has this label, so you need not label one.
   eligibleNodeSelector: kubernetes.io/os=linux
   maxBrokers: 1
+  # The client libraries and the README's quick start pull their jobs over HTTP.
+  httpConsumers: true
   # The settings of values-new.yaml.
   storageFeatureLevel: 3
   brokerConfig:

@@ -34,7 +34,7 @@ CASES: list[tuple[str, chart.Object, list[str], list[str]]] = [
     ("a fixed count needs no Nodes to be counted", {"rbac": {"clusterRead": False}, "queue": {"replicas": 2}}, [], ["WARNING", LONE]),
     ("they are there", values_of("values-new.yaml"), [], ["NOTE", LEVEL, FINISHES]),
     ("one is declined", {"queue": {"brokerConfig": {"queue.unsynced_finishes": 0}}}, [LEVEL], [FINISHES]),
-    ("a trial", values_of("values-trial.yaml"), ["minute:\n  kubectl wait"], ["NOTE", "kubectl label", LONE]),
+    ("a trial", values_of("values-trial.yaml"), ["minute:\n  kubectl wait", "HTTP workers use the proxy"], ["NOTE", "kubectl label", LONE]),
     ("the operator alone", {"queue": {"create": False}}, ["is in namespace prod"], ["Broker", "Console"]),
     ("without a Console", {"console": {"enabled": False}}, [], ["Console"]),
     ("a Console that changes things", {"console": {"management": {"enabled": True}}}, [CONSOLE, UNLOCK, "console.management.hosts"], [READS]),

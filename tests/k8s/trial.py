@@ -25,9 +25,11 @@ def install(test: Any) -> None:
     need('"missing":0' in said and re.search(r'"consumed_unique":[1-9]', said), said[-800:])
 
 
-@row("T2", "a message of one's own is published and shown", machine=True)
+@row("T2", "a message of one's own is published and shown, and an HTTP worker receives it", machine=True)
 def own_message(test: Any) -> None:
     paste(test, "ctl()")
+    body = Kube(namespace="trial").http("services/rustqueue-proxy:4151", "/v1/receive?topic=greetings&channel=readers", "POST")
+    need(body.strip() == "hello", body)
 
 
 @row("T3", "a changed setting restarts the lone Broker, and a mistyped one is refused", machine=True)
