@@ -17,7 +17,10 @@ OWN_PROGRAMS = {"consume.md", "nsq-clients.md"}
 
 @pytest.fixture(scope="module")
 def tree(shared):
-    return sandbox.enter(shared)
+    root = sandbox.enter(shared)
+    (root / "node_modules").mkdir()
+    (root / "node_modules/rustqueue").symlink_to(root / "clients/typescript")
+    return root
 
 
 @pytest.fixture
@@ -42,15 +45,29 @@ def test_the_guides_quote_the_shop():
     source = "".join(path.read_text() for path in (ROOT / "examples/shop").glob("*.py"))
     quotes = [part for page in (ROOT / "docs/guides").glob("*.md") if page.name not in OWN_PROGRAMS
               for part in re.findall(r"(?ms)^```python\n(.*?)^```$", page.read_text())]
-    assert quotes and [quote for quote in quotes if quote not in source and textwrap.indent(quote, "    ") not in source] == []
+    assert quotes and [quote for quote in quotes if not any(textwrap.indent(quote, " " * depth) in source for depth in (0, 4, 8))] == []
 
 
 def test_a_job_is_published_received_and_finished(tree, queue):
-    sandbox.screen(sandbox.block("docs/guides/publishing.md", "/pub?") + sandbox.block("docs/guides/workers.md", "/v1/finish"), tree)
+    sandbox.screen(sandbox.block("docs/guides/publishing.md", "/pub?") + sandbox.block("docs/guides/plain-http.md", "/v1/finish"), tree)
     sandbox.screen(sandbox.block("docs/guides/publishing.md", "/mpub"), tree)
     assert [each["body"] for each in messages(tree, "peek emails sender")] == ['{"order": 8}', '{"order": 9}']
-    assert sandbox.screen(sandbox.block("docs/guides/workers.md", "while "), tree) == '{"order": 8}OK\n{"order": 9}OK\n'
+    assert sandbox.screen(sandbox.block("docs/guides/plain-http.md", "while "), tree) == '{"order": 8}{"order": 9}'
     assert messages(tree, "peek emails sender") == []
+
+
+def test_the_plain_loop_logs_a_lease_that_has_ended(tree, queue):
+    """Its job is cancelled while it runs. Like a reader, the test has no .curlrc that would make curl hide the response."""
+    cancel = "rustqueuectl cancel emails --id $(rustqueuectl peek emails sender -o json | jq -r '.messages[0].id')"
+    loop = sandbox.block("docs/guides/plain-http.md", "while ").replace("cat job.txt", cancel)
+    shown = sandbox.screen(sandbox.block("docs/guides/publishing.md", "/pub?") + loop, tree, CURL_HOME=str(tree / "state"), **BROKER)
+    assert re.search(r"could not report the job: 410 .*removed", shown), shown
+
+
+def test_the_plain_loop_requeues_a_job_that_fails(tree, queue):
+    loop = sandbox.block("docs/guides/plain-http.md", "while ").replace("cat job.txt", "false").replace("defer=5000", "defer=600000")
+    sandbox.screen(sandbox.block("docs/guides/publishing.md", "/pub?") + loop, tree)
+    assert [each["state"] for each in messages(tree, "peek emails sender")] == ["deferred"]
 
 
 def test_a_delayed_job_is_cancelled_or_run_early(tree, queue):
@@ -69,7 +86,7 @@ def test_a_rejected_job_is_listed_and_redriven(tree, queue):
     def comparable(text):
         return re.sub(r"\b[0-9a-f]{16}\b|\b\d+s\b", "", text).split()
 
-    reject = sandbox.block("docs/guides/workers.md", "/v1/finish").replace('"http://127.0.0.1:4151/v1/finish', "-d 'invalid address: nobody' \"http://127.0.0.1:4151/v1/reject")
+    reject = sandbox.block("docs/guides/plain-http.md", "/v1/finish").replace('"http://127.0.0.1:4151/v1/finish', "-d 'invalid address: nobody' \"http://127.0.0.1:4151/v1/reject")
     sandbox.screen(sandbox.block("docs/guides/publishing.md", "/pub?") + reject, tree)
     until("it is a dead letter", lambda: messages(tree, "dead-letters list emails sender"))
     shown = sandbox.screen(sandbox.block("docs/guides/retries.md", "dead-letters list"), tree)
@@ -93,8 +110,6 @@ def test_webhooks_are_sent_retried_and_rejected(tree, queue, workspace):
     site = Site(customer)
     workspace.callback(site.close)
     sends = "".join(f"enqueueWebhook('key-{name}', 'http://{site.address}/', '{name}').then(console.log);\n" for name in statuses)
-    (tree / "node_modules").mkdir()
-    (tree / "node_modules/rustqueue").symlink_to(tree / "clients/typescript")
     (tree / "enqueue.mjs").write_text(sandbox.listing("docs/guides/webhooks.md", "js", "enqueueWebhook") + sends)
     assert re.fullmatch(r"([0-9a-f]{16}\n){3}", sandbox.paste("node enqueue.mjs", tree))
     (tree / "worker.mjs").write_text(sandbox.listing("docs/guides/webhooks.md", "js", "function handle"))
@@ -102,3 +117,23 @@ def test_webhooks_are_sent_retried_and_rejected(tree, queue, workspace):
         until("every job has ended", lambda: not messages(tree, "peek webhooks sender"))
     assert sorted(calls) == ["flaky", "flaky", "gone", "good"]
     assert [each["error"] for each in messages(tree, "dead-letters list webhooks sender")] == [f"http://{site.address}/ is gone"]
+
+
+def run_bulk_worker(tree, setup, worker):
+    """Runs a worker of the guide after an import of 250 jobs, until it has had them all. Returns what its handler printed."""
+    start = "await startImport(Array.from({ length: 250 }, (_, number) => `import-${number}`));\n"
+    parts = [sandbox.listing("docs/guides/bulk.md", "js", "startImport"), start, setup, sandbox.listing("docs/guides/bulk.md", "js", worker)]
+    (tree / "bulk.mjs").write_text("".join(parts))
+    with sandbox.terminal("node bulk.mjs", tree, "import-") as shell:
+        until("it has had the whole import", lambda: shell.shown().count("import-") == 250)
+    return [line for line in shell.shown().splitlines() if "import-" in line or "upload" in line]
+
+
+def test_an_import_is_handled_in_batches(tree, queue):
+    batches = run_bulk_worker(tree, "const insertRows = (rows) => console.log(rows.map((row) => row.path).join(' '));\n", "batchWorker")
+    assert max(len(batch.split()) for batch in batches) == 100 and messages(tree, "peek imports catalog") == []
+
+
+def test_an_upload_overtakes_an_import(tree, queue):
+    setup = "await queue.publishJson('uploads', { path: 'upload' });\nconst makeThumbnail = (job) => console.log(job.json().path);\n"
+    assert run_bulk_worker(tree, setup, "makeThumbnail")[0] == "upload"

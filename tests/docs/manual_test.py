@@ -48,15 +48,24 @@ def has_documented_metric_types(port):
     assert exported and not wrong, "port %d exports metrics that the reference lacks or gives another type: %s" % (port, wrong)
 
 
+def run_worker_of_the_readme(tree):
+    (tree / "worker.py").write_text(sandbox.listing("README.md", "python", "queue.worker"))
+    command = re.search(r"`(PYTHONPATH=.*?)`", (ROOT / "README.md").read_text())[1]
+    with sandbox.terminal("env " + command, tree, "hello again\n"):
+        pass
+
+
 def test_quick_start(tree):
     with sandbox.terminal(sandbox.block("README.md", "scripts/run"), tree, READY["scripts/run"]):
         assert sandbox.screen(sandbox.block("README.md", "/v1/finish"), tree) == "OK\nhello\nOK\n"
+        run_worker_of_the_readme(tree)
         has_development_disk_limits(4151)
 
 
 def test_cluster_of_the_readme(tree):
     with sandbox.terminal(sandbox.block("README.md", "scripts/cluster"), tree, READY["scripts/cluster"]):
         assert sandbox.screen(sandbox.block("README.md", "/v1/finish"), tree) == "OK\nhello\nOK\n"
+        run_worker_of_the_readme(tree)
         sandbox.paste("curl -d hello 'http://127.0.0.1:4151/pub?topic=nsq'", tree)
         assert sandbox.paste("examples/consume.py nsq readers --count 1 --lookup 127.0.0.1:4161", tree) == "hello\n"
         has_development_disk_limits(4261)

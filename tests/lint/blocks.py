@@ -54,10 +54,12 @@ def named(page, words):
 
 
 def mistakes(block):
-    """What shows without running it: its syntax, the files of this tree that it uses, its chart values and its image tags."""
+    """What shows without running it: its syntax, the files of this tree that it uses, its use of curl, its chart values and its image tags."""
     if subprocess.run(["bash", "-n", "-c", block], check=False).returncode != 0:
         yield "a syntax error"
     yield from (path + " does not exist" for path in re.findall(r"(?<!\S)(?:scripts|k8s|helm|examples)/[\w./-]+", block) if not (ROOT / path).exists())
+    if "%header{" in block:
+        yield "%header{} needs curl 7.84, and RHEL 9 has 7.76"
     for value in re.findall(r"--set(?:-string)? '?([\w.]+)", block):
         schema = json.loads(text("helm/rustqueue/values.schema.json"))
         for part in re.sub(r"(?<=brokerConfig).*", "", value).split("."):
