@@ -4,7 +4,7 @@ export const manage = {
   actions: "Actions",
   actionsFor: "Actions for {name}",
   noAction: "Nothing can be changed in {name} now",
-  observesOnly: "This Console only observes.",
+  observesOnly: "This Console is read-only.",
   foreignName: "Nothing can be changed under this address.",
   readsOnly: "You can look at everything here, and change nothing.",
   locked: "Changes are locked.",
