@@ -5,6 +5,7 @@ import pytest
 
 from tests.compat import build
 from tests.docs import sandbox
+from tests.support import ROOT
 from tests.support.namespaces import loopback_up
 from tests.support.waiting import until
 from tests.support.web import exchange
@@ -83,6 +84,18 @@ def test_a_job_is_inspected_redriven_and_rewound(tree):
     assert "exit status 1" in shown and "redrove 1 dead letter" in shown and depth() == 1
     shown = sandbox.screen(sandbox.block("docs/operations/topics.md", "channel rewind"), tree, **BROKER)
     assert shown.count("[y/N]") == 2 and (depth(), depth(channel="replay")) == (2, 1), shown
+
+
+def test_the_lease_of_a_dead_worker_is_released(tree):
+    def receive(wait):
+        return exchange("127.0.0.1:4151", "POST", f"/v1/receive?topic=orders&channel=billing&lease=900000&wait={wait}")[:2]
+
+    publish("orders", INVOICE)
+    assert (receive(20_000), receive(0)) == ((200, INVOICE.encode()), (204, b""))
+    peek = re.search(r"`(rustqueuectl peek .*? in-flight)`", (ROOT / "docs/operations/runbook.md").read_text())[1]
+    [held] = json.loads(sandbox.paste(peek + " -o json", tree, **BROKER))["messages"]
+    sandbox.screen(sandbox.block("docs/operations/runbook.md", "dead-letters move"), tree, ID=held["id"], **BROKER)
+    assert receive(20_000) == (200, INVOICE.encode())
 
 
 def test_a_ttl_topic(tree):
