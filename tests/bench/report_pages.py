@@ -60,7 +60,7 @@ def rate_rows(results: Results) -> list[list[str]]:
 
 def summary_block(results: Results) -> str:
     """HTTP comes first, because the README recommends it. The much higher rates of NSQ must not pass for its own."""
-    http = ["Receive and finish 1 KiB over HTTP", *BATCHES[1:-1]], batch_rows(results, [best_river(results)])
+    http = ["Receive and finish over HTTP", *BATCHES[1:-1]], batch_rows(results, [best_river(results)])
     nsq = ["Over the NSQ protocol", "Disk", "RustQueue (/s)", "`nsqd` (/s)", "Ratio"], rate_rows(results)
     return caveat(results) + "\n\n".join(run.lines(head, [row[:len(head)] for row in rows]) for head, rows in (http, nsq))
 
