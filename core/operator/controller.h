@@ -4,7 +4,8 @@
 //           -> doing the steps of the plan, one after another -> telling the status and Events -> resting
 //
 //  I1 Without leading it does nothing; leading that ends in the middle of a pass ends the pass before its next step.
-//  I2 A step that failed is followed by none of its plan, but by what after_failure() says.
+//  I2 A step that failed is followed by none of its plan, but by what after_failure() says. Only a Service whose traffic
+//     distribution is refused is first applied again without it.
 #pragma once
 
 #include <cstdint>
@@ -86,6 +87,7 @@ class Controller {
   void on_unseen(kube::Event& event, Now now);
   void adopt(Plan plan);
   void step(Now now);
+  bool drop_refused_preference(const kube::Failure& failure);
   void step_ended(const std::string& trouble, Now now);
   void tell(Now now);
   void end(Now now);

@@ -89,8 +89,23 @@ void Controller::step(Now now) {
   step_ended(refusal, now);
 }
 
+// An API server that lacks the field responds with 500, and one that lacks the value with 422. Both name the field.
+// The Service keeps the signature of what was wanted, so no pass tries again until it changes or the operator restarts.
+bool Controller::drop_refused_preference(const kube::Failure& failure) {
+  Step& step = plan_.steps[next_step_];
+  if (step.request.resource != kServices || step.request.verb != kube::Verb::apply) return false;
+  if (failure.message.find(kTrafficDistribution) == std::string::npos) return false;
+  if (step.request.body.at("spec").as_object().erase(to_json(kTrafficDistribution)) == 0) return false;
+  const std::string why =
+      fmt::format("spec.proxyPreferSameNode has no effect, because the API server refuses it: {}", failure.message);
+  host_.log.log(io::Level::warn, "step_failed", fmt::format("queue={} reason={}", queue_, json_quoted(why)));
+  plan_.events.push_back({"SameNodeNotSupported", why, true});
+  return true;
+}
+
 void Controller::on_step(kube::Event& event, Now now) {
   const bool done = event.what == kube::Event::What::done;
+  if (!done && drop_refused_preference(event.failure)) return step(now);
   const kube::Request& request = plan_.steps[next_step_].request;
   if (request.resource == kSecrets) new_tokens_.clear();  // The API server may have stored them, so they are not new any more.
   const bool going = done && kube::find(event.object, {"metadata", "deletionTimestamp"}) != nullptr;

@@ -106,7 +106,11 @@ std::optional<Outcome> Store::refuse_pod(const Place& place, const Json& object)
                              place.name, place.name_space, name, name));
 }
 
-std::optional<Outcome> Store::refuse_balancer(const Place& place, const Json& object) const {
+std::optional<Outcome> Store::refuse_service(const Place& place, const Json& object) const {
+  if (refuses_traffic_distribution != 0 && kube::find(object, {"spec", "trafficDistribution"}) != nullptr)
+    return refuses_traffic_distribution == 500
+               ? refusal(500, "", "failed to create typed patch object: .spec.trafficDistribution: field not declared in schema")
+               : refusal(422, "Invalid", "spec.trafficDistribution: Unsupported value");
   const auto is_balancer = [](const Json& service) { return kube::text_at(service, {"spec", "type"}) == "LoadBalancer"; };
   if (!refuses_balancers || !is_balancer(object)) return std::nullopt;
   if (const Object live = find(place); live != nullptr && is_balancer(*live)) return std::nullopt;
@@ -163,7 +167,7 @@ Outcome Store::create(const Place& at, Json object, const Write& write) {
   admission.mutate(place.kind->name, object, true);
   complete(*place.kind, object);
   if (auto refused = refuse_new(place, object)) return *refused;
-  if (auto refused = refuse_balancer(place, object)) return *refused;
+  if (auto refused = refuse_service(place, object)) return *refused;
   if (auto refused = refuse_pod(place, object)) return *refused;
   json::object& metadata = metadata_of(object);
   metadata["name"] = place.name;
@@ -233,7 +237,7 @@ Outcome Store::update(const Place& place, Stored& stored, Json wanted, const Wri
   if (differs(kube::version_of(wanted), kube::version_of(live)))
     return conflict("the object has been modified; please apply your changes to the latest version and try again");
   if (differs(kube::uid_of(wanted), kube::uid_of(live))) return conflict("Precondition failed: UID in precondition");
-  if (auto refused = refuse_balancer(place, wanted)) return *refused;
+  if (auto refused = refuse_service(place, wanted)) return *refused;
   Json next;
   if (write.subresource == "status") {
     next = live;

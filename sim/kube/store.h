@@ -74,6 +74,7 @@ class Store {
   std::vector<std::string> unknown_members;  // of a RustQueue's spec: its definition is older than them, and drops them
   std::string refuses_pods;                  // no Pod is made while it says why, such as "exceeded quota: small"
   bool refuses_balancers = false;            // A quota lets no further Service have the type LoadBalancer.
+  int refuses_traffic_distribution = 0;      // with this status: 500 if the server lacks the field, 422 if it lacks the value
   Admission admission;
   bool accounts_needed = false;  // a Pod is refused whose ServiceAccount is not there
 
@@ -91,7 +92,7 @@ class Store {
   Outcome missing(const Place& place) const;
   void complete(const Kind& kind, kube::Json& object) const;
   std::optional<Outcome> refuse_pod(const Place& place, const kube::Json& object) const;
-  std::optional<Outcome> refuse_balancer(const Place& place, const kube::Json& object) const;
+  std::optional<Outcome> refuse_service(const Place& place, const kube::Json& object) const;
   std::optional<Outcome> refuse_names(const Place& place, const kube::Json& object) const;
   Outcome update(const Place& place, Stored& stored, kube::Json wanted, const Write& write, bool applies);
   Outcome commit(const Place& place, const FieldOwners& owners, kube::Json object, int status);

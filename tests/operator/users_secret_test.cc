@@ -131,7 +131,7 @@ TEST_F(UsersScene, the_proxy_gets_only_a_key_of_its_own_and_a_renewal_writes_not
   put_secret("of-proxy", {{"tls.crt", "c"}, {"tls.key", "own"}, {"ca.crt", "a"}});
   scene.settle();
   const std::string proxies = boost::json::serialize(scene.object(kDaemonSets, "q-proxy"));
-  for (const char* part : {"of-proxy", "_TLS_CERT_FILE", "_TLS_KEY_FILE", "_BROKER_CA_FILE"})
+  for (const char* part : {"of-proxy", "_TLS_CERT_FILE", "_TLS_KEY_FILE", "_BROKER_CA_FILE", "_HTTPS_ADDRESS"})
     EXPECT_NE(proxies.find(part), std::string::npos) << part;
   EXPECT_EQ(proxies.find("of-brokers"), std::string::npos);
   EXPECT_EQ(scene.brokers.at(0).uid, broker);

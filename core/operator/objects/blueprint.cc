@@ -84,7 +84,7 @@ Object pod_template(const Blueprint& from, std::string_view component, Object la
   return {{"metadata", Object{{"labels", std::move(all)}, {"annotations", std::move(annotations)}}}, {"spec", std::move(pod)}};
 }
 
-Object service_of(const Blueprint& from, std::string_view name, std::string_view component, std::initializer_list<Port> ports,
+Object service_of(const Blueprint& from, std::string_view name, std::string_view component, const std::vector<Port>& ports,
                   bool headless) {
   Object out = head_of(from, "v1", "Service", name, component);
   Array list;

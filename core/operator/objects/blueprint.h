@@ -39,6 +39,9 @@ struct Blueprint {
   std::string claim_size, claim_class;  // of a new Broker's volume; no class: the default one
   bool proxy_has_ca = false;            // in its own Secret
   Topology topology;                    // where the Kodo cutover stands
+
+  bool under_kodo() const { return spec.kodo.enabled || topology.profile; }
+  bool proxy_serves_https() const { return !spec.proxy_tls_secret.empty() && !under_kodo(); }
 };
 
 // apiVersion, kind and metadata: the name, the labels of a component, and the RustQueue as its owner.
@@ -61,7 +64,8 @@ struct Port {
   std::string_view name;
   std::int64_t number;
 };
-Object service_of(const Blueprint& from, std::string_view name, std::string_view component, std::initializer_list<Port> ports,
+inline constexpr Port kProxyHttps{"https", 4152};
+Object service_of(const Blueprint& from, std::string_view name, std::string_view component, const std::vector<Port>& ports,
                   bool headless);
 
 // ---- the objects: core/operator/*_objects.cc
@@ -82,6 +86,7 @@ Object brokers_service(const Blueprint& from);
 Object discovery_service(const Blueprint& from);
 Object lookupd_service(const Blueprint& from);
 Object proxy_service(const Blueprint& from);
+inline constexpr std::string_view kTrafficDistribution = "trafficDistribution";  // of its spec; an older API server refuses it
 Object external_service(const Blueprint& from);
 
 Object broker_policy(const Blueprint& from);

@@ -107,6 +107,13 @@ void mount_proxy_certificate(const Blueprint& from, Object& container, Object& p
   if (from.proxy_has_ca) env.push_back(variable("RUSTQUEUE_PROXY_BROKER_CA_FILE", "/run/tls/rustqueue/ca.crt"));
 }
 
+// A proxy before 0.16.0 ignores the variable. No probe uses the port, so that one still becomes ready.
+void open_https_port(Object& container) {
+  container["env"].as_array().push_back(variable("RUSTQUEUE_PROXY_HTTPS_ADDRESS", fmt::format(":{}", kProxyHttps.number)));
+  container["ports"].as_array().push_back(
+      Object{{"name", to_json(kProxyHttps.name)}, {"containerPort", kProxyHttps.number}, {"protocol", "TCP"}});
+}
+
 }  // namespace
 
 Object discovery_deployment(const Blueprint& from) {
@@ -134,6 +141,7 @@ Object proxy_set(const Blueprint& from) {
   if (!from.spec.proxy_nodes.empty()) pod["nodeSelector"] = from.spec.proxy_nodes;
   Object container = proxy_container(from);
   if (!from.spec.proxy_tls_secret.empty()) mount_proxy_certificate(from, container, pod);
+  if (from.proxy_serves_https()) open_https_port(container);
   Object out = head_of(from, "apps/v1", "DaemonSet", proxy_name(from.queue), kProxy);
   out["spec"] = Object{
       {"updateStrategy", Object{{"type", "RollingUpdate"}, {"rollingUpdate", Object{{"maxUnavailable", 0}, {"maxSurge", 1}}}}},

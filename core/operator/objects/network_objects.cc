@@ -1,5 +1,6 @@
 // How Brokers, discovery and proxy are reached: their Services.
 #include <utility>
+#include <vector>
 
 #include "core/operator/objects/blueprint.h"
 
@@ -35,9 +36,14 @@ Object lookupd_service(const Blueprint& from) {
 }
 
 Object proxy_service(const Blueprint& from) {
-  Object out = service_of(from, proxy_name(from.queue), kProxy, {{"tcp", 4150}, {"http", 4151}}, false);
+  std::vector<Port> ports{{"tcp", 4150}, {"http", 4151}};
+  if (from.proxy_serves_https()) ports.push_back(kProxyHttps);
+  Object out = service_of(from, proxy_name(from.queue), kProxy, ports, false);
   const Spec::ProxyService& service = from.spec.proxy_service;
   if (!service.external() && !service.annotations.empty()) out["metadata"].as_object()["annotations"] = service.annotations;
+  // Unlike internalTrafficPolicy: Local, this lets a Node without a ready proxy use the others.
+  if (from.spec.prefers_same_node && !from.under_kodo())
+    out["spec"].as_object()[to_json(kTrafficDistribution)] = "PreferSameNode";
   return out;
 }
 

@@ -53,7 +53,7 @@ Array cluster_peers(const Blueprint& from) {
     out.push_back(own_peer(from));
     out.push_back(pods_labelled({{to_json(kNameLabel), "rustqueue"}, {to_json(kComponentLabel), "operator"}}));
     out.push_back(pods_labelled({{to_json(kNameLabel), "rustqueue-operator"}}));
-    if (spec.kodo.enabled || from.topology.profile) out.push_back(kodo_peer(spec.kodo));
+    if (from.under_kodo()) out.push_back(kodo_peer(spec.kodo));
     out.insert(out.end(), spec.only_peers.begin(), spec.only_peers.end());
   }
   out.insert(out.end(), spec.more_peers.begin(), spec.more_peers.end());
@@ -78,7 +78,7 @@ Object broker_policy(const Blueprint& from) {
   return policy_of(from, broker_policy_name(from.queue), kBroker, matching(labels_of(from.queue, kBroker)), std::move(rules));
 }
 
-// For discovery, and for the proxy unless the Kodo profile gives it a policy of its own.
+// For discovery, and for the proxy unless the Kodo profile gives it a policy of its own. The cluster's peers reach every port.
 Object internal_policy(const Blueprint& from) {
   Array components{to_json(kDiscovery)};
   Array rules{Object{{"from", cluster_peers(from)}}};

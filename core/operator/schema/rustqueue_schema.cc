@@ -186,7 +186,7 @@ constexpr Field kSpec[] = {
      .preset = "false"},
     {.name = "clientTlsSecretName",
      .type = Type::text,
-     .about = "A Secret with tls.crt and tls.key: Brokers offer TLS on the NSQ port.",
+     .about = "A Secret with tls.crt and tls.key: Brokers offer TLS on the NSQ and HTTP ports.",
      .limits = {.nullable = true}},
     {.name = "clientTls",
      .type = Type::object,
@@ -195,8 +195,8 @@ constexpr Field kSpec[] = {
      .members = parts::kClientTls},
     {.name = "proxyTlsSecretName",
      .type = Type::text,
-     .about = "A Secret with the proxy's own tls.crt and tls.key. With it, the proxy can move producers that use TLS. "
-              "It trusts the Brokers by an optional ca.crt there, and by the system's store.",
+     .about = "A Secret with the proxy's own tls.crt and tls.key. With it, the proxy serves HTTPS on port 4152, and can move "
+              "producers that use TLS. It trusts the Brokers by an optional ca.crt there, and by the system's store.",
      .limits = {.nullable = true}},
     {.name = "usersSecretName",
      .type = Type::text,
@@ -217,6 +217,11 @@ constexpr Field kSpec[] = {
      .type = Type::map,
      .about = "Labels of the Nodes that get a proxy; empty means all.",
      .preset = "{}"},
+    {.name = "proxyPreferSameNode",
+     .type = Type::flag,
+     .about = "Clients use the proxy on their own Node if it is ready, so that the loss of another Node does not stall them. It "
+              "needs Kubernetes 1.34. The Kodo profile ignores it.",
+     .preset = "false"},
     {.name = "proxyTcpMaxConnectionAgeSeconds",
      .type = Type::int64,
      .about = "After this time the proxy moves a producer to another Broker, or closes a tunnel. 0 turns that off.",

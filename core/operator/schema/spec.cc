@@ -111,6 +111,7 @@ void read_network(Spec& out, const Members& from) {
   out.has_policies = policy["enabled"].flag();
   out.only_peers = policy["allowedFrom"].list();
   out.more_peers = policy["extraFrom"].list();
+  out.prefers_same_node = from["proxyPreferSameNode"].flag();
   out.family_policy = from["ipFamilyPolicy"].text();
   out.families = from["ipFamilies"].list();
 }

@@ -46,6 +46,7 @@ struct Spec {
   std::vector<std::string> auth_addresses;
   std::int64_t auth_timeout_ms = 0;
   boost::json::object proxy_nodes;
+  bool prefers_same_node = false;
   std::int64_t proxy_age_seconds = 0, discoveries = 0;
   std::string family_policy;
   boost::json::array families;

@@ -316,7 +316,7 @@ spec:
                   default: false
                 clientTlsSecretName:
                   type: string
-                  description: "A Secret with tls.crt and tls.key: Brokers offer TLS on the NSQ port."
+                  description: "A Secret with tls.crt and tls.key: Brokers offer TLS on the NSQ and HTTP ports."
                   nullable: true
                 clientTls:
                   type: object
@@ -338,7 +338,7 @@ spec:
                       default: false
                 proxyTlsSecretName:
                   type: string
-                  description: "A Secret with the proxy's own tls.crt and tls.key. With it, the proxy can move producers that use TLS. It trusts the Brokers by an optional ca.crt there, and by the system's store."
+                  description: "A Secret with the proxy's own tls.crt and tls.key. With it, the proxy serves HTTPS on port 4152, and can move producers that use TLS. It trusts the Brokers by an optional ca.crt there, and by the system's store."
                   nullable: true
                 usersSecretName:
                   type: string
@@ -372,6 +372,10 @@ spec:
                   default: {}
                   additionalProperties:
                     type: string
+                proxyPreferSameNode:
+                  type: boolean
+                  description: "Clients use the proxy on their own Node if it is ready, so that the loss of another Node does not stall them. It needs Kubernetes 1.34. The Kodo profile ignores it."
+                  default: false
                 proxyTcpMaxConnectionAgeSeconds:
                   type: integer
                   format: int64
