@@ -176,6 +176,9 @@ queue:
   discoveryReplicas: 2
   # Labels of the Nodes that get a proxy. Empty means all.
   proxyNodeSelector: {}
+  # Clients use the proxy on their own Node if it is ready, so that the loss of another Node does not stall them. null turns it on
+  # with httpConsumers on Kubernetes 1.34 or later. A change restarts nothing. The Kodo profile ignores it.
+  proxyPreferSameNode: null
   # After this time the proxy moves a producer's connection to another Broker, to balance the load. It closes a connection that it
   # can only tunnel, such as one with TLS. 0 turns this off.
   proxyTcpMaxConnectionAgeSeconds: 300
@@ -228,10 +231,11 @@ queue:
   # A Secret of yours with admin-token, registry-token and console-token, instead of one that the operator makes.
   # With requireCredentials it also needs publish-token.
   registrySecretName: ""
-  # The name of a Secret with tls.crt and tls.key. With it, Brokers offer TLS on the NSQ port.
+  # The name of a Secret with tls.crt and tls.key. With it, Brokers offer TLS on the NSQ and HTTP ports.
   clientTlsSecretName: ""
-  # A Secret with the proxy's own tls.crt and tls.key. With it, the proxy can move producers that use TLS to another Broker. It
-  # trusts the Brokers by an optional ca.crt there and by the system's store, or by a bundle as in values-cert-manager.yaml.
+  # A Secret with the proxy's own tls.crt and tls.key. With it, the proxy serves HTTPS on port 4152, and can move producers that
+  # use TLS to another Broker. It trusts the Brokers by an optional ca.crt there and by the system's store, or by a bundle as in
+  # values-cert-manager.yaml.
   proxyTlsSecretName: ""
   # A Secret with the users file in users.toml (docs/security.md). Editing it restarts nothing. It excludes auth.addresses.
   usersSecretName: ""

@@ -14,6 +14,7 @@ LONE = "A single Broker is not restarted"
 OPEN, DELETE = "WARNING: without queue.requireCredentials=true", "- delete Topics through the Console"
 TLS = {"clientTlsSecretName": "tls"}
 VERIFIED = {**TLS, "clientTls": {"clientAuth": "require-verify"}}
+CLEAR, HTTPS = "NOTE: these stay in clear text", "speaks NSQ, https://rustqueue-proxy.prod.svc:4152 HTTPS.\n"
 LEVEL, FINISHES = "- queue.storageFeatureLevel=3:", "- queue.brokerConfig.queue.unsynced_finishes=64:"
 
 
@@ -27,7 +28,7 @@ CASES: list[tuple[str, chart.Object, list[str], list[str]]] = [
     ("how to begin", {}, ["kubectl label node NODE rustqueue.io/eligible=true\n", "kubectl wait -n prod --for=condition=Ready --timeout=5m rustqueue/rustqueue\n",
                           "rustqueue-proxy.prod.svc:4150", "http://rustqueue-proxy.prod.svc:4151", "http://rustqueue-discovery.prod.svc:4161",
                           "/v1/ws/topics/<topic> with subprotocol rustqueue.live.v1", "keeps the PVCs", LONE, CONSOLE, READS, "-f helm/rustqueue/crds"],
-     [UNLOCK, "WARNING", "Producers outside", "ext-lookup"]),
+     [UNLOCK, "WARNING", "Producers outside", "ext-lookup", CLEAR, HTTPS]),
     ("the recommended settings are missing", {}, [LEVEL, FINISHES, "at level 1,", "helm test -n prod try --logs "], ["test.args"]),
     ("every way in", {"queue": {**VERIFIED, "requireCredentials": True, "usersSecretName": "users", "websocket": {"enabled": True}, "proxyService": {"type": "NodePort"},
                                 "externalAccess": {"enabled": True, "sourceRanges": ["203.0.113.0/24"]}}, "console": {"management": {"enabled": True}}}, [], ["WARNING"]),
@@ -56,6 +57,10 @@ CASES: list[tuple[str, chart.Object, list[str], list[str]]] = [
     ("a login proxy that is the only peer", {"console": {"management": {"enabled": True, "userHeader": "X-User"}, "allowedFrom": [{"podSelector": {"matchLabels": {"app": "login"}}}]}},
      [], ["WARNING: every Pod can reach the Console", DELETE]),
     ("TLS alone", {"queue": TLS}, [OPEN, "- publish over HTTP\n  - publish and consume over NSQ without credentials\n"], [DELETE]),
+    ("Brokers with a certificate", {"queue": TLS}, [CLEAR, "port 4151; queue.proxyTlsSecretName gives them HTTPS"], [HTTPS]),
+    ("a proxy with a certificate", {"queue": {**TLS, "proxyTlsSecretName": "proxy", "usersSecretName": "users", "requireCredentials": True}},
+     [HTTPS, CLEAR, "port 4151\n", "peeked bodies", "- live feeds, lookups, statistics and metrics"], ["WARNING"]),
+    ("Kodo has no HTTPS", {"queue": {**TLS, "proxyTlsSecretName": "proxy", "imagePullPolicy": "Never", "kodoCompatibility": {"enabled": True}}}, [CLEAR], ["4152"]),
     ("certificates that can be skipped", {"queue": {**VERIFIED, "websocket": {"enabled": True}}}, [OPEN, "- skip its client certificate", "- read live feeds"], []),
     ("certificates that cannot", {"queue": {**TLS, "clientTls": {"clientAuth": "require-verify", "required": True}}}, ["can\n  - publish over HTTP\n"], ["HTTP\n  -"]),
     ("AUTH alone", {"queue": {"auth": {"addresses": ["auth:80"]}, "websocket": {"enabled": True}}}, [OPEN, "- send its AUTH secret in clear text"], ["- read live feeds"]),

@@ -46,6 +46,16 @@ def test_pod(folder: pathlib.Path) -> Iterator[Case]:
     yield "the Pod of helm test has the queue's image and addresses, and the user's credentials", None if found == wanted else str(found)
 
 
+def same_node() -> Iterator[Case]:
+    pulls = {"httpConsumers": True}
+    for version, values, wanted in (("1.34.0", pulls, True), ("v1.34.1-gke.100", pulls, True), ("1.40.0", pulls, True), ("1.33.9", pulls, None),
+                                    ("1.34.0", {}, None), ("1.34.0", {"httpConsumers": None}, None),
+                                    ("1.34.0", {**pulls, "proxyPreferSameNode": False}, None), ("1.33.9", {"proxyPreferSameNode": True}, True)):
+        spec = chart.objects(chart.render({"queue": values}, "--kube-version", version))["RustQueue/rustqueue"]["spec"]
+        found = spec.get("proxyPreferSameNode")
+        yield "proxyPreferSameNode on Kubernetes %s with %s" % (version, values), None if found == wanted else str(found)
+
+
 def switches(folder: pathlib.Path) -> Iterator[Case]:
     known = chart.objects(OBJECTS.read_text())
     everything = chart.render(ALL_OPTIONAL, "--include-crds")
@@ -95,6 +105,7 @@ def cases() -> Iterator[Case]:
     yield from units.cases()
     yield from notes.cases()
     yield from health.cases()
+    yield from same_node()
     yield from lint()
     with tempfile.TemporaryDirectory() as folder:
         yield from switches(pathlib.Path(folder))

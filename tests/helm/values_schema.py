@@ -71,6 +71,7 @@ def queue() -> Schema:
     spec["brokerConfig"] = {"type": "object"}   # The chart also takes sections, booleans and lists. The operator judges the keys.
     spec["imagePullPolicy"] = PULL
     spec["minFreeBytes"].update(type=["integer", "string", "null"])
+    spec["proxyPreferSameNode"].update(type=["boolean", "null"])
     spec["kodoCompatibility"]["properties"].update(brokerMemoryRequest={"type": ["string", "number"]}, brokerCpuRequest={"type": ["string", "number"]})
     # The names of its Services and Pods begin with it.
     name = {"type": "string", "pattern": "^[a-z]([-a-z0-9]*[a-z0-9])?$", "maxLength": 52}

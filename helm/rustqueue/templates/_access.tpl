@@ -93,3 +93,20 @@ WARNING: {{ if not $kodo }}without queue.requireCredentials=true (docs/security.
 {{- end }}
 {{- end }}
 {{- end -}}
+
+{{- /* Not empty if the operator gives the proxy its HTTPS port. */ -}}
+{{- define "rustqueue.https" -}}
+{{- if and .Values.queue.proxyTlsSecretName (not (.Values.queue.kodoCompatibility).enabled) }}true{{ end -}}
+{{- end -}}
+
+{{- /* For the notes: what TLS does not cover. */ -}}
+{{- define "rustqueue.clearText" -}}
+{{- if .Values.queue.clientTlsSecretName }}
+
+NOTE: these stay in clear text (docs/security.md):
+  - applications that use port 4151
+{{- if not (or .Values.queue.proxyTlsSecretName (.Values.queue.kodoCompatibility).enabled) }}; queue.proxyTlsSecretName gives them HTTPS on port 4152{{ end }}
+  - HTTP from the operator, discovery, the Console and rustqueuectl, including tokens, error texts and peeked bodies
+  - live feeds, lookups, statistics and metrics
+{{- end }}
+{{- end -}}

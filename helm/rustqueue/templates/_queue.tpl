@@ -156,6 +156,11 @@ which is not what the definition does without that field. */ -}}
   {{- end -}}
   {{- $_ := set $all.brokerConfig "queue.http_consumers" "true" -}}
 {{- end -}}
+{{- if kindIs "invalid" $queue.proxyPreferSameNode -}}
+  {{- /* The -0 admits the versions of cloud providers, such as v1.34.1-gke.100. */ -}}
+  {{- $supported := semverCompare ">=1.34.0-0" .Capabilities.KubeVersion.Version -}}
+  {{- $_ := set $all "proxyPreferSameNode" (and $supported (default false $queue.httpConsumers)) -}}
+{{- end -}}
 {{- toJson $all -}}
 {{- end -}}
 
@@ -164,7 +169,7 @@ which is not what the definition does without that field. */ -}}
 {{- $fields := .specSchema.properties -}}
 {{- $values := include "rustqueue.values" . | fromJson -}}
 {{- /* What the command line sets as well, or an older definition does not know, is written only where it says something. */ -}}
-{{- $sparse := list "auth" "brokerConfig" "brokerDisruptionBudget" "clientTls" "consoleDeadLetterErrors" "consoleDeadLetters" "consoleManagementEnabled" "externalAccess" "followOwners" "imagePullSecrets" "ipFamilies" "ipFamilyPolicy" "kodoCompatibility" "networkPolicy" "podSecurity" "podTemplate" "proxyService" "requireCredentials" "rollout" "topics" "volumeAnnotations" -}}
+{{- $sparse := list "auth" "brokerConfig" "brokerDisruptionBudget" "clientTls" "consoleDeadLetterErrors" "consoleDeadLetters" "consoleManagementEnabled" "externalAccess" "followOwners" "imagePullSecrets" "ipFamilies" "ipFamilyPolicy" "kodoCompatibility" "networkPolicy" "podSecurity" "podTemplate" "proxyPreferSameNode" "proxyService" "requireCredentials" "rollout" "topics" "volumeAnnotations" -}}
 {{- /* Were rollout to go when its last value does, Helm would take with it what the command line has set there. */ -}}
 {{- $spec := dict "rollout" dict -}}
 {{- range $name, $schema := omit $fields "maintenance" -}}
