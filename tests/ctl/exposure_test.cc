@@ -64,6 +64,16 @@ TEST(Exposures, BrokersThatFollowNobodyAreNamedUnlessThatIsAllTheyCanDo) {
   EXPECT_EQ(exposure.warnings(boost::json::parse(R"({"spec":{"kodoCompatibility":{"enabled":true}}})")), Warnings{});
 }
 
+TEST(Exposures, WhatStaysInClearTextIsListedOnceABrokerHasACertificate) {
+  Exposure exposure;
+  exposure.add("old", boost::json::object{});
+  exposure.add("plain", boost::json::parse(R"({"access":{"auth":true}})"));
+  EXPECT_EQ(exposure.clear_text(), "");
+  exposure.add("b", boost::json::parse(R"({"access":{"tls":true}})"));
+  for (const char* part : {"http://", "tokens", "peeked bodies", "live feeds", "metrics"})
+    EXPECT_NE(exposure.clear_text().find(part), std::string::npos) << part;
+}
+
 using Secured = Cluster;
 
 TEST_F(Secured, DoctorWarnsAndStillSucceeds) {

@@ -148,6 +148,9 @@ void Doctor::finish() {
                                                        : "No proxy was checked. If you run any, name them with --proxies.");
   if (unread_proxies_ > 0) session_.terminal.complain(fmt::format("The state of {} of the proxies is unknown.", unread_proxies_));
   for (const std::string& warning : exposure_.warnings(session_.queue)) session_.terminal.complain("warning: " + warning);
+  // A Broker that is reached over HTTPS may have closed plain HTTP altogether.
+  if (const std::string plain = exposure_.clear_text(); !plain.empty() && command_.https.empty())
+    session_.terminal.complain("note: " + plain);
   session_.end(findings.empty() ? 0 : 1, findings.empty() ? "" : "found " + count_of(findings.size(), "problem"));
 }
 

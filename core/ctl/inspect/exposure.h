@@ -20,6 +20,8 @@ class Exposure {
   void add_proxy(const std::string& proxy, const wire::ProxyStatus& status);
   // One sentence each. `queue` is the RustQueue object, or null without Kubernetes.
   std::vector<std::string> warnings(const kube::Json& queue) const;
+  // What no setting encrypts. It is empty unless a Broker has a certificate, because only then would somebody expect otherwise.
+  std::string clear_text() const;
 
  private:
   void note_expiry(const std::string& name, const wire::AccessState& access, std::int64_t now_ms);
