@@ -112,6 +112,8 @@ void Ctl::take(kube::Event event, Now now) {
       return on_status(now);
     case Step::observed_secret:
       return on_observed_secret(kube::version_of(event.object), now);
+    case Step::operators:
+      return on_operators(event.items, now);
   }
 }
 
@@ -122,14 +124,16 @@ void Ctl::take_failure(const kube::Failure& failure, Now now) {
   // A server that is new every now and then does not end what is waited for.
   const bool passing = failure.kind == Kind::unreachable || failure.kind == Kind::unavailable || failure.kind == Kind::throttled;
   std::string why = fmt::format("the API server {}: {}", api_.config().server.text(), failure.text());
-  if (passing && (step_ == Step::status || step_ == Step::observed_secret) && now.mono < wait_until_) {
+  const bool waits = step_ == Step::status || step_ == Step::observed_secret || step_ == Step::operators;
+  if (passing && waits && now.mono < wait_until_) {
     complain_once(why);
     return look_again(now);
   }
+  if (step_ == Step::operators) return on_operators({}, now);
   if (step_ == Step::observed_secret && missing) return on_observed_secret({}, now);
   // Who may not read the Secrets has only the status to go by.
   if (step_ == Step::observed_secret && failure.kind == Kind::denied)
-    return tell_progress(progress_of(queue_, command_.action, command_.argument, generation_), now);
+    return weigh_progress(progress_of(queue_, command_.action, command_.argument, generation_), now);
   // A Task that has begun goes on with the Brokers that it knows. Only `topics --watch` cannot.
   if (task_ && (passing || command_.action != Action::topics)) {
     session_.find_brokers_at = now.mono + kLookNs;
@@ -210,7 +214,7 @@ void Ctl::on_status(Now now) {
   const Progress progress = progress_of(queue_, command_.action, command_.argument, generation_);
   const bool is_verdict = progress.state == Progress::State::done || progress.state == Progress::State::failed;
   uncompared_ = observed_secrets(queue_, generation_);
-  if (command_.action != Action::rollout_status || !is_verdict || uncompared_.empty()) return tell_progress(progress, now);
+  if (command_.action != Action::rollout_status || !is_verdict || uncompared_.empty()) return weigh_progress(progress, now);
   compare_next_secret(now);
 }
 
@@ -223,7 +227,27 @@ void Ctl::on_observed_secret(std::string_view version, Now now) {
   if (observed.mapped() != version)
     return tell_progress({.text = "waiting for the operator to observe the change of Secret " + printable(observed.key())}, now);
   if (!uncompared_.empty()) return compare_next_secret(now);
-  tell_progress(awaiting_users(queue_, progress_of(queue_, command_.action, command_.argument, generation_)), now);
+  weigh_progress(awaiting_users(queue_, progress_of(queue_, command_.action, command_.argument, generation_)), now);
+}
+
+// One `helm upgrade` changes both the spec and the operator, and the old operator is the first to see the new spec.
+void Ctl::weigh_progress(Progress progress, Now now) {
+  const bool is_trouble = progress.state == Progress::State::stuck || progress.state == Progress::State::failed;
+  if (command_.action != Action::rollout_status || !command_.wait_ns || !is_trouble) return tell_progress(progress, now);
+  trouble_ = std::move(progress);
+  ask(Step::operators, {.verb = Verb::list, .resource = api::kDeployments, .labels = operator_selector(queue_)}, now);
+}
+
+void Ctl::on_operators(const std::vector<Json>& deployments, Now now) {
+  if (std::ranges::any_of(deployments, is_replacing_operator)) {
+    saw_operator_change_ = true;
+    return tell_progress({.text = "waiting for the new operator; the previous one reports " + trouble_.text}, now);
+  }
+  if (saw_operator_change_) {
+    trouble_.state = Progress::State::stuck;
+    trouble_.patience_ns = std::max(trouble_.patience_ns, kTakeOverNs);
+  }
+  tell_progress(trouble_, now);
 }
 
 void Ctl::tell_progress(const Progress& progress, Now now) {

@@ -47,10 +47,11 @@ class Ctl final : public io::Program {
   }
 
  private:
-  static constexpr std::int64_t kLookNs = kSecond;          // between two looks at the status
-  static constexpr std::int64_t kProgressNs = 2 * kSecond;  // between two lines of progress
+  static constexpr std::int64_t kLookNs = kSecond;           // between two looks at the status
+  static constexpr std::int64_t kProgressNs = 2 * kSecond;   // between two lines of progress
+  static constexpr std::int64_t kTakeOverNs = 60 * kSecond;  // for a new operator to get the Lease and write its own status
 
-  enum class Step : std::uint8_t { queue, others, secret, pods, proxies, patch, status, observed_secret };
+  enum class Step : std::uint8_t { queue, others, secret, pods, proxies, patch, status, observed_secret, operators };
 
   void ask(Step step, kube::Request request, Now now);
   void get_queue(Step step, Now now);
@@ -68,6 +69,8 @@ class Ctl final : public io::Program {
   void on_status(Now now);
   void compare_next_secret(Now now);
   void on_observed_secret(std::string_view version, Now now);  // empty: it does not exist
+  void weigh_progress(Progress progress, Now now);
+  void on_operators(const std::vector<kube::Json>& deployments, Now now);
   void tell_progress(const Progress& progress, Now now);
   void look_again(Now now);
 
@@ -108,7 +111,9 @@ class Ctl final : public io::Program {
   Instant wait_until_ = Instant::never(), look_at_ = Instant::never();
   std::optional<Instant> stuck_since_;
   api::SecretVersions uncompared_;  // Secrets whose version in the status has yet to be compared with their own
-  std::string told_;                // the latest line
+  Progress trouble_;                // that the status reports, while the operator's Deployment is read
+  bool saw_operator_change_ = false;
+  std::string told_;  // the latest line
 };
 
 }  // namespace rq::ctl

@@ -106,6 +106,83 @@ TEST_F(SecretWaits, ACertificateWithoutTheNamesFailsTheStatus) {
   EXPECT_EQ(run("rollout status").err, "Error: manual action is needed: Ready, 2 of 3 Brokers ready; add the name\n");
 }
 
+// The chart has just changed the operator's Deployment, and the old operator refuses the new spec.
+class OperatorUpgrades : public Waits {
+ protected:
+  static constexpr const char* kOldPodLeft = R"("replicas":3,"updatedReplicas":2,"availableReplicas":1)";
+  static constexpr const char* kNoPodReady = R"("replicas":1,"updatedReplicas":1,"availableReplicas":0)";
+  static constexpr const char* kReplaced = R"("replicas":2,"updatedReplicas":2,"availableReplicas":1)";
+
+  void put_operator(const std::string& name) {
+    put("deployments", "operator",
+        R"({"labels":{"app.kubernetes.io/component":"operator","app.kubernetes.io/name":")" + name + R"("},
+            "spec":{"selector":{"matchLabels":{"a":"b"}},
+                    "template":{"metadata":{"labels":{"a":"b"}},"spec":{"containers":[{"name":"o","image":"i"}]}}}})");
+  }
+  void operator_at(std::int64_t seconds, const std::string& counts, const std::string& progressing = "True") {
+    world.at(seconds * kSecond, [=, this] {
+      set_status(
+          "deployments", "operator",
+          R"({"observedGeneration":1,)" + counts + R"(,"conditions":[{"type":"Progressing","status":")" + progressing + "\"}]}");
+    });
+  }
+  // How long `rollout status` takes to ask for manual action.
+  std::int64_t seconds_to_fail() {
+    const Instant began = world.now();
+    const Result result = run("rollout status --timeout 30m");
+    EXPECT_NE(result.err.find("manual action is needed: "), std::string::npos) << result.out << result.err;
+    return (world.now() - began) / kSecond;
+  }
+};
+
+TEST_F(OperatorUpgrades, WhatTheOldOperatorRefusesIsNoFailure) {
+  put_operator("rustqueue");
+  later(0, phase("ReconcileError", "unknown key"));
+  operator_at(40, kOldPodLeft);
+  later(60, phase("PreflightBlocked", "unknown level"));
+  operator_at(100, kNoPodReady);
+  operator_at(160, kReplaced);
+  later(180, phase("Rolling"));
+  later(200, ready());
+  const Result done = run("rollout status");
+  EXPECT_EQ(done.status, 0) << done.err;
+  EXPECT_NE(done.out.find("waiting for the new operator; the previous one reports ReconcileError"), std::string::npos)
+      << done.out;
+}
+
+TEST_F(OperatorUpgrades, WhatTheNewOneRefusesTooIsAFailure) {
+  put_operator("rustqueue");
+  later(0, phase("ReconcileError", "unknown key"));
+  operator_at(0, kOldPodLeft);
+  operator_at(100, kReplaced);
+  EXPECT_NEAR(seconds_to_fail(), 160, 3);
+}
+
+TEST_F(OperatorUpgrades, ANewOperatorThatNeverStartsIsAFailure) {
+  put_operator("rustqueue");
+  later(0, phase("ReconcileError", "unknown key"));
+  operator_at(0, kOldPodLeft);
+  operator_at(600, kOldPodLeft, "False");
+  EXPECT_NEAR(seconds_to_fail(), 660, 3);
+}
+
+TEST_F(OperatorUpgrades, AnotherProductsOperatorDelaysNoFailure) {
+  put_operator("postgres");
+  later(0, phase("RolloutFailed"));
+  EXPECT_LE(seconds_to_fail(), 2);
+}
+
+TEST_F(OperatorUpgrades, WhoMayNotListDeploymentsGoesByTheStatus) {
+  put_operator("rustqueue");
+  later(0, phase("RolloutFailed"));
+  put("roles", "reader", R"({"rules":[{"apiGroups":["*"],"resources":["rustqueues"],"verbs":["get"]}]})");
+  put("rolebindings", "reader",
+      R"({"roleRef":{"apiGroup":"rbac.authorization.k8s.io","kind":"Role","name":"reader"},
+          "subjects":[{"kind":"User","name":"jane"}]})");
+  kube.headers.add("Impersonate-User", "jane");
+  EXPECT_LE(seconds_to_fail(), 2);
+}
+
 TEST_F(Waits, TheStatusFailsForABrokerThatStaysSilentOutsideARollout) {
   later(1, phase("Preflight", "rustqueue-1 is not responding") + R"(,"conditions":[{"type":"Stalled","status":"True"}])");
   const Result status = run("rollout status --timeout 20m");

@@ -113,4 +113,17 @@ Progress awaiting_users(const Json& queue, Progress progress) {
   return {State::going, "waiting for the users file: " + printable(kube::text_at(*applied, {"message"}))};
 }
 
+std::string operator_selector(const Json& queue) {
+  const std::string_view name = kube::text_at(queue, {"metadata", "labels", api::kNameLabel});
+  return fmt::format("{}={},{}=operator", api::kNameLabel, name.empty() ? "rustqueue" : name, api::kComponentLabel);
+}
+
+bool is_replacing_operator(const Json& deployment) {
+  const auto count = [&](std::string_view name) { return kube::number_at(deployment, {"status", name}).value_or(0); };
+  if (count("observedGeneration") < kube::number_at(deployment, {"metadata", "generation"}).value_or(0)) return true;
+  const Json* progressing = find_condition(deployment, "Progressing");
+  if (!holds(progressing, 0) || kube::text_at(*progressing, {"reason"}) == "NewReplicaSetAvailable") return false;
+  return count("replicas") > count("updatedReplicas") || count("availableReplicas") == 0;
+}
+
 }  // namespace rq::ctl

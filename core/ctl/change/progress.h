@@ -32,4 +32,10 @@ api::SecretVersions observed_secrets(const kube::Json& queue, std::int64_t gener
 // A rollout is not `done` while a Broker has yet to get the users file, which no Broker is replaced for.
 Progress awaiting_users(const kube::Json& queue, Progress progress);
 
+// The label selector for the Deployment of the operator that the chart has installed beside this RustQueue.
+std::string operator_selector(const kube::Json& queue);
+// Whether the status may still be that of the operator's previous version, which refuses settings that it does not know.
+// A rollout of the operator that has exceeded its own deadline is not waited for.
+bool is_replacing_operator(const kube::Json& deployment);
+
 }  // namespace rq::ctl
