@@ -16,6 +16,7 @@ struct Knob {
   std::string field, value;  // a dotted path in the spec, and JSON
   std::string place;         // a key of the Broker, or "Kind/name"
   std::string mark{};        // what stands there while the field is set, if that is not the value itself
+  std::string needs{};       // a switch of the spec that is turned with it
   bool is_set = false;
 };
 
@@ -60,6 +61,9 @@ std::vector<Knob> all_knobs(const Plan& plan) {
     knobs.push_back({of + "tolerations", R"([{"key":"tuned-taint","operator":"Exists"}])", place, "tuned-taint"});
     knobs.push_back({of + "priorityClassName", R"("tuned-priority")", place});
   }
+  if (plan.kodo == 0) knobs.push_back({"proxyPreferSameNode", "true", "Service/q-proxy", "PreferSameNode"});
+  knobs.push_back(
+      {.field = "consoleDeadLetterErrors", .value = "true", .place = "security.console_errors", .needs = "consoleDeadLetters"});
   if ((plan.webhook & 2) != 0) return knobs;  // That webhook sets these two fields itself.
   knobs.push_back({"imagePullPolicy", R"("Always")", "StatefulSet/q", R"("imagePullPolicy":"Always")"});
   knobs.push_back({"brokerResources.cpuRequest", R"("77m")", "StatefulSet/q"});
@@ -100,6 +104,7 @@ class Tuning final : public Part {
     std::string patch = knob.is_set ? knob.value : "null";
     for (std::string path = "." + knob.field; !path.empty(); path.resize(path.rfind('.')))
       patch = fmt::format(R"({{"{}":{}}})", path.substr(path.rfind('.') + 1), patch);
+    if (!knob.needs.empty()) patch.insert(1, fmt::format(R"("{}":{},)", knob.needs, knob.is_set));
     site_.patch(patch);
   }
 
