@@ -9,6 +9,7 @@ info:
     The proxy takes the same requests. It sends `/topic/*` and `/channel/*` to every Broker, a worker's request to the right
     one, and any other request to one of them. So ask each Broker itself for its statistics and its messages. Outside the routes
     for workers, the proxy's own errors have the described form only if the request has exactly `Accept: application/json`.
+    The proxy's HTTPS port serves only the routes for publishing, cancelling, creating and workers, and the health checks.
 
     `x-tokens` names the tokens that a route accepts. The route is open if none of them is configured. Later versions may add
     keys to any response.
