@@ -15,7 +15,7 @@
 
 #include "core/gateway/stats_shards.h"
 #include "core/http/server.h"
-#include "core/proxy/inventory.h"
+#include "core/proxy/brokers/inventory.h"
 
 namespace rq::gateway {
 

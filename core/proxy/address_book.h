@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "core/io/ports.h"
-#include "core/proxy/inventory.h"
+#include "core/proxy/brokers/inventory.h"
 
 namespace rq::proxy {
 

@@ -6,7 +6,7 @@
 #include <string>
 
 #include "core/http/client.h"
-#include "core/proxy/inventory.h"
+#include "core/proxy/brokers/inventory.h"
 
 namespace rq::proxy {
 

@@ -11,8 +11,8 @@
 #include <tl/expected.hpp>
 #include <vector>
 
+#include "core/proxy/brokers/inventory.h"
 #include "core/proxy/http_rules.h"
-#include "core/proxy/inventory.h"
 #include "core/wire/cancellation.h"
 
 namespace rq::proxy {

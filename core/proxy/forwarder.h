@@ -26,10 +26,10 @@
 #include "core/http/client.h"
 #include "core/http/server.h"
 #include "core/proxy/balancer.h"
-#include "core/proxy/broker_tls.h"
+#include "core/proxy/brokers/broker_tls.h"
+#include "core/proxy/brokers/inventory.h"
 #include "core/proxy/cancel_rules.h"
 #include "core/proxy/http_rules.h"
-#include "core/proxy/inventory.h"
 #include "core/proxy/pull/receives.h"
 
 namespace rq::proxy {

@@ -5,7 +5,7 @@
 #include <optional>
 
 #include "core/http/response.h"
-#include "core/proxy/inventory.h"
+#include "core/proxy/brokers/inventory.h"
 
 namespace rq::proxy {
 

@@ -12,10 +12,10 @@
 
 #include "core/http/url.h"
 #include "core/io/program.h"
+#include "core/proxy/brokers/inventory.h"
 #include "core/proxy/checks.h"
 #include "core/proxy/dialer.h"
 #include "core/proxy/forwarder.h"
-#include "core/proxy/inventory.h"
 #include "core/proxy/session.h"
 #include "core/proxy/shutdown.h"
 #include "core/proxy/sources.h"

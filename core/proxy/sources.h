@@ -17,7 +17,7 @@
 #include "core/base/histogram.h"
 #include "core/http/client.h"
 #include "core/http/url.h"
-#include "core/proxy/inventory.h"
+#include "core/proxy/brokers/inventory.h"
 
 namespace rq::proxy {
 

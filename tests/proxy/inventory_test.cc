@@ -1,4 +1,4 @@
-#include "core/proxy/inventory.h"
+#include "core/proxy/brokers/inventory.h"
 
 #include <gtest/gtest.h>
 

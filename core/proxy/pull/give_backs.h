@@ -13,7 +13,7 @@
 #include <string_view>
 
 #include "core/http/client.h"
-#include "core/proxy/broker_tls.h"
+#include "core/proxy/brokers/broker_tls.h"
 
 namespace rq::proxy {
 

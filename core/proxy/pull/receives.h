@@ -22,7 +22,7 @@
 
 #include "core/http/client.h"
 #include "core/http/server.h"
-#include "core/proxy/broker_tls.h"
+#include "core/proxy/brokers/broker_tls.h"
 #include "core/proxy/pull/give_backs.h"
 #include "core/proxy/pull/line.h"
 #include "core/proxy/pull/watch_budget.h"

@@ -1,4 +1,4 @@
-#include "core/proxy/broker_tls.h"
+#include "core/proxy/brokers/broker_tls.h"
 
 #include <fmt/format.h>
 

@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "core/http/client.h"
-#include "core/proxy/inventory.h"
+#include "core/proxy/brokers/inventory.h"
 #include "core/wire/proxy_status.h"
 
 namespace rq::proxy {
