@@ -63,8 +63,8 @@ void Clients::begin() {
   }
   if (plan.workers > 0) stage_.account.add_channel(topic_name(0), "pulled");
   for (std::uint64_t i = 0; i < count(plan.workers); ++i)
-    add<PullWorker>("worker-" + std::to_string(i),
-                    PullWorker::Role{topic_name(0), "pulled", &pulls_, plan.job_ms * kMillisecond, nullptr, plan.pull_max});
+    add<PullWorker>("worker-" + std::to_string(i), PullWorker::Role{topic_name(0), "pulled", &pulls_, plan.job_ms * kMillisecond,
+                                                                    nullptr, plan.pull_max, plan.uses_https(i)});
   if (plan.crowd > 0) add<Crowd>("crowd");
   if (plan.auth == 0) return;
   for (const Credentials* credentials : {&stage_.leaver, &stage_.stranger}) {
@@ -74,8 +74,8 @@ void Clients::begin() {
     if (plan.auth == 2 || credentials->void_by_now)
       add<Follower>(name + "-reads", topic_name(0), name + "#ephemeral", credentials);
     if (plan.workers > 0)
-      add<PullWorker>(name + "-pulls",
-                      PullWorker::Role{topic_name(0), "pulled", &pulls_, plan.job_ms * kMillisecond, credentials, plan.pull_max});
+      add<PullWorker>(name + "-pulls", PullWorker::Role{topic_name(0), "pulled", &pulls_, plan.job_ms * kMillisecond, credentials,
+                                                        plan.pull_max, plan.uses_https(number)});
   }
 }
 

@@ -69,12 +69,14 @@ Members::Members(Stage& stage)
   }
   options.tcp.age_seconds = count(stage.plan.age_s);
   if (stage.plan.retry_bytes > 0) options.tcp.retry_bytes_max = count(stage.plan.retry_bytes);
-  options.tcp.ends_tls = stage.plan.tls > 0;
+  options.tcp.ends_tls = stage.plan.has_certificates();
+  if (stage.plan.https > 0) options.https_address = ":4152";
   if (static_cast<Held>(stage.plan.held) == Held::leak_at_proxy) options.tcp.connections_max = kLeakConnectionsMax;
   options.grace_ns = 2 * kSecond;
   const auto make = [this, options, kodo](io::Host& host, io::Turn&) -> std::unique_ptr<io::Program> {
     if (kodo) return std::make_unique<gateway::Gateway>(host, options);
-    name_servers_.push_back(std::make_unique<NameServer>(host, names_silent_));
+    wiretaps_.push_back(std::make_unique<Wiretap>(host, stage_));
+    name_servers_.push_back(std::make_unique<NameServer>(stage_.plan.https > 0 ? wiretaps_.back()->host : host, names_silent_));
     if (stage_.plan.old_broker == 0) return std::make_unique<proxy::Proxy>(name_servers_.back()->host, options);
     const auto ip = [this] { return brokers_.front().process->process().ip(); };
     old_brokers_.push_back(std::make_unique<OldBroker>(name_servers_.back()->host, ip));
@@ -110,6 +112,7 @@ void Members::settle_in(Broker& broker) {
     stage_.world.name(advertised, {process.name()});
   }
   stage_.world.name(broker.name, {process.name()});
+  if (process.tls.certificate) process.tls.certificate->only_name = advertised;
 }
 
 void Members::move(Broker& broker) {

@@ -14,6 +14,7 @@
 #include "sim/cluster/name_server.h"
 #include "sim/cluster/old_broker.h"
 #include "sim/cluster/stage.h"
+#include "sim/cluster/wiretap.h"
 #include "sim/kit/program_process.h"
 #include "sim/kit/web_server.h"
 #include "sim/kube/api_server.h"
@@ -101,6 +102,7 @@ class Members {
   bool names_silent_ = false;
   std::vector<std::unique_ptr<NameServer>> name_servers_;  // one for each start of a proxy
   std::vector<std::unique_ptr<OldBroker>> old_brokers_;    // likewise
+  std::vector<std::unique_ptr<Wiretap>> wiretaps_;         // likewise
   std::vector<Broker> brokers_;
   std::vector<Program> discoveries_, proxies_;
   std::set<std::string> kept_down_;

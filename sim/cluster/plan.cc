@@ -39,6 +39,7 @@ constexpr Plan::Key kPlanKeys[] = {
     {"age_s", &Plan::age_s},
     {"orderly", &Plan::orderly},
     {"tls", &Plan::tls},
+    {"https", &Plan::https},
     {"auth", &Plan::auth},
     {"auth_outage_ms", &Plan::auth_outage_ms},
     {"guests", &Plan::guests},
@@ -123,6 +124,7 @@ Plan Plan::draw(const Random& random) {
   // A lone Broker gets only the lasting faults that leave something to demand.
   plan.lasting = plan.brokers == 1 ? draws.one_of("lasting", {0, 5, 8}) : draws.one_of("lasting", {0, 1, 2, 3, 4, 5, 6, 7, 8});
   plan.tls = draws.maybe("tls", 2, 1, 1);
+  plan.https = draws.maybe("https", 3, 1, 2);
   plan.auth = draws.maybe("auth", 3, 1, 2);
   plan.auth_outage_ms = draws.maybe("auth_outage_ms", 4, 10'000, 30'000);
   plan.workers = draws.maybe("workers", 3, 1, 4);

@@ -31,9 +31,10 @@ struct Plan : WrittenPlan<Plan> {
   std::int64_t crowd = 0;                                // watches of crowd.h
   std::int64_t slow_worker = 0;                          // 1: the run ends with slow_worker.h
   std::int64_t tls = 0;                                  // 1: the Brokers require it, and the proxies have a certificate
-  std::int64_t auth = 0;                                 // 1: by an auth server; 2: by a file of users
-  std::int64_t auth_outage_ms = 0;                       // the mean pause between the failures of that server; 0: never
-  std::int64_t guests = 0;                               // 1: the run ends with guests.h
+  std::int64_t https = 0;           // 1: HTTP producers and workers use the proxies' HTTPS port; 2: every second one does
+  std::int64_t auth = 0;            // 1: by an auth server; 2: by a file of users
+  std::int64_t auth_outage_ms = 0;  // the mean pause between the failures of that server; 0: never
+  std::int64_t guests = 0;          // 1: the run ends with guests.h
   std::int64_t safety_ms = 40'000;
   std::int64_t publishes = 150;  // of each producer
   std::int64_t gap_ms = 100;     // mean pause between them
@@ -61,6 +62,9 @@ struct Plan : WrittenPlan<Plan> {
   std::int64_t lasting = 0;                   // the Lasting fault of aftermath.h
   std::int64_t held = 0;                      // the Held fault of the trial of the diagnosis, which follows all others
   std::int64_t bystanders = 0, sickness = 0;  // 1: the only fault is this Sickness of bystanders.h
+
+  bool has_certificates() const { return tls > 0 || https > 0; }
+  bool uses_https(std::uint64_t client) const { return https == 1 || (https == 2 && client % 2 == 0); }
 
   static Plan draw(const Random& random);
   static std::span<const Key> keys();

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "sim/cluster/steady_producer.h"
+#include "sim/cluster/wiretap.h"
 #include "sim/kit/http_text.h"
 #include "sim/kit/nsq_wire.h"
 #include "sim/kit/unasked.h"
@@ -34,7 +35,8 @@ void Publisher::expire(Now now) {
   proxy_ = random_.below(static_cast<std::uint64_t>(stage_.plan.proxies));
   link_ = std::make_unique<Link>(host_);
   greeted_ = false;
-  link_->open((stage_.proxy.empty() ? proxy_name(proxy_) : stage_.proxy) + ":" + std::to_string(port_), now.mono + kConnectNs);
+  const std::string address = (stage_.proxy.empty() ? proxy_name(proxy_) : stage_.proxy) + ":" + std::to_string(port_);
+  uses_https() ? link_->open_tls(address, now.mono + kConnectNs) : link_->open(address, now.mono + kConnectNs);
 }
 
 void Publisher::settle(Now now) {
@@ -129,7 +131,8 @@ Publisher::Fate NsqPublisher::judge(bool closed, Now now) {
 // --- HTTP
 
 void HttpPublisher::send(const std::string& topic, const std::string& body) {
-  link_->send(http_request("POST", "/pub?topic=" + topic, body, {{"Authorization", "Bearer " + stage_.credentials.token}}));
+  link_->send(http_request("POST", "/pub?topic=" + topic, body,
+                           Wiretap::marked({{"Authorization", "Bearer " + stage_.credentials.token}}, uses_https())));
 }
 
 Publisher::Fate HttpPublisher::judge(bool closed, Now) {

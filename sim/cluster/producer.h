@@ -35,6 +35,9 @@ class Publisher : public Workload {
   Tally tally;
 
  protected:
+  static constexpr std::uint16_t kHttpsPort = 4152;
+  bool uses_https() const { return port_ == kHttpsPort; }
+
   enum class Fate : std::uint8_t { unknown, stored, not_stored, in_doubt };
   virtual void send(const std::string& topic, const std::string& body) = 0;
   virtual void greet() {}
@@ -83,7 +86,8 @@ class NsqPublisher final : public Publisher {
 
 class HttpPublisher final : public Publisher {
  public:
-  HttpPublisher(Stage& stage, io::Host& host, std::uint32_t number) : Publisher(stage, host, number, 4151) {}
+  HttpPublisher(Stage& stage, io::Host& host, std::uint32_t number)
+      : Publisher(stage, host, number, stage.plan.uses_https(number) ? kHttpsPort : 4151) {}
 
  private:
   void send(const std::string& topic, const std::string& body) override;

@@ -83,7 +83,7 @@ class ClusterRun {
     if (plan.bystanders > 0) return Bystanders::confine(plan);
     if (plan.kodo > 0) {
       plan.brokers = 3;
-      plan.http_producers = plan.tls = plan.auth = 0;
+      plan.http_producers = plan.tls = plan.https = plan.auth = 0;
     }
     if (plan.kodo > 0 || plan.auth == 1) plan.workers = 0;  // Gateways have no such routes, and an auth server has no tokens.
     if (plan.workers == 0) plan.job_ms = plan.slow_worker = plan.pull_max = plan.long_jobs = plan.old_broker = 0;

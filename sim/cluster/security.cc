@@ -43,13 +43,17 @@ Security::Security(Stage& stage, Members& members) : stage_(stage), members_(mem
   }
   for (Members::Broker& broker : members.brokers()) {
     auto& security = broker.process->config.security;
-    security.tls.present = security.tls.required = tls;
-    if (tls) broker.process->process().tls.certificate = good_certificate();
+    security.tls.required = tls;
+    security.tls.present = stage.plan.has_certificates();
+    if (security.tls.present) {
+      Certificate& certificate = broker.process->process().tls.certificate.emplace(good_certificate());
+      certificate.only_name = broker.process->config.node.broadcast_address;
+    }
     if (stage.plan.auth == 1) security.auth_http_addresses = {server_->process().ip() + ":80"};
     if (stage.plan.auth == 2) security.users_file = kUsersFile;
   }
   for (Members::Program& proxy : members.proxies())
-    if (tls) proxy.process->process().tls.certificate = good_certificate();
+    if (stage.plan.has_certificates()) proxy.process->process().tls.certificate = good_certificate();
   if (stage.plan.auth == 0) return;
 
   Random draws = stage.world.random("security");

@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "sim/cluster/wiretap.h"
+
 namespace rq::sim::cluster {
 namespace {
 constexpr std::int64_t kLeaseNs = 10 * kSecond, kResponseNs = 60 * kSecond, kReconnectNs = 500 * kMillisecond;
@@ -36,7 +38,8 @@ void PullWorker::ask(Now now) {
   if (link_ == nullptr) {
     proxy_ = random_.below(static_cast<std::uint64_t>(stage_.plan.proxies));
     link_ = std::make_unique<Link>(host_);
-    link_->open(proxy_name(proxy_) + ":4151", now.mono + 3 * kSecond);
+    const Instant deadline = now.mono + 3 * kSecond;
+    role_.https ? link_->open_tls(proxy_name(proxy_) + ":4152", deadline) : link_->open(proxy_name(proxy_) + ":4151", deadline);
   }
   constexpr std::string_view kVerbs[] = {"receive", "extend", "finish", "requeue", "requeue", "finish"};  // by Deed
   const std::string query = deed_ == Deed::receive ? begin_receive() : begin_receipts();
@@ -45,7 +48,8 @@ void PullWorker::ask(Now now) {
   const Credentials& credentials = role_.intruder != nullptr ? *role_.intruder : stage_.credentials;
   token_ = credentials.token;
   asked_when_void_ = credentials.void_by_now;
-  link_->send(http_request("POST", target, "", {{"Authorization", "Bearer " + token_}, {"Connection", "keep-alive"}}));
+  link_->send(http_request("POST", target, "",
+                           Wiretap::marked({{"Authorization", "Bearer " + token_}, {"Connection", "keep-alive"}}, role_.https)));
   asking_ = true;
   asked_at_ = now.mono;
   at_ = now.mono + (deed_ == Deed::receive && chance(60) ? up_to(2 * kSecond) : kResponseNs);

@@ -25,6 +25,7 @@ class PullWorker final : public io::Shard {
     std::int64_t job_ns = 0;                // at most
     const Credentials* intruder = nullptr;  // It shows these, which are void or will be, in place of the application's.
     std::int64_t max = 0;                   // at most; 0: it knows only the parameters of 0.15.0
+    bool https = false;
   };
   PullWorker(Stage& stage, io::Host& host, Role role);
 

@@ -14,6 +14,11 @@ void Link::open(std::string_view address, Instant deadline) {
   host_.net.connect(connect_, address, deadline);
 }
 
+void Link::open_tls(std::string_view address, Instant deadline) {
+  secured_by_ = deadline;
+  open(address, deadline);
+}
+
 void Link::send(std::string_view bytes) {
   if (bytes.empty() || ended_) return;
   const bool front_busy = pieces_.size() == 1 && (write_.in_flight || written_ > 0);
@@ -63,7 +68,15 @@ void Link::on_connect(io::Op& op) {
   if (op.error) return end(false);
   stream_ = op.stream();
   if (ended_) return host_.net.close(stream_);
-  connected_ = true;
+  connected_ = !secured_by_;
+  if (connected_) return;
+  io::bind<&Link::on_handshake>(connect_, this);
+  host_.net.start_tls_client(connect_, stream_, {}, *secured_by_);
+}
+
+void Link::on_handshake(io::Op& op) {
+  if (op.error) return end(false);
+  connected_ = !ended_;
 }
 
 void Link::on_read(io::ReadOp& op) {

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <deque>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -19,9 +20,10 @@ class Link {
   Link(const Link&) = delete;
 
   void open(std::string_view address, Instant deadline);
-  void send(std::string_view bytes);        // joined with what waits
-  void send_piece(std::string_view bytes);  // a write of its own
-  void shutdown_write();                    // after everything sent so far
+  void open_tls(std::string_view address, Instant deadline);  // It counts as connected after the handshake.
+  void send(std::string_view bytes);                          // joined with what waits
+  void send_piece(std::string_view bytes);                    // a write of its own
+  void shutdown_write();                                      // after everything sent so far
   void close();
   void submit();  // starts what can be started
 
@@ -38,6 +40,7 @@ class Link {
 
  private:
   void on_connect(io::Op& op);
+  void on_handshake(io::Op& op);
   void on_read(io::ReadOp& op);
   void on_write(io::Op& op);
   void end(bool reset);
@@ -49,7 +52,8 @@ class Link {
   io::Op write_;
   io::StreamId stream_ = io::StreamId::none;
   std::deque<std::string> pieces_;
-  std::size_t written_ = 0;  // of pieces_.front()
+  std::optional<Instant> secured_by_;  // of open_tls()
+  std::size_t written_ = 0;            // of pieces_.front()
   bool opened_ = false, connected_ = false, ended_ = false, reset_ = false;
   bool joinable_ = false;  // send() may add to pieces_.back()
   bool half_close_ = false, half_closed_ = false, peer_done_ = false;
