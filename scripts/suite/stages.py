@@ -71,6 +71,7 @@ SUITE = (
           prepare="build dev rustqueued rustqueue-discovery rustqueue-proxy rustqueue-ledger rustqueue-bench", needs="clients"),
     Stage("pull", Load.WAITS, pytest("tests/pull -m 'not gate'"),
           prepare="build dev rustqueued rustqueue-discovery rustqueue-proxy rustqueuectl", needs="clients"),
+    Stage("https", Load.WAITS, pytest("tests/https"), prepare="build dev rustqueued rustqueue-discovery rustqueue-proxy rustqueuectl"),
     Stage("python-library", Load.WAITS, pytest("tests/clients -m 'not gate' -k python --ignore tests/clients/install_test.py"),
           prepare="build dev rustqueued rustqueue-discovery rustqueue-proxy"),
     Stage("libraries", Load.WAITS,
@@ -126,7 +127,7 @@ CPU_SECONDS = {
     "fresh": 140, "sim": 189, "k8s-tools": 147, "cluster": 132, "check": 85, "kill": 81, "chart": 77, "bench": 68, "volume": 62,
     "corpus": 58, "oncall": 50, "image": 38, "fixtures": 34, "applications": 31, "docs": 29, "scaling": 23, "alerts": 23,
     "roundtrip": 21, "search": 17, "runner": 16, "observe": 14, "client": 10, "migration": 10, "disks": 50, "dashboard": 9,
-    "libraries": 110, "python-library": 35, "pull": 60, "verify": 7, "openapi": 4, "gaps": 4,
+    "libraries": 110, "python-library": 35, "pull": 60, "https": 60, "verify": 7, "openapi": 4, "gaps": 4,
 }
 
 # What plain scripts/test runs. These stages need no more than scripts/setup gives an ordinary user on any Linux.

@@ -259,3 +259,14 @@ def test_rules_13_and_15_warnings_and_newer_parameters_return_after_a_minute(sta
     assert again.began - refused.began >= 60
     rig.put(*numbered("job", 2), topic="jbos")
     worker.wait_for("done", 2)
+
+
+def test_a_producer_and_a_worker_use_the_proxys_https_port(start, workspace):
+    subprocess.run([ROOT / "scripts/dev-certs", workspace.folder], check=True, capture_output=True)
+    certificate, key, ca_file = (str(workspace.folder / name) for name in ("node-1.pem", "node-1.key", "ca.pem"))
+    rig = start(brokers=2, config={"security.tls": {"certificate_file": certificate, "private_key_file": key}})
+    url = "https://" + rig.add_https_proxy(certificate, key, ca_file).address
+    rig.producer(url=url, ca_file=ca_file).value("publish", bodies=[b"secret-%d" % number for number in range(50)])
+    rig.worker(url=url, ca_file=ca_file).wait_for("done")
+    rig.wait_until_empty()
+    assert rig.proxy.metric("rustqueue_proxy_received_messages_total") == 50

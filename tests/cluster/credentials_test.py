@@ -1,4 +1,5 @@
 """Every route and NSQ command of the Broker's sources with each kind of credential, directly and through the proxy.
+The routes are also tried with TLS, on the Broker's HTTP port and on the proxy's HTTPS port.
 
 What a route must demand comes from the manual and not from the code, so a route that the manual lacks fails here.
 """
@@ -6,6 +7,7 @@ import contextlib, json, re, subprocess
 
 import pytest
 
+from tests.oncall.authority import Authority
 from tests.support import ROOT
 from tests.support.client import ERROR, OK, RESPONSE, batch, sized
 from tests.support.cluster import Cluster
@@ -22,6 +24,8 @@ GRANTED = {"PUB": b"PUB t\n" + sized(b"m"), "DPUB": b"DPUB t 1\n" + sized(b"m"),
 OF_SUBSCRIBERS = {"RDY": "RDY 2", "FIN": "FIN {}", "REQ": "REQ {} 0", "REJ": "REJ {} 0", "TOUCH": "TOUCH {}", "CLS": "CLS"}
 UPGRADE = {"Connection": "Upgrade", "Upgrade": "websocket", "Sec-WebSocket-Version": "13",
            "Sec-WebSocket-Key": "MDEyMzQ1Njc4OWFiY2RlZg==", "Sec-WebSocket-Protocol": "rustqueue.live.v1"}
+FOR_APPLICATIONS = {"/pub", "/mpub", "/topic/cancel", "/topic/create", "/channel/create", "/v1/receive", "/v1/finish", "/v1/requeue",
+                    "/v1/reject", "/v1/extend", "/ping", "/v1/health"}  # The proxy's HTTPS port serves only these.
 STRANGERS = (None, "other.secret", "revoked.secret", "right.token")
 # Each user's grant, and the values of `channel` with which it may cancel. An empty one stands for all Channels.
 CANCELLERS = {"one": (("--subscribe", "t/c"), {"c"}), "prefix": (("--subscribe", "t/c*"), {"c", "cc"}),
@@ -49,12 +53,15 @@ class Guarded(Cluster):
         security = {name + "_token_file": workspace.file(name + ".token", name + "-password") for name in ("registry", "console")}
         security |= {"users_file": workspace.file("users.toml", users + entry("revoked", "t", "--admin")),
                      "console_management_enabled": True, "console_dead_letters": True}
-        super().__init__(workspace, {"security": security, "websocket": {"enabled": True}, "queue": {"http_consumers": True}}, 1)
+        ca = Authority(workspace)
+        certificate, key = ca.issue("node")
+        super().__init__(workspace, {"security": security, "websocket": {"enabled": True}, "queue": {"http_consumers": True},
+                                     "security.tls": {"certificate_file": certificate, "private_key_file": key}}, 1)
         [self.broker] = self.brokers
         self.broker.token = self.read("right.token")
         self.broker.post("/v1/manage/fences/sync", {}, self.bearer("console.token"))
         self.add_discovery("--registry-token-file", security["registry_token_file"]).wait_healthy()
-        self.add_proxy().wait_for_brokers(1)
+        self.proxy_https, self.broker_tls = self.add_https_proxy(certificate, key, ca.file), self.broker.over_tls(ca.file)
         self.opened_before = {(server, name): self.connect(server, "revoked.secret") for server in (self.broker, self.proxy) for name in GRANTED}
         self.broker.post("/topic/create?topic=t", headers=self.bearer("revoked.token"))
         workspace.file("users.toml", users)
@@ -105,6 +112,7 @@ def is_refused(client, command):
     return True
 
 
+@pytest.mark.parametrize("server", ["broker", "proxy", "broker_tls", "proxy_https"], indirect=True)
 @pytest.mark.parametrize("method, path", list(routes()))
 def test_route(guarded, server, method, path):
     tokens, before = TOKENS_OF[method, path], guarded.state()
@@ -114,6 +122,9 @@ def test_route(guarded, server, method, path):
 
     def status(credential):
         return server.request(method, target, b"m" if tokens == ["publish"] else None, guarded.bearer(credential))[0]
+    if server is guarded.proxy_https and path not in FOR_APPLICATIONS:
+        assert {status(each) for each in (None, "right.token", "console.token")} == {404} and guarded.state() == before
+        return
     if tokens == ["none"]:
         assert not {status(each) for each in (None, "other.token", "revoked.token", "right.token")} & {401, 403}
         return

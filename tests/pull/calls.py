@@ -24,7 +24,8 @@ class Refused(OSError):
 def post(server, route, body=b"", **query):
     """Returns the status, the body and the headers."""
     query = urllib.parse.urlencode({"topic": "orders", "channel": "billing", **query}, safe=",")
-    return exchange(server.address, "POST", f"/v1/{route}?{query}", body)
+    headers = {"Authorization": "Bearer " + server.token} if server.token else {}
+    return exchange(server.address, "POST", f"/v1/{route}?{query}", body, headers, context=server.context)
 
 
 def job_of(entry):

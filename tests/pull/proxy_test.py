@@ -161,3 +161,24 @@ def test_a_stopping_broker_gets_its_receipts_and_fails_no_publish(workspace, bro
         assert shop.answer("finish", headers) == 200
     assert broker.wait() == 0
     assert broker.start().wait_ready().channel("orders", "billing")["depth"] == 0
+
+
+def test_doctor_names_a_proxy_that_has_no_room_for_receives(workspace):
+    cluster = Cluster(workspace, CONFIG, brokers=1)
+    cluster.create("orders", "billing")
+    cluster.add_discovery().wait_healthy()
+    cluster.add_proxy("--max-connections", "20").wait_for_brokers(1)
+
+    def findings():
+        done = cluster.ctl("doctor", "--interval", "1s", "-o", "json", "--proxies", cluster.proxy.address, status=None)
+        return [one["detail"] for one in json.loads(done.stdout)["findings"] if one["subject"] == "proxy"]
+    with contextlib.ExitStack() as stack:
+        for _ in range(10):
+            begin_receive(stack, cluster.proxy, NAMES)
+        until("they wait", lambda: cluster.proxy.metric("rustqueue_proxy_waiting_receives") == 10)
+        assert findings() == []
+        for _ in range(3):
+            cluster.proxy.post("/v1/receive" + NAMES, want=429)
+        [detail] = findings()
+    assert "refused 3 receives" in detail and "--max-connections" in detail
+    assert cluster.proxy.metric("rustqueue_proxy_refused_receives_total") == 3 and cluster.proxy.output().count("receive_limit") == 1

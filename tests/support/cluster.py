@@ -6,6 +6,7 @@ from typing import Any, Self
 
 from tests.support.broker import Config, merge
 from tests.support.consumer import Consumer, Handler
+from tests.support.ports import free_port
 from tests.support.server import Server
 from tests.support.waiting import need, until
 from tests.support.web import get
@@ -63,6 +64,13 @@ class Cluster:
     def add_proxy(self, *flags: str, programs: Path | None = None) -> Proxy:
         self.proxy = Proxy(programs or self.workspace.programs, self.folder, self.discoveries, *flags)
         return self.workspace.enter_context(self.proxy)
+
+    def add_https_proxy(self, certificate: str, key: str, ca_file: str, *flags: str, broker_ca_file: str = "") -> Proxy:
+        """Returns its HTTPS port, as a client that trusts `ca_file` sees it. `proxy` is its plain one."""
+        port = free_port()
+        self.add_proxy("--https-address", f"127.0.0.1:{port}", "--tls-cert-file", certificate, "--tls-key-file", key,
+                       "--broker-ca-file", broker_ca_file or ca_file, *flags).wait_for_brokers(len(self.brokers))
+        return self.proxy.over_tls(ca_file, port)
 
     def complete(self) -> Self:
         self.add_discovery().wait_healthy()

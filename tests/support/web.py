@@ -9,11 +9,15 @@ Headers = Mapping[str, str]
 
 
 def exchange(address: str, method: str, path: str, body: Any = None, headers: Headers | None = None,
-             timeout: float = START_SECONDS) -> tuple[int, bytes, http.client.HTTPMessage]:
-    """One request on its own connection. A dictionary or a list is sent as JSON. Every failure is an OSError."""
+             timeout: float = START_SECONDS, context: ssl.SSLContext | None = None) -> tuple[int, bytes, http.client.HTTPMessage]:
+    """One request on its own connection, with TLS if there is a `context`.
+
+    A dictionary or a list is sent as JSON. Every failure is an OSError."""
     if isinstance(body, (dict, list)):
         body, headers = json.dumps(body), {"Content-Type": "application/json", **(headers or {})}
-    with contextlib.closing(http.client.HTTPConnection(address, timeout=timeout)) as connection:
+    connection = (http.client.HTTPSConnection(address, timeout=timeout, context=context) if context else
+                  http.client.HTTPConnection(address, timeout=timeout))
+    with contextlib.closing(connection):
         try:
             connection.request(method, path, body, headers or {})
             answer = connection.getresponse()
