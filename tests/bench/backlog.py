@@ -1,4 +1,5 @@
-"""Workers finish a backlog of jobs of 1 KiB on one Broker with a local disk, singly or in batches, directly or through a proxy."""
+"""Workers finish a backlog of jobs of 1 KiB on one Broker with a local disk, singly or in batches, directly or through a proxy,
+which may have TLS on both hops."""
 import contextlib, json, os, resource, shutil, signal, subprocess
 from collections.abc import Iterator, Sequence
 from pathlib import Path
@@ -6,6 +7,7 @@ from typing import NamedTuple
 
 from tests.bench import host, run
 from tests.bench.rig import Figures, Site
+from tests.oncall.authority import Authority
 from tests.support.cluster import Cluster
 from tests.support.server import Server
 from tests.support.waiting import need
@@ -20,10 +22,12 @@ class Load(NamedTuple):
     batch: int  # 0 for receives without `max`
     workers: int
     jobs: int  # enough for a few seconds
+    https: bool = False
 
 
 LOADS = {"single-broker": Load(False, 0, 64, 60_000), "single-proxy": Load(True, 0, 64, 40_000),
-         "batch-broker": Load(False, 100, 16, 300_000), "batch-proxy": Load(True, 100, 16, 300_000)}
+         "batch-broker": Load(False, 100, 16, 300_000), "batch-proxy": Load(True, 100, 16, 300_000),
+         "batch-https": Load(True, 100, 16, 300_000, https=True)}
 
 
 class NoBatches(SystemExit):
@@ -38,6 +42,14 @@ def one_broker(server: Path) -> Iterator[Cluster]:
         cluster.broker_list = cluster.brokers[0].address
         cluster.create("t", "c")
         yield cluster
+
+
+def add_https(cluster: Cluster) -> Server:
+    ca = Authority(cluster.workspace)
+    certificate, key = ca.issue("node")
+    cluster.brokers[0].restart({"security.tls": {"certificate_file": certificate, "private_key_file": key}})
+    cluster.add_discovery().wait_healthy()
+    return cluster.add_https_proxy(certificate, key, ca.file)
 
 
 def fill(broker: Server, jobs: int) -> None:
@@ -68,7 +80,7 @@ def drain(servers: dict[str, Server], load: Load, jobs: int) -> Figures:
     """The workers talk to the last server. CPU time is for each job."""
     def cpu_us() -> Figures:
         return {**{f"{name} µs": host.cpu_us(server.process.pid) for name, server in servers.items()}, "client µs": children_cpu_us()}
-    argv = [run.OUT / "pull_load", "drain", [*servers.values()][-1].http, load.workers, jobs, load.batch]
+    argv = [run.OUT / "pull_load", "drain-https" if load.https else "drain", [*servers.values()][-1].http, load.workers, jobs, load.batch]
     before = cpu_us()
     result = json.loads(subprocess.check_output(list(map(str, argv))))
     used = {name: (after - before[name]) / jobs for name, after in cpu_us().items()}
@@ -82,7 +94,9 @@ def measure(server: Path, load: Load, scale: float, perf: Path | None = None) ->
         broker = cluster.brokers[0]
         if load.batch and broker.post("/v1/receive?topic=t&channel=c&wait=0&max=1", want=None)[0] == 400:
             raise NoBatches(f"{server} has no batches, which came with 0.16.0")
-        servers: dict[str, Server] = {"Broker": broker, **({"proxy": cluster.complete().proxy} if load.proxied else {})}
+        servers: dict[str, Server] = {"Broker": broker}
+        if load.proxied:
+            servers["proxy"] = add_https(cluster) if load.https else cluster.complete().proxy
         fill(broker, jobs)
         with profiled([*servers.values()], perf) if perf else contextlib.nullcontext():
             figures = drain(servers, load, jobs)

@@ -1,14 +1,14 @@
 """Measures workers that pull over HTTP. The proxy and discovery are those in the folder of --server. It needs root.
 
 On one Broker with a local disk:
-    batches  single jobs and batches of 100, at the Broker and through a proxy, beside River on Postgres
+    batches  single jobs and batches of 100, at the Broker and through a proxy, also over HTTPS, beside River on Postgres
 
 On three Brokers behind one proxy, each with its own model of a gp3 volume:
     rate     64 workers receive and finish messages of 1 KiB, beside the rate at which 64 callers publish them
     latency  from publish to receive at 100 messages a second, beside an NSQ consumer
     idle     what 2,000 idle workers, started over 20 s, cost 16 publishers and the proxy's memory
 
-For profiling, each load of `batches` also runs alone: single-broker, single-proxy, batch-broker and batch-proxy.
+For profiling, each load of `batches` also runs alone: single-broker, single-proxy, batch-broker, batch-proxy and batch-https.
 With --baseline, both sets of programs run each case five times, without River, and no figure may get more than 5 % worse.
 """
 import argparse, contextlib, http.client, json, selectors, socket, statistics, subprocess, sys, threading, time
@@ -156,6 +156,7 @@ def batches(args: argparse.Namespace) -> Iterator[Goal]:
     for what, ours, other, goal in (
             (f"batches through the proxy, of River's best rate ({best:,} workers)", "batch-proxy", f"river-{best}", 3),
             ("batches through the proxy, of single jobs", "batch-proxy", "single-proxy", 4),
+            ("batches over HTTPS, of their plain rate", "batch-https", "batch-proxy", 0.7),
             ("single jobs through the proxy, of River's rate with 64 workers", "single-proxy", "river-64", 1)):
         yield Goal(what, figures[ours] / figures[other], goal, at_least=True, figures=figures)
 
@@ -164,7 +165,7 @@ CASES = {case.__name__: case for case in (batches, rate, latency, idle)}
 
 
 def build_programs(with_river: bool = True) -> None:
-    run.build_programs([("pull_load", [])])
+    run.build_programs([("pull_load", ["-lssl", "-lcrypto"])])
     if with_river:
         river.build()
 

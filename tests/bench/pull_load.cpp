@@ -1,6 +1,7 @@
 // Callers that publish over HTTP, or workers that receive and finish, each on a kept connection. It prints one JSON object.
 //   pull_load publish|work PORT CONNECTIONS SECONDS   for pull.py; a worker's latency is that of a receive with its finish
 //   pull_load drain PORT CONNECTIONS JOBS MAX         for backlog.py; MAX is the batch size, or 0 for single jobs
+//   pull_load drain-https ...                         the same over TLS
 #include <sys/epoll.h>
 
 #include <algorithm>
@@ -97,11 +98,17 @@ void drain(std::vector<Caller>& callers, std::size_t jobs, std::size_t max) {
 int main(int argc, char** argv) {
   using pull_load::number_in;
   const std::string_view kind = argc > 1 ? argv[1] : "";
-  if (argc != (kind == "drain" ? 6 : 5))
-    pull_load::fail("usage: pull_load publish|work PORT CONNECTIONS SECONDS, or drain PORT CONNECTIONS JOBS MAX");
+  if (argc != (kind.starts_with("drain") ? 6 : 5))
+    pull_load::fail("usage: pull_load publish|work PORT CONNECTIONS SECONDS, or drain[-https] PORT CONNECTIONS JOBS MAX");
+  SSL_CTX* context = kind == "drain-https" ? SSL_CTX_new(TLS_client_method()) : nullptr;
+  if (context != nullptr) {  // One read then takes a whole batch, as it does without TLS.
+    SSL_CTX_set_default_read_buffer_len(context, 128 * 1024);
+    SSL_CTX_set_read_ahead(context, 1);
+  }
   std::vector<pull_load::Caller> callers;
-  while (callers.size() < number_in(argv[3])) callers.push_back({.connection = pull_load::Connection(std::stoi(argv[2]))});
-  if (kind == "drain") {
+  while (callers.size() < number_in(argv[3]))
+    callers.push_back({.connection = pull_load::Connection(std::stoi(argv[2]), context)});
+  if (kind.starts_with("drain")) {
     pull_load::drain(callers, number_in(argv[4]), number_in(argv[5]));
   } else {
     pull_load::run_for(callers, kind == "publish", std::stod(argv[4]));

@@ -2,6 +2,7 @@
 #pragma once
 #include <arpa/inet.h>
 #include <netinet/tcp.h>
+#include <openssl/ssl.h>
 #include <unistd.h>
 
 #include <charconv>
@@ -36,10 +37,10 @@ struct Response {
   }
 };
 
-// A kept connection to a loopback port, with one request at a time.
+// A kept connection to a loopback port, with one request at a time. With a context it speaks TLS, and verifies nothing.
 class Connection {
  public:
-  explicit Connection(int port) : fd_(socket(AF_INET, SOCK_STREAM, 0)) {
+  Connection(int port, SSL_CTX* context) : fd_(socket(AF_INET, SOCK_STREAM, 0)) {
     sockaddr_in address{};
     address.sin_family = AF_INET;
     address.sin_port = htons(port);
@@ -47,6 +48,10 @@ class Connection {
     if (connect(fd_, reinterpret_cast<sockaddr*>(&address), sizeof address) != 0) fail("cannot connect");
     const int on = 1;
     setsockopt(fd_, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
+    if (context == nullptr) return;
+    tls_ = SSL_new(context);
+    SSL_set_fd(tls_, fd_);
+    if (SSL_connect(tls_) != 1) fail("the TLS handshake has failed");
   }
 
   int fd() const { return fd_; }
@@ -54,12 +59,22 @@ class Connection {
   void post(std::string_view target, std::string_view body = {}) {
     request_.assign("POST ").append(target).append(" HTTP/1.1\r\nHost: proxy\r\nContent-Length: ");
     request_.append(std::to_string(body.size())).append("\r\n\r\n").append(body);
-    if (write(fd_, request_.data(), request_.size()) != std::ssize(request_)) fail("cannot write");
+    const ssize_t count = tls_ != nullptr ? SSL_write(tls_, request_.data(), static_cast<int>(request_.size())) : write(fd_, request_.data(), request_.size());
+    if (count != std::ssize(request_)) fail("cannot write");
   }
 
   // Reads what has arrived. A complete response must be a 200, and is valid until the next call.
   std::optional<Response> take_response() {
-    const ssize_t count = read(fd_, input_.data() + filled_, input_.size() - filled_);
+    std::optional<Response> response = read_some();
+    while (!response && tls_ != nullptr && SSL_has_pending(tls_) == 1) response = read_some();  // epoll doesn't know of those bytes.
+    return response;
+  }
+
+ private:
+  std::optional<Response> read_some() {
+    char* const into = input_.data() + filled_;
+    const std::size_t room = input_.size() - filled_;
+    const ssize_t count = tls_ != nullptr ? SSL_read(tls_, into, static_cast<int>(room)) : read(fd_, into, room);
     if (count <= 0) fail("the connection has ended");
     filled_ += count;
     const std::string_view input(input_.data(), filled_);
@@ -76,8 +91,8 @@ class Connection {
     return response;
   }
 
- private:
   int fd_;
+  SSL* tls_ = nullptr;
   std::string request_;
   std::string input_ = std::string(4096, '\0');
   std::size_t filled_ = 0;

@@ -152,7 +152,8 @@ def batch_rows(results: Results, river_workers: Iterable[int]) -> list[list[str]
         return [title, count(workers), number(rate), number(rate / best), cpu]
 
     def title(load: backlog.Load) -> str:
-        return f"{f'Batches of {load.batch}' if load.batch else 'Single jobs'} {'through the proxy' if load.proxied else 'at the Broker'}"
+        place = "through the proxy, with TLS on both hops" if load.https else "through the proxy" if load.proxied else "at the Broker"
+        return f"{f'Batches of {load.batch}' if load.batch else 'Single jobs'} {place}"
     peer = "River {river} on Postgres {postgres}".format_map(results.run["versions"])
     return [
         *(row(title(load), load.workers, name, number(results.value("pull-batches", f"{name} µs"))) for name, load in backlog.LOADS.items()),
