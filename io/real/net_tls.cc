@@ -3,6 +3,7 @@
 //
 // Workers compute each step of a handshake. In a storm of connections the begun handshakes go first, and then the newest one.
 // Clients give up after a time, go-nsq after 1 s, so in the order of arrival every answer would come too late.
+// The process's own dials never wait, because its clients are served only once those are through.
 #include <poll.h>
 
 #include <iterator>
@@ -131,7 +132,8 @@ RealNet::Slot* RealNet::find_handshake(io::StreamId id) {
 void RealNet::compute_handshake(Endpoint& endpoint, std::unique_ptr<TlsMachine> machine) {
   const Slot& slot = slot_of(endpoint);
   if (slot.handshake == nullptr) return;
-  if (handshake_jobs_ < kHandshakeJobsMax || machine->begun()) return start_handshake_job(id_of(slot), std::move(machine));
+  const bool goes_first = machine->begun() || !machine->is_server();
+  if (handshake_jobs_ < kHandshakeJobsMax || goes_first) return start_handshake_job(id_of(slot), std::move(machine));
   handshake_work_.emplace(Handshake{slot.deadline, id_of(slot)}, std::move(machine));
 }
 

@@ -34,6 +34,7 @@ class TlsMachine {
   Result handshake();                          // It can take milliseconds.
   bool has_work() const { return has_work_; }  // handshake() has not seen all input, or a client has not begun
   bool begun() const { return SSL_in_before(ssl_) == 0; }
+  bool is_server() const { return SSL_is_server(ssl_) == 1; }
   bool failed() const { return failed_; }
   bool established() const { return established_; }
   // done: `got` bytes, at least one; ended: the peer said that it is done.

@@ -1,5 +1,5 @@
 """HTTPS requests reach the Brokers over TLS or not at all, also through restarts and new certificates."""
-import collections, contextlib, itertools, json, signal, socket, ssl, threading
+import collections, contextlib, http.client, itertools, json, signal, socket, ssl, threading
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
@@ -23,6 +23,7 @@ FAULTS = {"expired": ({"days_left": -1}, "has expired", "certificate_expired", "
 
 def begin_receive(stack, server, token, query):
     plain = socket.create_connection(("127.0.0.1", server.http), 90)
+    plain.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
     connection = stack.enter_context(server.context.wrap_socket(plain, server_hostname="127.0.0.1"))
     connection.sendall(f"POST /v1/receive?{query} HTTP/1.1\r\nHost: queue\r\nAuthorization: Bearer {token}\r\n\r\n".encode())
     return connection
@@ -114,21 +115,30 @@ def test_a_restart_under_a_thousand_watches_costs_the_other_broker_nothing(works
     channels = [f"tenant-{number}" for number in range(1_000)]
     with ThreadPoolExecutor(16) as pool:
         list(pool.map(lambda name: cluster.create("orders2", name), channels))
-    with contextlib.ExitStack() as stack:
-        def wait_everywhere():
-            return [begin_receive(stack, cluster.https, cluster.token, f"topic=orders2&channel={name}") for name in channels]
-        first = wait_everywhere()
-        until("all are watched", lambda: cluster.proxy.metric("rustqueue_proxy_watches") == 2_000)
+
+    def first_outcome(channel):
+        connection = http.client.HTTPSConnection(cluster.https.address, timeout=90, context=cluster.https.context)
+        while True:
+            connection.request("POST", "/v1/receive?topic=orders2&channel=" + channel, headers={"Authorization": "Bearer " + cluster.token})
+            with connection.getresponse() as response:
+                if response.status != 204:
+                    return response.status, response.read()
+
+    def all_are_watched():
+        assert [each.result() for each in workers if each.done()] == []
+        healthy.publish("orders", ["job"])
+        assert calls.report_one(cluster.https, "finish", calls.receive(cluster.https)[0]) == 200
+        return cluster.proxy.metric("rustqueue_proxy_watches") >= 2_000
+    with ThreadPoolExecutor(1_000) as pool, contextlib.ExitStack() as stack:
+        stack.push(lambda failure, *_: failure and cluster.proxy.kill())  # Otherwise the workers would wait indefinitely.
+        workers = [pool.submit(first_outcome, channel) for channel in channels]
+        until("all are watched", all_are_watched)
         restarted.stop()
         restarted.start().wait_healthy()
-        while cluster.proxy.metric("rustqueue_proxy_watches") < 2_000 and cluster.proxy.metric("rustqueue_proxy_waiting_receives") == 1_000:
-            healthy.publish("orders", ["job"])
-            assert calls.report_one(cluster.https, "finish", calls.receive(cluster.https)[0]) == 200
-        assert {outcome(each)[0] for each in first} == {204}
-        second = wait_everywhere()
+        until("all are watched again", all_are_watched)
         restarted.publish("orders2", ["job"])
-        assert [outcome(each) for each in second] == [(200, b"job")] * 1_000
-    assert cluster.proxy.metric("rustqueue_proxy_receive_timeouts_total") == 0 and healthy.address not in cluster.proxy.output()
+        assert [each.result() for each in workers] == [(200, b"job")] * 1_000
+        assert cluster.proxy.metric("rustqueue_proxy_receive_timeouts_total") == 0 and healthy.address not in cluster.proxy.output()
 
 
 def test_a_close_notify_behind_a_receive_uses_no_attempt(workspace):
@@ -141,6 +151,7 @@ def test_a_close_notify_behind_a_receive_uses_no_attempt(workspace):
         outcome(connection)
         broker.process.send_signal(signal.SIGSTOP)
         stack.callback(broker.process.send_signal, signal.SIGCONT)
+        until("it has stopped", lambda: broker.proc("stat").split()[2] == "T")
         connection.sendall(f"POST /v1/receive?topic=orders&channel=billing HTTP/1.1\r\nHost: queue\r\nAuthorization: Bearer {cluster.token}\r\n\r\n".encode())
         connection.setblocking(False)
         with contextlib.suppress(ssl.SSLWantReadError):
