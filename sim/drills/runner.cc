@@ -165,7 +165,14 @@ namespace rq::sim::drills {
   X(BrokerScene, a_bad_lease_file_causes_only_redelivery) \
   X(BrokerScene, batches_keep_their_limits) \
   X(ProxyScene, a_paused_broker_costs_no_attempt) \
-  X(BrokerScene, requests_that_queue_up_cost_no_attempt)
+  X(BrokerScene, requests_that_queue_up_cost_no_attempt) \
+  X(ProxyScene, hung_workers_are_named) \
+  X(ProxyScene, expiring_leases_are_named) \
+  X(ProxyScene, one_job_that_outlasts_its_lease_is_named) \
+  X(ProxyScene, refused_workers_are_named) \
+  X(ProxyScene, stopped_workers_are_not_called_too_few) \
+  X(ProxyScene, healthy_workers_cause_no_finding) \
+  X(ProxyScene, one_killed_worker_causes_no_finding)
 // clang-format on
 
 #define RQ_DECLARE_DRILL(Stage, name) void name(Stage& s);
