@@ -146,16 +146,20 @@ bool Diagnoser::judge_consumers(const Topic& topic, const Channel& channel, cons
                   say("its consumers have requeued {0} in {1} and finished none; their log should say why the handler fails",
                       "消费者在 {1}内将 {0}重新入队，没有完成任何一条", messages(verdict.count), period(verdict.seconds)),
                   show_consumers);
+    case Flow::Fault::expiring:
     case Flow::Fault::none:
       break;
   }
+  // Workers that keep crashing may be listed nowhere at this moment.
+  if (!flow.has_connections() && judge_expiries(topic, channel, flow)) return true;
+  if (flow.pulled()) return false;
   const wire::ChannelRates rates = channel.rates.value_or(wire::ChannelRates{});
   if (rates.timed_out <= rates.finished / kFinishesPerTimeoutMin || channel.in_flight == 0 || flow.lost_consumer()) return false;
-  const Text longer = flow.pulled() ? say("a longer lease", "更长的租约") : say("a longer msg_timeout", "更长的 msg_timeout");
-  return tell("messages_time_out", channel.in_flight,
-              say("more than one message in ten times out and is redelivered; a consumer hangs, dies, or needs {}",
-                  "超过十分之一的消息超时并被重新投递；有消费者卡住、退出，或需要{}", longer),
-              show_holders);
+  return tell(
+      "messages_time_out", channel.in_flight,
+      say("more than one message in ten times out and is redelivered; a consumer hangs, dies, or needs a longer msg_timeout",
+          "超过十分之一的消息超时并被重新投递；有消费者卡住、退出，或需要更长的 msg_timeout"),
+      show_holders);
 }
 
 void Diagnoser::judge_backlog(const Topic& topic, const Channel& channel, std::span<const Share> shares, const Flow& flow,
@@ -180,12 +184,21 @@ void Diagnoser::judge_backlog(const Topic& topic, const Channel& channel, std::s
                     "但没有消费者；请启动一个，若已在运行，请查看其日志"),
                 "peek " + names, (channel.declared ? "channel empty " : "channel delete ") + names);
   }
-  if (judge_pace(topic, channel, shares, flow) || !grows) return;
+  if (judge_held_leases(topic, channel, flow) || judge_pace(topic, channel, shares, flow) || !grows) return;
   if (flow.rate_limited()) {
     tell("backlog_growing",
          say("its workers are rate limited to {} in all, which is slower than its producers; raise their --rate",
              "消费者被限速为总共 {}，比生产者慢；请提高其 --rate", rate_text(flow.rate_per_hour())),
          fmt::format("topics {}", topic.name));
+  } else if (flow.holds_nothing()) {
+    tell("backlog_growing", idle_workers_text(topic, channel), "clients " + names);
+  } else if (flow.holds_long()) {
+    tell("backlog_growing",
+         say("its HTTP workers hold leases but have finished nothing for {} or more; add workers if their jobs take that long, "
+             "and otherwise look for a handler that hangs",
+             "HTTP 消费者持有租约，但至少 {}没有完成任何任务；若任务本就需要这么久，请增加消费者，否则请排查卡住的处理程序",
+             period(options_.grace_seconds)),
+         "clients " + names);
   } else if (flow.works()) {
     tell("backlog_growing", say("its consumers are slower than its producers; add consumers", "消费者比生产者慢"),
          fmt::format("topics {}", topic.name));

@@ -1,5 +1,6 @@
 // The state of one call of diagnose(). diagnosis.cc judges Topics, brokers.cc Brokers, disks.cc volumes, channels.cc Channels,
 // readers.cc each owner of a Channel, refused_letters.cc its dead letters, and declarations.cc the topics file.
+// leases.cc judges a Channel's HTTP workers.
 // holds.cc judges what a few unfinished messages, or a Channel that does not exist, hold up.
 // vitals.cc judges the faults that make no call fail, and proxies.cc what the proxies report.
 // access.cc judges what keeps clients out, and requests.cc the publishes and subscriptions that keep failing.
@@ -73,9 +74,12 @@ class Diagnoser {
   // These return whether they have found something.
   bool judge_readers(const Topic& topic, const Channel& channel, std::span<const Share> shares, const Flow& flow);
   bool judge_consumers(const Topic& topic, const Channel& channel, const Flow& flow);
+  bool judge_expiries(const Topic& topic, const Channel& channel, const Flow& flow);
+  bool judge_held_leases(const Topic& topic, const Channel& channel, const Flow& flow);
   bool judge_pace(const Topic& topic, const Channel& channel, std::span<const Share> shares, const Flow& flow);
   bool judge_drops(const Topic& topic, const Text& cure);
   bool judge_held_topic(const Topic& topic, std::uint64_t seconds);
+  Text idle_workers_text(const Topic& topic, const Channel& channel) const;
   std::vector<Share> shares_of(const Topic& topic, const Channel& channel) const;
 
   struct Advice {

@@ -9,6 +9,8 @@ namespace {
 
 constexpr std::uint64_t kRequeuesMin = 10;  // So many without a finish are more than the retries of one or two bad messages.
 constexpr std::uint64_t kLostConsumersMin = 3;
+constexpr std::uint64_t kRoundsWithoutFinishMin = 2, kRoundsBesideFinishesMin = 3;
+constexpr std::uint64_t kBetweenJobsSecondsMax = 2;  // A worker with a free slot gets a waiting job well within this time.
 // A client with too little RDY moves it on about every ten seconds, so few of its messages wait for a whole grace period.
 constexpr std::uint64_t kUnreadyPerGrace = 12;
 
@@ -20,6 +22,14 @@ constexpr std::uint64_t kAskedSecondsMax = 45;
 
 // `rustqueuectl consume` offers a free place to each owner for a fraction of a second.
 bool has_passing_rdy(const wire::ChannelCounts& counts) { return counts.ready_seconds == 0u; }
+
+// Expired leases are judged by their rounds. A Broker before 0.16.0 does not count those, so there it takes more timeouts than
+// the jobs that are being redone.
+std::uint64_t unexplained_timeouts(const wire::ChannelCounts& counts, bool pulled) {
+  if (counts.in_flight_count == 0) return 0;
+  const bool explained = pulled && (counts.expiry_rounds > 0 || counts.timeouts_since_finish <= counts.in_flight_count);
+  return explained ? 0 : counts.timeouts_since_finish;
+}
 
 }  // namespace
 
@@ -34,12 +44,28 @@ Flow::Flow(std::span<const Share> shares, std::uint64_t grace_seconds) : grace_(
     busy_ = busy_ || (counts.in_flight_count > 0 && counts.timeouts_since_finish == 0 && counts.requeuing_seconds < grace_);
     keeps_rdy_ = keeps_rdy_ || (counts.client_count > 0u && !counts.unready_seconds && !has_passing_rdy(counts));
     lost_consumer_ = lost_consumer_ || (counts.lost_consumers > 0 && counts.last_lost_seconds < grace_);
+    add_leases(counts);
   }
+  has_connections_ = clients > http_clients;
   pulled_ = http_clients > 0 && http_clients == clients;
   rate_per_hour_ = limiting_rate(shares);
   verdict_ = judge(shares);
-  RQ_CHECK(!flows_ || verdict_.fault != Fault::requeuing);
+  some_expire_ = judge_expiries(shares, false);
+  RQ_CHECK(!flows_ || (verdict_.fault != Fault::requeuing && verdict_.fault != Fault::expiring));
 }
+
+void Flow::add_leases(const wire::ChannelCounts& counts) {
+  const std::uint64_t finished = counts.last_finish_seconds.value_or(UINT64_MAX);
+  finished_seconds_ = std::min(finished_seconds_, finished);
+  const bool moves = counts.in_flight_count > 0 || (!counts.last_lease_seconds && counts.rates && counts.rates->requeued > 0);
+  unheld_seconds_ = std::min(unheld_seconds_, moves ? 0 : counts.last_lease_seconds.value_or(finished));
+  knows_leases_ = knows_leases_ || counts.oldest_lease_seconds;
+  lease_seconds_ = std::max(lease_seconds_, counts.oldest_lease_seconds.value_or(0));
+  expiry_rounds_ = std::max(expiry_rounds_, counts.expiry_rounds);
+  if (counts.expiry_rounds > 0) expired_seconds_ = std::min(expired_seconds_, counts.last_expiry_seconds);
+}
+
+bool Flow::holds_nothing() const { return pulled_ && unheld_seconds_ >= kBetweenJobsSecondsMax; }
 
 // An older Broker has only its rates, in which a timeout that makes a dead letter looks like a finish.
 bool Flow::finishes(const wire::ChannelCounts& counts) const {
@@ -73,6 +99,24 @@ std::uint64_t Flow::limiting_rate(std::span<const Share> shares) const {
   return measured && per_second >= kMeasurablePerSecond && runs_per_second < per_second / 2 ? 0 : per_hour;
 }
 
+// Several owners may lose the same worker, so their rounds do not add up. A series is over once its next two have not come. While
+// nothing is finished, a round on another owner continues it, because the workers take their jobs from any.
+Flow::Verdict Flow::judge_expiries(std::span<const Share> shares, bool without_finish) const {
+  Verdict worst{Fault::expiring};
+  for (const Share& share : shares) {
+    const wire::ChannelCounts& counts = *share.counts;
+    if (share.paused || share.stalled || counts.expiry_rounds < kRoundsWithoutFinishMin) continue;
+    const std::uint64_t lasted = counts.first_expiry_seconds - std::min(counts.first_expiry_seconds, counts.last_expiry_seconds);
+    const std::uint64_t interval = lasted / (counts.expiry_rounds - 1);
+    const bool counts_now = without_finish ? !flows_ && finished_seconds_ >= counts.last_expiry_seconds + interval
+                                           : counts.expiry_rounds >= kRoundsBesideFinishesMin && lasted >= grace_;
+    const bool goes_on = (without_finish ? expired_seconds_ : counts.last_expiry_seconds) < std::max(grace_, 2 * interval);
+    if (counts_now && goes_on && counts.expiry_rounds > worst.count)
+      worst = {Fault::expiring, counts.expiry_rounds, counts.first_expiry_seconds};
+  }
+  return worst;
+}
+
 Flow::Verdict Flow::judge(std::span<const Share> shares) const {
   Verdict dying{Fault::dying}, timing_out{Fault::timing_out}, unanswered{Fault::unanswered}, requeuing{Fault::requeuing};
   bool hung_on_an_owner = false, any_consumer = false;  // The finishes on other owners must not hide the first.
@@ -82,7 +126,7 @@ Flow::Verdict Flow::judge(std::span<const Share> shares) const {
     // Several owners may lose the same worker, so their counts do not add up.
     if (keeps_losing(counts) && counts.lost_consumers > dying.count)
       dying = {Fault::dying, counts.lost_consumers, counts.first_lost_seconds};
-    const std::uint64_t timeouts = counts.in_flight_count > 0 ? counts.timeouts_since_finish : 0;
+    const std::uint64_t timeouts = unexplained_timeouts(counts, pulled_);
     timing_out.count += timeouts;
     hung_on_an_owner = hung_on_an_owner || (share.serves && timeouts > 1 && !finishes(counts));
     unanswered.seconds = std::max(unanswered.seconds, counts.unanswered_seconds);
@@ -91,7 +135,9 @@ Flow::Verdict Flow::judge(std::span<const Share> shares) const {
     any_consumer = any_consumer || counts.client_count > 0u;
   }
   if (dying.count > 0) return dying;
-  if (hung_on_an_owner || (timing_out.count > 0 && !flows_)) return timing_out;
+  if (const Verdict expiring = judge_expiries(shares, true); expiring.count > 0 && !has_connections_) return expiring;
+  if (pulled_ && timing_out.count > 0 && !flows_) return {Fault::expiring, timing_out.count};
+  if (!pulled_ && (hung_on_an_owner || (timing_out.count > 0 && !flows_))) return timing_out;
   if (unanswered.seconds / (flows_ ? kLongGraces : 1) >= grace_) return unanswered;
   if (!flows_ && any_consumer && requeuing.count >= kRequeuesMin && requeuing.seconds >= grace_) return requeuing;
   return {};
@@ -117,7 +163,8 @@ bool Flow::stands_still(const Share& share) const {
   if (!counts.rates || finishes(counts)) return false;
   if (counts.requeuing_seconds >= grace_ && (!works() || counts.requeues_since_finish >= kRequeuesMin)) return true;
   // Workers with fewer places or starts than owners serve them in turn.
-  if (pulled_ || rate_limited()) return false;
+  if (pulled_) return !flows_ && unheld_seconds_ >= grace_;
+  if (rate_limited()) return false;
   if (counts.unready_seconds) return *counts.unready_seconds / (works() ? kLongGraces : 1) >= grace_;
   return counts.timeouts_since_finish > 0 ||
          (counts.in_flight_count == 0 && counts.rates->requeued == 0 && !has_passing_rdy(counts));

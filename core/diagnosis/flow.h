@@ -4,13 +4,16 @@
 //     worker may have RDY 0 everywhere.
 //  I2 A worker may hold a message of one owner while it finishes those of others. So while the Channel flows, a consumer that
 //     gives no answer has kLongGraces periods instead of one.
-//  I3 Only a lease that runs out is a sign of a hung consumer. A disconnect is a sign of a dying one.
+//  I3 Only a message that times out is a sign of a hung NSQ consumer. A disconnect is a sign of a dying one.
 //  I4 A worker that pulls is no client of a Broker while it works on another one's message. But each of its receives makes the
 //     proxy ask every Broker, so an owner is left out only if it was not asked when the others were.
 //  I5 Workers with a --rate are rate limited, and not stalled, while their last finish is at most two of its intervals or one
 //     grace period old. A rate that they are measured to stay far below limits nothing.
+//  I6 The leases of a worker that pulls expire whether it is slow or dead, so it takes a second round of them to show a fault. A
+//     lease that is extended shows nothing, because a long job looks like a hung one.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <span>
 #include <string_view>
@@ -33,10 +36,10 @@ struct Share {
 
 class Flow {
  public:
-  enum class Fault : std::uint8_t { none, dying, timing_out, unanswered, requeuing };  // The first that applies is named.
+  enum class Fault : std::uint8_t { none, dying, expiring, timing_out, unanswered, requeuing };  // The first counts.
   struct Verdict {
     Fault fault = Fault::none;
-    std::uint64_t count = 0, seconds = 0;  // the disconnects, timeouts or requeues, and for how long it has been so
+    std::uint64_t count = 0, seconds = 0;  // the disconnects, expiries, timeouts or requeues, and for how long it has been so
   };
 
   Flow(std::span<const Share> shares, std::uint64_t grace_seconds);
@@ -47,6 +50,15 @@ class Flow {
   bool lost_consumer() const { return lost_consumer_; }  // within the grace period, which explains some timeouts
 
   bool pulled() const { return pulled_; }  // It has consumers, and all of them pull over HTTP.
+  bool has_connections() const { return has_connections_; }
+  // Leases keep expiring, although other jobs are finished. The count is 0 if they do not.
+  const Verdict& some_expire() const { return some_expire_; }
+  bool expired_once() const { return expiry_rounds_ == 1; }  // which explains some timeouts
+  // For so long, one lease has been held and no owner has finished anything. It is 0 for Brokers before 0.16.0.
+  std::uint64_t held_seconds() const { return std::min(lease_seconds_, finished_seconds_); }
+  bool holds_long() const { return pulled_ && busy_ && !flows_ && (held_seconds() >= grace_ || !knows_leases_); }
+  bool holds_nothing() const;  // Its workers pull, and have had no job for longer than the pause between two.
+
   bool rate_limited() const { return rate_per_hour_ > 0; }
   std::uint64_t rate_per_hour() const { return rate_per_hour_; }  // of all its workers together
 
@@ -61,13 +73,18 @@ class Flow {
   bool finishes(const wire::ChannelCounts& counts) const;
   bool keeps_losing(const wire::ChannelCounts& counts) const;
   std::uint64_t limiting_rate(std::span<const Share> shares) const;
+  void add_leases(const wire::ChannelCounts& counts);
+  Verdict judge_expiries(std::span<const Share> shares, bool without_finish) const;
   Verdict judge(std::span<const Share> shares) const;
 
   const std::uint64_t grace_;
   bool flows_ = false, busy_ = false, keeps_rdy_ = false, lost_consumer_ = false, pulled_ = false;
   std::uint64_t asked_seconds_ = UINT32_MAX;  // since the latest receive on any owner
+  bool has_connections_ = false, knows_leases_ = false;
+  std::uint64_t finished_seconds_ = UINT64_MAX, unheld_seconds_ = UINT64_MAX, expired_seconds_ = UINT64_MAX;  // likewise
+  std::uint64_t lease_seconds_ = 0, expiry_rounds_ = 0;  // the most on any owner
   std::uint64_t rate_per_hour_ = 0;
-  Verdict verdict_;
+  Verdict verdict_, some_expire_;
 };
 
 }  // namespace rq::diagnosis

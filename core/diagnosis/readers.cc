@@ -100,8 +100,9 @@ bool Diagnoser::judge_pace(const Topic& topic, const Channel& channel, std::span
   }
   const std::string show_consumers = fmt::format("clients {} {}", topic.name, channel.name);
   if (!stalled.owners.empty()) {
-    report("backlog_stalled", topic.name, channel.name, stalled.waiting,
-           say("{}, and its consumers finish nothing there", "{}，消费者在那里没有完成任何消息", stalled.backlog()),
+    const Text cause = flow.holds_nothing() ? idle_workers_text(topic, channel)
+                                            : say("its consumers finish nothing there", "消费者在那里没有完成任何消息");
+    report("backlog_stalled", topic.name, channel.name, stalled.waiting, say("{}, and {}", "{}，{}", stalled.backlog(), cause),
            {show_consumers, {}, stalled.seconds});
   } else if (!syncing.owners.empty()) {
     report("consumers_wait_for_fsync", topic.name, channel.name, syncing.waiting,
