@@ -77,6 +77,11 @@ void add_members(JsonObject& object, Holding& out) {
   object.add("lost_consumers", out.counts.lost_consumers, kOptional);
   object.add("first_lost_seconds", out.counts.first_lost_seconds, kOptional);
   object.add("last_lost_seconds", out.counts.last_lost_seconds, kOptional);
+  object.add("oldest_lease_seconds", out.counts.oldest_lease_seconds, kOptional);
+  object.add("last_lease_seconds", out.counts.last_lease_seconds, kOptional);
+  object.add("expiry_rounds", out.counts.expiry_rounds, kOptional);
+  object.add("first_expiry_seconds", out.counts.first_expiry_seconds, kOptional);
+  object.add("last_expiry_seconds", out.counts.last_expiry_seconds, kOptional);
   object.add("paused", out.counts.paused, kOptional);
   object.add("blocked_by_ack_window", out.counts.blocked_by_ack_window, kOptional);
   object.add("outcomes", out.outcomes, kOptional);
@@ -131,6 +136,7 @@ std::string_view reason_of(const Owner& owner, const diagnosis::Flow& flow) {
   if (!owner.error.empty()) return "unknown";
   if (flow.verdict().fault == Fault::timing_out && owner.in_flight > 0 && owner.counts.timeouts_since_finish > 0)
     return "timing_out";
+  if (flow.verdict().fault == Fault::expiring && owner.in_flight + owner.waiting > 0) return "leases_expire";
   if (owner.waiting + owner.in_flight + owner.deferred == 0) return "empty";
   if (owner.waiting == 0) return owner.in_flight > 0 || flow.flows() ? "flowing" : "only_deferred";
   if (owner.paused) return owner.topic_paused ? "topic_paused" : "channel_paused";
@@ -139,6 +145,8 @@ std::string_view reason_of(const Owner& owner, const diagnosis::Flow& flow) {
   if (flow.lacks_rdy(owner.share()) || (owner.counts.unready_seconds && owner.in_flight == 0 && !flow.works()))
     return "ready_zero";
   if (owner.counts.blocked_by_ack_window) return "ack_window";
+  if (flow.holds_nothing()) return "workers_idle";
+  if (flow.holds_long()) return "leases_held";
   return owner.any_room ? "flowing" : "clients_busy";
 }
 
@@ -190,6 +198,9 @@ std::string_view reason_of_all(const std::vector<Owner>& owners, const diagnosis
   switch (flow.verdict().fault) {
     case Fault::dying:
       return "dying";
+    case Fault::expiring:
+      if (some("leases_expire")) return "leases_expire";
+      break;
     case Fault::timing_out:
       return "timing_out";
     case Fault::unanswered:

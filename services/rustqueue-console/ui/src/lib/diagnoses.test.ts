@@ -25,3 +25,11 @@ test("advice that the live reason or the detail has given is left out", () => {
   expect(details.map((detail) => adviceOf({ code: "disk_pressure", detail }))).toEqual(["next_disk_pressure", "showsSpace"]);
   expect(adviceOf({ code: "broker_fences_stale", detail: "" })).toBeNull();
 });
+
+test("HTTP workers that have stopped or may hang get no advice to add more", () => {
+  const details = ["its HTTP workers hold no job", "its HTTP workers hold leases but have finished nothing"];
+  expect(details.map((detail) => adviceOf({ ...growing, detail }))).toEqual(["checkWorkers", "checkHandlers"]);
+  expect(adviceOf({ ...growing, detail: "" }, "workers_idle")).toBe("next_backlog_stalled");
+  const hung = { code: "consumers_hung" };
+  for (const why of ["leases_expire", "leases_held"]) expect(beside(why, [hung]).advised).toEqual([hung]);
+});

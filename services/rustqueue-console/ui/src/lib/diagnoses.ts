@@ -7,7 +7,7 @@ const SAME: Record<string, readonly string[]> = {
   no_consumer: ["no_clients"],
   paused: ["topic_paused", "channel_paused", "partly_paused"],
   consumers_die: ["dying"],
-  consumers_hung: ["timing_out", "unanswered"],
+  consumers_hung: ["timing_out", "unanswered", "leases_expire", "leases_held"],
   consumers_requeue: ["requeuing"],
   channel_blocked: ["ack_window"],
 };
@@ -15,12 +15,15 @@ const SAME: Record<string, readonly string[]> = {
 /** `advised` are those that the live reason has named, so only their advice is left. Those that it contradicts are over. */
 export function beside<A extends Pick<Anomaly, "code">>(why: string | null, anomalies: readonly A[]): { advised: A[]; others: A[] } {
   if (why === null || why === "unknown") return { advised: [], others: [...anomalies] };
-  const same = ({ code }: A) => code === why || SAME[code]?.includes(why) === true || (code === "messages_time_out" && why === "timing_out");
+  const same = ({ code }: A) => code === why || SAME[code]?.includes(why) === true || (code === "messages_time_out" && ["timing_out", "leases_expire"].includes(why));
   return { advised: anomalies.filter(same), others: anomalies.filter((anomaly) => !same(anomaly) && !(anomaly.code in SAME)) };
 }
 
 /** The text above an anomaly's command. It only says what the command shows if the detail or the live reason has given the advice. */
 export function adviceOf({ code, detail }: Pick<Anomaly, "code" | "detail">, why?: string): Key | null {
+  if (code === "backlog_growing" && (why === "workers_idle" || why === "leases_held")) return "next_backlog_stalled";
+  if (code === "backlog_growing" && detail.includes("hold no job")) return "checkWorkers";
+  if (code === "backlog_growing" && detail.includes("hold leases")) return "checkHandlers";
   if (code === "backlog_growing" && (why === "clients_busy" || why === "rate_limited")) return "showsWaiting";
   if (code === "backlog_growing" && detail.includes("--rate")) return "raiseRate";
   if (code.startsWith("disk_") && detail.includes("enlarge the volume")) return "showsSpace";
