@@ -308,7 +308,7 @@ TEST(HttpStats, MetricsHaveTypesAndTheHistogramsOfTheBroker) {
         "rustqueue_storage_fsync_duration_seconds_bucket{le=\"0.0001\"} ",
         "rustqueue_storage_fsync_duration_seconds_bucket{le=\"+Inf\"} ", "rustqueue_disk_pressure 0\n", "rustqueue_topics 1\n",
         "rustqueue_channel_depth_total 1\n", "rustqueue_channel_depth{topic=\"t\",channel=\"c\"} 1\n",
-        "rustqueue_detailed_queue_metric_series 14\n"})
+        "rustqueue_detailed_queue_metric_series 15\n"})
     EXPECT_NE(reply.body.find(part), std::string::npos) << part;
 }
 

@@ -299,9 +299,9 @@ TEST(Metrics, B_89_DetailedSeriesKeepToTheirBudget) {
     double emitted, omitted;
     bool topic_series, channel_series;
   };
-  const Row rows[] = {{false, 1'000, 0, 14, false, false}, {true, 5, 0, 14, false, false}, {true, 6, 6, 8, true, false},
-                      {true, 9, 6, 8, true, false},        {true, 10, 10, 4, true, true},  {true, 13, 10, 4, true, true},
-                      {true, 14, 14, 0, true, true}};
+  const Row rows[] = {{false, 1'000, 0, 15, false, false}, {true, 5, 0, 15, false, false}, {true, 6, 6, 9, true, false},
+                      {true, 9, 6, 9, true, false},        {true, 10, 10, 5, true, true},  {true, 13, 11, 4, true, true},
+                      {true, 14, 14, 1, true, true},       {true, 15, 15, 0, true, true}};
   for (const Row& row : rows) {
     BrokerHarness h(1, [&](broker::Config& c) {
       c.metrics.detailed_queue_metrics = row.detailed;
@@ -336,8 +336,8 @@ TEST(Metrics, ATopicThatDoesNotFitTakesItsChannelsWithItAndTheNextMayFit) {
   while (series.step(out)) {
   }
   const Scrape seen(text);
-  EXPECT_EQ(seen.at("detailed_queue_metric_series"), 16);
-  EXPECT_EQ(seen.at("detailed_queue_metric_series_omitted"), 42 - 16);
+  EXPECT_EQ(seen.at("detailed_queue_metric_series"), 17);
+  EXPECT_EQ(seen.at("detailed_queue_metric_series_omitted"), 45 - 17);
   EXPECT_TRUE(seen.values.contains("rustqueue_topic_messages{topic=\"b\"}"));
   EXPECT_FALSE(seen.values.contains("rustqueue_topic_messages{topic=\"c\"}"));
 }
@@ -355,10 +355,36 @@ TEST(Metrics, TheCountersOfAChannelGetOnlyWhatTheGaugesLeaveOfTheBudget) {
     while (series.step(out)) {
     }
     const Scrape seen(text);
-    EXPECT_EQ(seen.values.size() - 2, budget / 4 * 4);
-    EXPECT_EQ(seen.at("detailed_queue_metric_series"), budget / 4 * 4);
+    const std::uint64_t emitted = budget / 4 * 4 + std::min<std::uint64_t>(budget % 4, 2);  // with the ages
+    EXPECT_EQ(seen.values.size() - 2, emitted);
+    EXPECT_EQ(seen.at("detailed_queue_metric_series"), emitted);
     EXPECT_TRUE(seen.values.contains(R"(rustqueue_channel_ack_gap{topic="1",channel=""})"));
     EXPECT_EQ(seen.values.contains(R"(rustqueue_channel_dead_letter_messages_total{topic="0",channel=""})"), budget >= 24);
+  }
+}
+
+TEST(Metrics, TheAgesGetTheRestOfTheBudgetAndAnOldBacklogIsNamedOnceWithOrWithoutIt) {
+  std::vector<queue::TopicStats> topics(1);
+  topics[0].name = "t";
+  for (const std::uint64_t seconds : {0, 1, 300}) {
+    queue::ChannelStats& channel = topics[0].channels.emplace_back();
+    channel.name = std::to_string(seconds);
+    channel.waiting_seconds = seconds;
+  }
+  const std::pair<std::uint64_t, std::string_view> rows[] = {{0, "300 "},      {30, "300 "},     {31, "0 300 "},
+                                                             {32, "0 1 300 "}, {33, "0 1 300 "}, {1'000, "0 1 300 "}};
+  for (const auto& [budget, expected] : rows) {
+    std::string text, ages;
+    MetricsText out(text);
+    broker::put_backlog_metrics(out, topics, 0);
+    broker::DetailedSeries series(out, topics, budget);
+    while (series.step(out)) {
+    }
+    constexpr std::string_view kSample = "\nrustqueue_channel_oldest_waiting_age_seconds{";
+    for (std::size_t at = text.find(kSample); at != std::string::npos; at = text.find(kSample, at + 1))
+      ages += std::to_string(std::stoull(text.substr(text.find(' ', at), 10))) + " ";
+    EXPECT_EQ(ages, expected) << budget;
+    EXPECT_EQ(Scrape(text).at("detailed_queue_metric_series"), std::min<std::uint64_t>(budget, 33));
   }
 }
 

@@ -30,6 +30,13 @@ class WorstChannels {
                  std::to_string(field != nullptr ? row.channel->*field : row.value));
   }
 
+  std::vector<NamedChannel> list() const {
+    std::vector<NamedChannel> out;
+    out.reserve(rows_.size());
+    for (const Row& row : rows_) out.emplace_back(row.topic, row.channel);
+    return out;
+  }
+
  private:
   struct Row {
     const queue::TopicStats* topic;
@@ -41,14 +48,21 @@ class WorstChannels {
 
 }  // namespace
 
+std::vector<NamedChannel> longest_waiting(const std::vector<queue::TopicStats>& topics) {
+  WorstChannels oldest;
+  for (const queue::TopicStats& topic : topics)
+    for (const queue::ChannelStats& channel : topic.channels)
+      if (*channel.waiting_seconds >= kNamedFromSeconds) oldest.offer(topic, channel, *channel.waiting_seconds);
+  return oldest.list();
+}
+
 void put_backlog_metrics(MetricsText& out, const std::vector<queue::TopicStats>& topics, std::uint64_t volume_bytes) {
   std::uint64_t waiting_seconds = 0, blocked_count = 0, delayed_bytes = 0;
-  WorstChannels oldest, blocked, largest, gaps;
+  WorstChannels blocked, largest, gaps;
   for (const queue::TopicStats& topic : topics) {
     delayed_bytes += topic.delayed_retained_bytes;
     for (const queue::ChannelStats& channel : topic.channels) {
       waiting_seconds = std::max(waiting_seconds, *channel.waiting_seconds);
-      if (*channel.waiting_seconds >= kNamedFromSeconds) oldest.offer(topic, channel, *channel.waiting_seconds);
       if (channel.blocked_by_ack_window) {
         ++blocked_count;
         blocked.offer(topic, channel, 1);
@@ -60,8 +74,6 @@ void put_backlog_metrics(MetricsText& out, const std::vector<queue::TopicStats>&
   out.gauge("rustqueue_oldest_waiting_age_seconds", "Age of the oldest message that waits for a consumer.", waiting_seconds);
   out.gauge("rustqueue_blocked_channels", "Channels that deliver no new messages until older ones are finished.", blocked_count);
   out.gauge("rustqueue_delayed_retained_bytes", "Disk that only delayed messages keep from collection.", delayed_bytes);
-  oldest.put(out, "rustqueue_channel_oldest_waiting_age_seconds",
-             "Age of the Channel's oldest waiting message, from 5 minutes on.");
   blocked.put(out, "rustqueue_channel_blocked", "1 for a Channel that delivers no new messages until older ones are finished.");
   gaps.put(out, "rustqueue_channel_gap_percent", "How much of its limit on gaps the Channel uses, from 10 percent on.");
   largest.put(out, "rustqueue_channel_retained_bytes",

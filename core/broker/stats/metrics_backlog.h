@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <utility>
 #include <vector>
 
 #include "core/base/metrics_text.h"
@@ -13,6 +14,10 @@
 namespace rq::broker {
 
 inline constexpr std::size_t kNamedChannelsMax = 10;
+
+// Those that have waited longest, from five minutes on. Their series share a family with the detailed ones (metrics_series.h).
+using NamedChannel = std::pair<const queue::TopicStats*, const queue::ChannelStats*>;
+std::vector<NamedChannel> longest_waiting(const std::vector<queue::TopicStats>& topics);
 
 void put_backlog_metrics(MetricsText& out, const std::vector<queue::TopicStats>& topics, std::uint64_t volume_bytes);
 

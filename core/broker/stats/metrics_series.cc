@@ -11,7 +11,8 @@ namespace {
 using Topic = queue::TopicStats;
 using Channel = queue::ChannelStats;
 
-constexpr std::uint64_t kTopicSeries = 6, kChannelSeries = 4, kOutcomeSeries = 4;
+constexpr std::uint64_t kTopicSeries = 6, kChannelSeries = 4, kOutcomeSeries = 4, kAgeSeries = 1;
+constexpr const char* kAgeFamily = "rustqueue_channel_oldest_waiting_age_seconds";
 
 struct TopicFamily {
   const char* name;
@@ -56,13 +57,17 @@ constexpr ChannelFamily kChannelFamilies[] = {
 };
 static_assert(std::size(kChannelFamilies) == kChannelSeries + kOutcomeSeries);
 
+std::string labels_of(const NamedChannel& named) {
+  return fmt::format(R"(topic="{}",channel="{}")", metrics_label(named.first->name), metrics_label(named.second->name));
+}
+
 }  // namespace
 
 // A Topic that does not fit takes its Channels with it.
 DetailedSeries::DetailedSeries(MetricsText& out, const std::vector<Topic>& topics, std::uint64_t budget) {
   std::uint64_t wanted = 0, emitted = 0;
   for (const Topic& topic : topics) {
-    wanted += kTopicSeries + (kChannelSeries + kOutcomeSeries) * topic.channels.size();
+    wanted += kTopicSeries + (kChannelSeries + kOutcomeSeries + kAgeSeries) * topic.channels.size();
     if (budget - emitted < kTopicSeries) continue;
     emitted += kTopicSeries;
     topics_.push_back(&topic);
@@ -74,11 +79,22 @@ DetailedSeries::DetailedSeries(MetricsText& out, const std::vector<Topic>& topic
   }
   counted_ = std::min<std::uint64_t>(channels_.size(), (budget - emitted) / kOutcomeSeries);
   emitted += counted_ * kOutcomeSeries;
+  aged_ = channels_;
+  aged_.resize(std::min<std::uint64_t>(channels_.size(), (budget - emitted) / kAgeSeries));
+  emitted += aged_.size() * kAgeSeries;
+  for (const NamedChannel& named : longest_waiting(topics))
+    if (std::ranges::find(aged_, named) == aged_.end()) aged_.push_back(named);
   out.gauge("rustqueue_detailed_queue_metric_series", "Detailed series below.", emitted);
   out.gauge("rustqueue_detailed_queue_metric_series_omitted", "Detailed series left out.", wanted - emitted);
+  out.family(kAgeFamily, "gauge", "Age of the Channel's oldest waiting message. Without detailed series, from 5 minutes on.");
 }
 
 bool DetailedSeries::step(MetricsText& out) {
+  if (next_aged_ < aged_.size()) {
+    const NamedChannel& named = aged_[next_aged_++];
+    out.sample(kAgeFamily, labels_of(named), std::to_string(*named.second->waiting_seconds));
+    return true;
+  }
   const bool of_topics = family_ < kTopicSeries;
   const bool of_outcomes = family_ >= kTopicSeries + kChannelSeries;
   const std::size_t rows = of_topics ? topics_.size() : of_outcomes ? counted_ : channels_.size();
@@ -91,9 +107,7 @@ bool DetailedSeries::step(MetricsText& out) {
   } else {
     const ChannelFamily& family = kChannelFamilies[family_ - kTopicSeries];
     if (row_ == 0) out.family(family.name, of_outcomes ? "counter" : "gauge", family.help);
-    const auto& [topic, channel] = channels_[row_];
-    out.sample(family.name, fmt::format("topic=\"{}\",channel=\"{}\"", metrics_label(topic->name), metrics_label(channel->name)),
-               std::to_string(family.value(*channel)));
+    out.sample(family.name, labels_of(channels_[row_]), std::to_string(family.value(*channels_[row_].second)));
   }
   if (++row_ == rows) {
     row_ = 0;
