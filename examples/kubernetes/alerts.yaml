@@ -8,6 +8,20 @@ spec:
   groups:
     - name: billing
       rules:
+        - alert: BillingIsLate
+          expr: |
+            max(rustqueue_channel_oldest_waiting_age_seconds{namespace="prod",topic="orders",channel="billing"}) > 600
+          for: 1m
+          annotations:
+            summary: A job of orders/billing has waited for ten minutes. Run `rustqueuectl doctor`.
+        - alert: BillingIsStuck
+          expr: |
+            max(rustqueue_channel_oldest_waiting_age_seconds{namespace="prod",topic="orders",channel="billing"}) > 0
+            unless sum(rate(rustqueue_channel_finished_messages_total{namespace="prod",topic="orders",channel="billing"}[5m])) > 0
+          # Keep this longer than your longest job, because busy workers finish nothing either. A lease ends after 15m by default.
+          for: 20m
+          annotations:
+            summary: Jobs of orders/billing wait, and none is finished. Workers are gone, hung or refused. Run `rustqueuectl doctor`.
         - alert: BillingFails
           expr: |
             sum(rate(rustqueue_channel_requeued_messages_total{namespace="prod",topic="orders",channel="billing"}[5m])
@@ -24,6 +38,7 @@ spec:
         - alert: BillingIsNotWatched
           expr: |
             absent(rustqueue_channel_finished_messages_total{namespace="prod",topic="orders",channel="billing"})
+            or absent(rustqueue_channel_oldest_waiting_age_seconds{namespace="prod",topic="orders",channel="billing"})
           for: 15m
           annotations:
-            summary: No Broker exports the counters of orders/billing. Check detailedQueueMetrics and maxDetailedMetricSeries.
+            summary: No Broker exports all series of orders/billing. Check detailedQueueMetrics and maxDetailedMetricSeries.

@@ -3,7 +3,7 @@
 The test stands in for KEDA and the kubelet. It computes the number of Pods as they do, and starts and ends the processes.
 tests/helm checks the same files against the schemas of their kinds.
 """
-import math, signal, threading
+import json, math, signal, subprocess, threading
 
 import pytest, yaml
 
@@ -71,6 +71,7 @@ def test_pods_follow_the_backlog_and_no_job_runs_twice(team):
     jobs = team.cluster.publish("orders", 250)
     until("Prometheus has seen all", lambda: team.prometheus.query('sum(rustqueue_channel_depth{channel="billing"}) == 310'))
     assert team.wanted_pods() == 3
+    until("jobs wait, and none is finished", lambda: team.alerts() == {"BillingIsStuck"})
     for _ in range(3):
         team.start_pod()
     until("each Pod runs 8 jobs", lambda: len(team.calls) == 24)
@@ -81,8 +82,32 @@ def test_pods_follow_the_backlog_and_no_job_runs_twice(team):
     until("the finishes are counted", lambda: team.prometheus.query("sum(rustqueue_channel_finished_messages_total) == 250"))
     assert sorted(team.calls) == sorted(jobs)
     assert team.wanted_pods() == 1 and team.alerts() == set()
+    until("the delayed jobs have no age", lambda: team.prometheus.query('max(rustqueue_channel_oldest_waiting_age_seconds{channel="billing"}) == 0'))
 
 
 def test_a_failing_function_raises_the_alerts(team):
     team.cluster.brokers[1].publish("orders", ["poison"] * 40)
     until("both alerts hold", lambda: team.alerts() == {"BillingFails", "BillingHasNewDeadLetters"})
+
+
+# One sample a minute for an hour: the age of the oldest waiting job, the finished jobs, and the alerts that ever fire.
+@pytest.mark.parametrize("ages, finished, expected", [
+    ("0x60", "7x60", []),
+    ("0 30 " * 30, "0+100x60", []),
+    ("0x9 0+60x14 0x35", "0x24 1x35", ["BillingIsLate"]),
+    ("0+60x60", "0+100x60", ["BillingIsLate"]),
+    ("0x9 0+60x50", "0+100x9 900x50", ["BillingIsLate", "BillingIsStuck"]),
+    ("0+60x60", "0+100x29 0+100x30", ["BillingIsLate"]),
+    ("_x60", "0+100x60", ["BillingIsNotWatched"]),
+], ids=["idle", "busy", "a job of 15 minutes", "too few workers", "workers stop", "a Broker restarts", "no room for the age"])
+def test_the_alerts_wait_for_as_long_as_they_should(tmp_path, ages, finished, expected):
+    labels = '{namespace="prod",topic="orders",channel="billing"}'
+    series = [{"series": "rustqueue_channel_oldest_waiting_age_seconds" + labels, "values": ages.strip()},
+              {"series": "rustqueue_channel_finished_messages_total" + labels, "values": finished}]
+    check = {"expr": 'group by (alertname) (max_over_time(ALERTS{alertstate="firing"}[1h]))', "eval_time": "59m",
+             "exp_samples": [{"labels": '{alertname="%s"}' % name, "value": 1} for name in expected]}
+    (tmp_path / "rules.yaml").write_text(json.dumps({"groups": [{"name": "billing", "rules": RULES}]}))
+    (tmp_path / "test.yaml").write_text(json.dumps({"rule_files": ["rules.yaml"],
+                                                    "tests": [{"interval": "1m", "input_series": series, "promql_expr_test": [check]}]}))
+    done = subprocess.run(["promtool", "test", "rules", "test.yaml"], cwd=tmp_path, capture_output=True, text=True, timeout=300)
+    assert done.returncode == 0, done.stdout + done.stderr
