@@ -215,10 +215,10 @@ std::string snapshot_json(const View& view, Form form) {
     const std::string suffix = dead_letter_suffix(view);
     json.key("topics").begin_array();
     for (const Topic& topic : view.topics)
-      if (!topic.owners.empty()) put_topic(json, topic, view.objects, suffix);
+      if (!topic.owners.empty()) put_topic(json, topic, view.objects, suffix, view.at_ms);
     json.end_array().key("missing_topics").begin_array();
     for (const Topic& topic : view.topics)
-      if (topic.owners.empty()) put_topic(json, topic, view.objects, suffix);
+      if (topic.owners.empty()) put_topic(json, topic, view.objects, suffix, view.at_ms);
     json.end_array();
   }
   put_storage(json, view);

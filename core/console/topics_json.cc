@@ -1,6 +1,7 @@
 #include "core/console/topics_json.h"
 
 #include "core/nsq/dead_letter_name.h"
+#include "core/wire/oldest_wait.h"
 #include "core/wire/tables.h"
 
 namespace rq::console {
@@ -44,7 +45,8 @@ std::optional<std::uint64_t> seconds_until_empty(const Channel& channel) {
   return static_cast<std::uint64_t>(static_cast<double>(channel.depth) * 1'000 / static_cast<double>(pace));
 }
 
-void put_channel(JsonWriter& json, const Channel& channel, const manage::Resource* object, std::string_view letters) {
+void put_channel(JsonWriter& json, const Channel& channel, const manage::Resource* object, std::string_view letters,
+                 std::int64_t now_ms) {
   json.begin_object().key("name").value(channel.name);
   put_names(json.key("owners"), channel.owners);
   json.key("depth").value(channel.depth).key("in_flight").value(channel.in_flight).key("deferred").value(channel.deferred);
@@ -71,6 +73,7 @@ void put_channel(JsonWriter& json, const Channel& channel, const manage::Resourc
   if (channel.rates && channel.rates->deferred != 0) json.key("deferred_change_per_second").thousandths(channel.rates->deferred);
   json.key("empty_in_seconds").or_null(seconds_until_empty(channel));
   json.key("oldest_unfinished_at_ms").or_null(channel.oldest_ms);
+  json.key("oldest_waiting_at_ms").or_null(wire::OldestWait(channel).since_ms(now_ms));
   json.key("dead_letter_topic").value(letters);
   if (channel.declared) json.key("declared").value(true);
   if (channel.max_deliveries) json.key("max_deliveries").value(*channel.max_deliveries);
@@ -80,7 +83,8 @@ void put_channel(JsonWriter& json, const Channel& channel, const manage::Resourc
 
 }  // namespace
 
-void put_topic(JsonWriter& json, const Topic& topic, const manage::Listed& objects, std::string_view suffix) {
+void put_topic(JsonWriter& json, const Topic& topic, const manage::Listed& objects, std::string_view suffix,
+               std::int64_t now_ms) {
   json.begin_object().key("name").value(topic.name);
   put_names(json.key("owners"), topic.owners);
   json.key("paused").value(topic.paused);
@@ -89,7 +93,7 @@ void put_topic(JsonWriter& json, const Topic& topic, const manage::Listed& objec
   json.key("segment_count").value(topic.segments).key("segment_bytes").value(topic.segment_bytes).key("channels").begin_array();
   for (const Channel& channel : topic.channels)
     put_channel(json, channel, find_object(objects, topic.name, channel.name),
-                nsq::dead_letter_target(topic.name, channel.name, suffix));
+                nsq::dead_letter_target(topic.name, channel.name, suffix), now_ms);
   json.end_array();
   put_managed(json, find_object(objects, topic.name));
   json.key("depth").value(topic.depth).key("waiting").value(topic.waiting).key("in_flight").value(topic.in_flight);
@@ -98,6 +102,7 @@ void put_topic(JsonWriter& json, const Topic& topic, const manage::Listed& objec
   if (topic.name.ends_with(suffix)) json.key("holds_dead_letters").value(true);
   put_rate(json.key("published_per_second"), topic.publish_rate);
   json.key("oldest_unfinished_at_ms").or_null(topic.oldest_ms);
+  json.key("oldest_waiting_at_ms").or_null(wire::OldestWait(topic).since_ms(now_ms));
   if (topic.declared) {
     json.key("fullest_owner").value(topic.fullest).key("declared");
     wire::put_value(json, *topic.declared, wire::kStandard);

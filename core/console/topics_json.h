@@ -10,7 +10,7 @@
 namespace rq::console {
 
 // `suffix` ends the names of dead-letter Topics.
-void put_topic(JsonWriter& json, const Topic& topic, const manage::Listed& objects, std::string_view suffix);
+void put_topic(JsonWriter& json, const Topic& topic, const manage::Listed& objects, std::string_view suffix, std::int64_t now_ms);
 void put_observed(JsonWriter& json, const TopicCounts& topic);
 
 }  // namespace rq::console

@@ -228,6 +228,18 @@ TEST_F(Fleet, TopicsSayWhatWaitsAndWhere) {
   EXPECT_EQ(kube::number_at(kube::list_at(json, {"topics"}).at(0), {"waiting"}), 9);
 }
 
+TEST_F(Fleet, ADelayDoesNotCountAsWaiting) {
+  sim::BrokerProcess& broker = add_broker("rustqueue-0");
+  subscribe(broker, "orders", "billing");
+  sim::Client producer(world, world.make_disk("producer"), "producer");
+  ASSERT_TRUE(producer.connect(broker.process().ip() + ":4150"));
+  producer.dpub("orders", 100'000, "later");
+  world.run_for(90 * kSecond);
+  EXPECT_NE(run("topics").out.find("\norders\t0\t-\t0\t1\t"), std::string::npos) << run("topics").out;
+  world.run_for(20'500 * kMillisecond);
+  EXPECT_NE(run("topics orders").out.find("\nbilling\trustqueue-0\t1\t10s\t"), std::string::npos) << run("topics orders").out;
+}
+
 TEST_F(Fleet, WatchedTopicsSayHowTheyChange) {
   sim::BrokerProcess& broker = add_broker("rustqueue-0");
   subscribe(broker, "orders", "billing");

@@ -10,6 +10,7 @@
 #include "core/base/time.h"
 #include "core/base/utc.h"
 #include "core/ctl/common/json_text.h"
+#include "core/wire/oldest_wait.h"
 
 namespace rq::ctl {
 namespace {
@@ -20,20 +21,22 @@ using kube::Json;
 struct Counts {
   std::uint64_t waiting = 0, in_flight = 0, deferred = 0, requeued = 0, timed_out = 0;
   bool paused = false;
-  std::optional<std::uint64_t> oldest_ms{};
+  std::optional<std::uint64_t> oldest_ms{};  // of the unfinished messages
+  wire::OldestWait wait{};
 };
 
 Counts counts_of(const wire::ChannelCounts& from) {
-  return {from.waiting(),     from.in_flight_count, from.deferred_count,      from.requeue_count,
-          from.timeout_count, from.paused,          from.oldest_unfinished_ms};
+  return {from.waiting(),     from.in_flight_count, from.deferred_count,       from.requeue_count,
+          from.timeout_count, from.paused,          from.oldest_unfinished_ms, wire::OldestWait(from)};
 }
 
 Counts counts_of(const wire::MergedChannel& from) {
-  return {from.waiting, from.in_flight, from.deferred, from.requeued, from.timed_out, from.paused, from.oldest_ms};
+  return {from.waiting,   from.in_flight, from.deferred,  from.requeued,
+          from.timed_out, from.paused,    from.oldest_ms, wire::OldestWait(from)};
 }
 
 Counts counts_of(const wire::MergedTopic& from) {
-  Counts out{from.waiting, from.in_flight, from.deferred, 0, 0, from.paused, from.oldest_ms};
+  Counts out{from.waiting, from.in_flight, from.deferred, 0, 0, from.paused, from.oldest_ms, wire::OldestWait(from)};
   for (const wire::MergedChannel& channel : from.channels) {
     out.requeued += channel.requeued;
     out.timed_out += channel.timed_out;
@@ -62,7 +65,11 @@ std::vector<Share> shares_of(const wire::MergedTopic& topic) {
   std::vector<Share> out;
   for (std::size_t i = 0; i < topic.owners.size(); ++i)
     if (const wire::TopicCounts& share = *topic.shares[i]; share.channels.empty() || share.unrouted() > 0)
-      out.push_back({{}, topic.owners[i], {.waiting = share.unrouted(), .oldest_ms = share.oldest_unrouted_ms}, &share});
+      out.push_back(
+          {{},
+           topic.owners[i],
+           {.waiting = share.unrouted(), .oldest_ms = share.oldest_unrouted_ms, .wait = wire::OldestWait::of_unrouted(share)},
+           &share});
   for (const wire::MergedChannel& channel : topic.channels)
     for (std::size_t i = 0; i < channel.owners.size(); ++i) {
       const auto owner = static_cast<std::size_t>(std::ranges::find(topic.owners, channel.owners[i]) - topic.owners.begin());
@@ -84,8 +91,7 @@ std::vector<Share> with_sums(const std::vector<Share>& rows) {
     for (const Share& part : parts) {
       for (const auto count : {&Counts::waiting, &Counts::in_flight, &Counts::deferred, &Counts::requeued, &Counts::timed_out})
         sum.counts.*count += part.counts.*count;
-      if (part.counts.oldest_ms)
-        sum.counts.oldest_ms = std::min(*part.counts.oldest_ms, sum.counts.oldest_ms.value_or(UINT64_MAX));
+      sum.counts.wait.add(part.counts.wait);
       // A worker connects to every owner, so a sum would count it several times.
       if (part.consumers)
         connections = std::max(*part.consumers - std::min(*part.consumers, part.http_rows), connections.value_or(0));
@@ -98,7 +104,7 @@ std::vector<Share> with_sums(const std::vector<Share>& rows) {
   return out;
 }
 
-std::uint64_t rank_of(const Counts& counts, std::uint64_t stored, std::uint64_t bytes, SortBy by) {
+std::uint64_t rank_of(const Counts& counts, std::uint64_t stored, std::uint64_t bytes, SortBy by, std::int64_t now_ms) {
   switch (by) {
     case SortBy::waiting:
       return counts.waiting;
@@ -111,7 +117,7 @@ std::uint64_t rank_of(const Counts& counts, std::uint64_t stored, std::uint64_t 
     case SortBy::disk:
       return bytes;
     case SortBy::age:
-      return UINT64_MAX - counts.oldest_ms.value_or(UINT64_MAX);
+      return UINT64_MAX - counts.wait.since_ms(now_ms).value_or(UINT64_MAX);
     case SortBy::name:
       break;
   }
@@ -119,9 +125,9 @@ std::uint64_t rank_of(const Counts& counts, std::uint64_t stored, std::uint64_t 
 }
 
 std::string age_of(const Counts& counts, std::int64_t now_ms) {
-  if (!counts.oldest_ms) return {};
-  return Table::age(static_cast<std::uint64_t>(std::max<std::int64_t>(0, now_ms - static_cast<std::int64_t>(*counts.oldest_ms))) /
-                    1'000);
+  const std::optional<std::uint64_t> since_ms = counts.wait.since_ms(now_ms);
+  if (!since_ms) return {};
+  return Table::age(static_cast<std::uint64_t>(std::max<std::int64_t>(0, now_ms - static_cast<std::int64_t>(*since_ms))) / 1'000);
 }
 
 void put_counts(boost::json::object& out, const Counts& counts) {
@@ -180,6 +186,7 @@ bool Backlog::add(std::string_view broker, const Json& stats) {
   auto topics = wire::read_topic_stats(bytes_of(compact(stats)));
   if (!topics) return false;
   if (const std::string_view suffix = kube::text_at(stats, {"dead_letter_suffix"}); !suffix.empty()) dead_letter_suffix_ = suffix;
+  collected_at_ms_ = std::max<std::int64_t>(collected_at_ms_, kube::number_at(stats, {"collected_at_ms"}).value_or(0));
   merged_.reset();
   stats_[std::string(broker)] = std::move(*topics);
   return true;
@@ -217,7 +224,7 @@ std::vector<const Backlog::Topic*> Backlog::chosen(const Command& command) const
     if (!command.backlog_only || topic.waiting > 0) out.push_back(&topic);
   }
   std::ranges::stable_sort(out, std::greater(), [&](const Topic* topic) {
-    return rank_of(counts_of(*topic), topic->stored, topic->segment_bytes, command.sort);
+    return rank_of(counts_of(*topic), topic->stored, topic->segment_bytes, command.sort, collected_at_ms_);
   });
   return out;
 }
@@ -284,7 +291,7 @@ std::string Backlog::detail(const Command& command, std::int64_t now_ms) const {
     for (const Share& share : shares_of(*topic))
       if (!command.backlog_only || share.counts.waiting > 0) rows.push_back(share);
   std::ranges::stable_sort(rows, std::greater(), [&](const Share& row) {
-    return rank_of(row.counts, row.topic->message_count, row.topic->segment_bytes, command.sort);
+    return rank_of(row.counts, row.topic->message_count, row.topic->segment_bytes, command.sort, collected_at_ms_);
   });
   if (command.format == Format::table) rows = with_sums(rows);
   for (const Share& row : rows) {

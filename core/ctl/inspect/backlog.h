@@ -66,7 +66,8 @@ class Backlog {
   std::map<std::string, std::vector<wire::TopicCounts>> stats_;  // by Broker
   mutable std::optional<std::vector<Topic>> merged_;             // points into stats_; made when it is first needed
   std::vector<std::string> missing_;
-  ChannelWorkers http_workers_;  // They are known only for one Topic in detail.
+  ChannelWorkers http_workers_;       // They are known only for one Topic in detail.
+  std::int64_t collected_at_ms_ = 0;  // the latest
   std::string dead_letter_suffix_ = ".DLQ";
 };
 

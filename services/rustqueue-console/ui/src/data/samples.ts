@@ -1,7 +1,7 @@
 // Topics and Channels for tests.
 import type { Channel, Topic } from "./snapshot";
 
-const counts = { owners: ["b"], waiting: 0, in_flight: 0, deferred: 0, depth: 0, oldest_unfinished_at_ms: null, missing: null, paused: false };
+const counts = { owners: ["b"], waiting: 0, in_flight: 0, deferred: 0, depth: 0, oldest_unfinished_at_ms: null, oldest_waiting_at_ms: null, missing: null, paused: false };
 const managed = { managed_phase: "ACTIVE", management_revision: 1, tombstone_until_ms: null, management_error: null, resource_uid: "u", resource_version: "1" } as const;
 
 export function channel(name: string, change: Partial<Channel> = {}): Channel {

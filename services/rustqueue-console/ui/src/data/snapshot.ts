@@ -21,6 +21,7 @@ interface Counts {
   deferred: number;
   depth: number;
   oldest_unfinished_at_ms: number | null;
+  oldest_waiting_at_ms: number | null;
   missing: Missing | null;
 }
 

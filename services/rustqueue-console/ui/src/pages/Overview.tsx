@@ -89,10 +89,10 @@ function Deepest() {
             {say("waiting")} <Count value={of.waiting} missing={of.missing} of="waiting" />
             {" · "}
             {channel === null ? say("noChannel") : <Outlook of={channel} />}
-            {of.oldest_unfinished_at_ms !== null && (
+            {of.oldest_waiting_at_ms !== null && (
               <>
                 {` · ${say("oldest")} `}
-                <Time at={of.oldest_unfinished_at_ms} />
+                <Time at={of.oldest_waiting_at_ms} />
               </>
             )}
           </small>

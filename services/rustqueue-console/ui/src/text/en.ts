@@ -61,7 +61,7 @@ export const en = {
   deferredTip: "Published or requeued with a delay that has not passed.",
   totalTip: "Waiting, in flight and deferred together.",
   worstTip: "The Channel with the most unfinished messages.",
-  oldestTip: "When the oldest unfinished message was published, whether it is waiting, in flight or deferred.",
+  oldestTip: "Since when the oldest waiting message has been due. Messages that are in flight or deferred do not count.",
   publishedTip: "Messages per second between the last two samples.",
   storedTip: "Messages on disk, including finished ones until their segment is removed.",
   outlookTip: "How fast the backlog is growing, or when it will be empty, based on the last two samples.",

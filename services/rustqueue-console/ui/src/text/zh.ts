@@ -62,7 +62,7 @@ export const zh: Record<keyof typeof en, string> = {
   deferredTip: "发布或重新入队时指定了延迟，且延迟尚未结束的消息。",
   totalTip: "等待中、处理中和延迟的消息之和。",
   worstTip: "未完成消息最多的 Channel。",
-  oldestTip: "某个 Channel 尚未完成的第一条消息的发布时间，无论它在等待、处理中还是延迟。",
+  oldestTip: "最早一条等待中的消息从何时起可以投递。处理中和延迟中的消息不计在内。",
   publishedTip: "最近两次统计之间每秒发布的消息数。",
   storedTip: "磁盘上的消息，包括已完成但所在段尚未删除的消息。",
   outlookTip: "根据最近两次统计：未完成的消息增长多快，或何时清空。",

@@ -108,7 +108,7 @@ export function ChannelPage({ topic, channel, topics }: { topic: Topic; channel:
       <Tiles>
         <Tile label={say("waiting")} value={sum(counts, "waiting", short)} exact={sum(counts, "waiting", count)} sub={<Outlook of={channel} />} />
         <Tile label={say("inFlight")} value={sum(counts, "in_flight", short)} exact={sum(counts, "in_flight", count)} sub={say("deferredSub", { count: sum(counts, "deferred", count) })} />
-        <Tile label={say("oldest")} value={age(channel.oldest_unfinished_at_ms, live?.collected_at_ms, duration)} sub={say("redeliveredSub", { timeouts: count(channel.timeout_count), requeues: count(channel.requeue_count) })} />
+        <Tile label={say("oldest")} value={age(channel.oldest_waiting_at_ms, live?.collected_at_ms, duration)} sub={say("redeliveredSub", { timeouts: count(channel.timeout_count), requeues: count(channel.requeue_count) })} />
         {hasWorkers ? (
           <Tile label={say("httpWorkers")} value={short(live.http.count)} sub={<>{live.connections > 0 && say("httpWorkersSub", { count: count(live.connections) })} {lettersLink}</>} />
         ) : (

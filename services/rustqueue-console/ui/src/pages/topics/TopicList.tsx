@@ -30,7 +30,7 @@ const COLUMNS: Column<Topic>[] = [
   { key: "deferred", title: "deferred", tip: "deferredTip", number: true, from: "medium", by: (t) => total(t, "deferred"), cell: (t) => <Count value={t.deferred} missing={t.missing} of="deferred" /> },
   { key: "total", title: "total", tip: "totalTip", number: true, from: "widest", by: (t) => (holdsLetters(t) ? null : unfinished(t)), cell: (t) => (holdsLetters(t) ? "–" : <Count value={t.depth} missing={t.missing} of="unfinished" />) },
   { key: "worst", title: "worst", tip: "worstTip", from: "wide", by: (t) => worst(t)?.name ?? null, cell: (t) => <Worst topic={t} /> },
-  { key: "oldest", title: "oldest", tip: "oldestTip", number: true, from: "medium", by: (t) => t.oldest_unfinished_at_ms, cell: (t) => <Time at={t.oldest_unfinished_at_ms} /> },
+  { key: "oldest", title: "oldest", tip: "oldestTip", number: true, from: "medium", by: (t) => t.oldest_waiting_at_ms, cell: (t) => <Time at={t.oldest_waiting_at_ms} /> },
   { key: "published", title: "published", tip: "publishedTip", number: true, from: "medium", by: (t) => t.published_per_second, cell: (t) => <Figure value={t.published_per_second} as="rate" /> },
   { key: "clients", title: "connected", tip: "topicConnectionsTip", number: true, from: "wide", by: connections, cell: (t) => <Connections of={t} /> },
   { key: "stored", title: "stored", tip: "storedTip", number: true, from: "wide", by: (t) => total(t, "stored_messages"), cell: (t) => <Count value={t.stored_messages} missing={t.missing} of="stored_messages" /> },

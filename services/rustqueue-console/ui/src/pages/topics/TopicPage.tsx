@@ -42,7 +42,7 @@ export function TopicPage({ topic, topics }: { topic: Topic; topics: Topic[] }) 
     { key: "deferred", title: "deferred", tip: "deferredTip", number: true, from: "medium", by: (c) => total(c, "deferred"), cell: (c) => <Count value={c.deferred} missing={c.missing} of="deferred" /> },
     { key: "total", title: "total", tip: "totalTip", number: true, from: "widest", by: (c) => unfinished(c), cell: (c) => <Count value={c.depth} missing={c.missing} of="unfinished" /> },
     { key: "outlook", title: "outlook", tip: "outlookTip", from: "medium", by: (c) => c.depth_change_per_second, cell: (c) => <Outlook of={c} /> },
-    { key: "oldest", title: "oldest", tip: "oldestTip", number: true, from: "medium", by: (c) => c.oldest_unfinished_at_ms, cell: (c) => <Time at={c.oldest_unfinished_at_ms} /> },
+    { key: "oldest", title: "oldest", tip: "oldestTip", number: true, from: "medium", by: (c) => c.oldest_waiting_at_ms, cell: (c) => <Time at={c.oldest_waiting_at_ms} /> },
     { key: "finished", title: "finished", tip: "finishedTip", number: true, from: "wide", by: (c) => c.finished_per_second, cell: (c) => (c.finished_per_second === null ? "–" : rate(c.finished_per_second)) },
     { key: "again", title: "again", tip: "againTip", number: true, from: "wide", by: again, cell: (c) => show(again(c), rate) },
     { key: "clients", title: "connected", tip: "connectionsTip", number: true, from: "medium", by: (c) => connections({ channels: [c] }), cell: (c) => <Connections of={{ channels: [c] }} /> },
@@ -78,7 +78,7 @@ export function TopicPage({ topic, topics }: { topic: Topic; topics: Topic[] }) 
             [say("discarded"), ttl === null ? null : count(topic.ttl_discarded_messages)],
             [say("brokers"), topic.owners.join(", ")],
             [say("segments"), `${count(topic.segment_count)} (${bytes(topic.segment_bytes)})`],
-            [say("oldest"), topic.oldest_unfinished_at_ms === null ? null : <Time key="oldest" at={topic.oldest_unfinished_at_ms} />],
+            [say("oldest"), topic.oldest_waiting_at_ms === null ? null : <Time key="oldest" at={topic.oldest_waiting_at_ms} />],
           ]}
         />
       </Panel>
