@@ -14,6 +14,7 @@ class Incidents : public Stage {
     adapt = [this](broker::Config& config, sim::SimDisk&) {
       config.queue.max_delivery_attempts = 5;
       config.queue.max_ack_gap = ack_window;
+      config.queue.http_consumers = pulling;
     };
     begin(3);
     options.refresh_ns = 4 * kSecond;
@@ -73,6 +74,7 @@ class Incidents : public Stage {
 
   std::vector<diagnosis::Finding> found;  // by the last call of findings()
   std::uint64_t ack_window = 8;
+  bool pulling = false;
   std::unique_ptr<sim::Client> consumer;
   std::function<std::string(const std::string& id)> answer;
   std::function<void()> each_second;

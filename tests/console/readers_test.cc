@@ -243,6 +243,18 @@ TEST_F(Harm, AReleasedBrokerThatReportsNoRdyIsNamedByItsRate) {
   EXPECT_EQ(said(), "critical broker_frozen;");
 }
 
+TEST_F(Harm, AReleasedBrokerThatReportsNoLeasesIsJudgedByItsTimeouts) {
+  topics[0] = {{{.name = "t"}, {{.name = "c", .depth = 9, .waiting_seconds = 900, .client_count = 2, .http_clients = 2}}}};
+  wire::ChannelCounts& pulled = topics[0][0].channels[0];
+  pulled.rates.emplace();
+  EXPECT_EQ(said(), "warning backlog_stalled;");
+  pulled.in_flight_count = pulled.timeouts_since_finish = 1;
+  EXPECT_EQ(said(), "") << "the job of a killed worker is redone";
+  pulled.timeouts_since_finish = 2;
+  ASSERT_EQ(said(), "warning consumers_hung;");
+  EXPECT_NE(found[0].detail.find("/v1/extend"), std::string::npos) << found[0].detail;
+}
+
 TEST_F(Harm, AnOwnerWhoseConsumersFailIsNotHiddenByTheOthers) {
   topics[0] = topics[1] = {
       {{.name = "t"}, {{.name = "c", .depth = 9, .waiting_seconds = 90, .client_count = 1, .rates = wire::ChannelRates{}}}}};

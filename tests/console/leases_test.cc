@@ -1,0 +1,60 @@
+// What the Console says about HTTP workers. The drills of sim/drills/worker_findings.cc judge the findings themselves.
+#include "tests/console/incidents.h"
+
+namespace rq::console {
+namespace {
+
+class Leasing : public Incidents {
+ protected:
+  Leasing() {
+    ack_window = 10'000;
+    pulling = true;
+  }
+  int receive(int lease_ms) {
+    return ask("b1:4151", "POST", fmt::format("/v1/receive?topic=orders&channel=billing&wait=0&lease={}", lease_ms)).status;
+  }
+  kube::Json topic() { return kube::list_at(snapshot(), {"topics"}).at(0); }
+};
+
+TEST_F(Leasing, OneExpiredLeaseIsNoFaultButASecondIs) {
+  publish(0, "orders", 1);
+  ASSERT_EQ(receive(20'000), 200);
+  pass(21);
+  ASSERT_EQ(receive(20'000), 200);
+  EXPECT_EQ(findings(), "");
+  EXPECT_EQ(why(), "flowing");
+  pass(11);
+  EXPECT_EQ(findings(), "consumers_hung orders/billing: rustqueuectl peek orders billing --state in-flight\n");
+  EXPECT_EQ(why(), "leases_expire");
+}
+
+TEST_F(Leasing, AHeldLeaseCountsOnlyBehindABacklogAndAfterTwelveMinutes) {
+  publish(0, "orders", 1);
+  ASSERT_EQ(receive(900'000), 200);
+  pass(730);
+  EXPECT_EQ(findings(), "");
+  publish(0, "orders", 1);
+  pass(60);
+  EXPECT_EQ(findings(), "consumers_hung orders/billing: rustqueuectl clients orders billing\n");
+  EXPECT_EQ(why(), "leases_held");
+}
+
+TEST_F(Leasing, AWorkerThatHasStoppedIsNotCalledBusy) {
+  ASSERT_EQ(receive(60'000), 204);
+  publish(0, "orders", 1);
+  pass(5);
+  EXPECT_EQ(why(), "workers_idle");
+}
+
+TEST_F(Leasing, ADelayedJobHasNoAgeUntilItIsDue) {
+  post(1, "/pub?topic=orders&defer=100000", "later");
+  pass(90);
+  EXPECT_FALSE(kube::number_at(topic(), {"oldest_waiting_at_ms"}));
+  pass(40);
+  const kube::Json seen = topic();
+  for (const kube::Json& row : {seen, kube::list_at(seen, {"channels"}).at(0)})
+    EXPECT_GE(kube::number_at(row, {"oldest_waiting_at_ms"}), kube::number_at(row, {"oldest_unfinished_at_ms"}).value() + 99'000);
+}
+
+}  // namespace
+}  // namespace rq::console
