@@ -28,7 +28,10 @@ Code Engine::give_back(ConsumerId consumer, MessageId id, std::int64_t delay_ms,
   std::optional<storage::WalCommand> command;
   const std::int64_t delay = std::clamp<std::int64_t>(delay_ms, 0, impl_->options.max_defer_ms);
   if (lane.channel().give_back(consumer, id, delay, now, command) != Held::ok) return Code::not_in_flight;
-  lane.commit(command, {.consumer = consumer, .id = id, .requeue = true}, now);
+  // A worker that stops gives back the jobs that it has been running. One that gives back each job at once is stuck in a loop.
+  const Instant delivered_at = impl_->shared.consumers.find(consumer)->rdy_since;  // A lease gets RDY 0 with its jobs.
+  const bool blameless = delay == 0 && now.mono - delivered_at >= kSecond;
+  lane.commit(command, {.consumer = consumer, .id = id, .requeue = true, .blameless = blameless}, now);
   lane.mark();
   return Code::ok;
 }

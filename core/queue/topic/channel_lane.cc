@@ -372,12 +372,12 @@ void ChannelLane::report(const Done& done, Instant since, Now now) {
   if (done.silent) return;
   shared_.metrics.channel_ack_us.add_us(microseconds_since(since, now), done.count);
   (done.requeue ? shared_.metrics.requeued_messages : shared_.metrics.finished_messages) += done.count;
-  if (done.requeue) {
-    if (requeues_since_finish.count++ == 0) requeues_since_finish.first = now.mono;
-    requeues_since_finish.last = now.mono;
-  } else {
+  if (!done.requeue) {
     timeouts_since_finish = requeues_since_finish.count = 0;
     consumer->finished_at = now.wall;
+  } else if (!done.blameless) {
+    if (requeues_since_finish.count++ == 0) requeues_since_finish.first = now.mono;
+    requeues_since_finish.last = now.mono;
   }
   shared_.events.commands.push_back({done.consumer, done.id, done.requeue, {}, done.count});
 }

@@ -65,8 +65,9 @@ class ChannelLane {
     MessageId id = 0;
     std::uint32_t count = 1;  // a FIN stands for so many, whose ids and positions follow each other
     bool requeue = false;
-    bool silent = false;  // a finish of the Broker itself: the slot comes back, nobody is told
-    ReplyTo reply{};      // of a command that no consumer has given
+    bool silent = false;     // a finish of the Broker itself: the slot comes back, nobody is told
+    bool blameless = false;  // a requeue that says nothing about the handler
+    ReplyTo reply{};         // of a command that no consumer has given
   };
   // The effect is in the Channel already. Without a command nothing was left to do. An ephemeral Channel reports at once.
   void commit(const std::optional<storage::WalCommand>& command, const Done& done, Now now);
