@@ -215,7 +215,7 @@ K8S_ACCEPTANCE = (
           ("K8S_CLUSTER=2 scripts/k8s-multi-acceptance --part incidents", "K8S_CLUSTER=2 IPV6=1 HELM=helm4 scripts/k8s-acceptance"),
           needs="nodes prometheus"),
     Stage("k8s-secure", Load.WAITS, ("HELM=helm4 scripts/k8s-acceptance secure", "scripts/k8s-acceptance external",
-                                     "scripts/k8s-acceptance users"),
+                                     "scripts/k8s-acceptance users", "scripts/k8s-acceptance https"),
           after=("k8s-multi", "kubernetes"), needs="nodes"),
     Stage("k8s-declared", Load.WAITS, ("scripts/k8s-acceptance declared", "scripts/k8s-acceptance trial"), after=("k8s-secure", "k8s-multi", "kubernetes"), needs="nodes"),
     Stage("k8s-upgrade", Load.WAITS, tuple("scripts/k8s-acceptance " + name for name in ("upgrade", "levels", "leaving", "lost")),

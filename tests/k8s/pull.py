@@ -10,11 +10,11 @@ from tests.k8s.multi import BROKERS, node_of
 from tests.k8s.pods import pod
 from tests.k8s.rows import row
 
-NODES, DISK_MEGABYTES = "worker-1 worker-2 worker-3", 1024
+NODES, DISK_MEGABYTES = "worker-1 worker-2 worker-3 worker-4", 1024
 LEFT_BYTES = 64 << 20  # below the reserve of such a volume
 PROXY = "http://rustqueue-proxy:4151"
 NAMES = "?topic=orders&channel=billing"
-WORKERS_NODE, DRAINED_NODE = "worker-3", "worker-1"
+WORKERS_NODE, DRAINED_NODE, SPARE_NODE = "worker-3", "worker-1", "worker-4"
 LEASE_SECONDS, LONG_JOB_SECONDS = 20, 180
 
 
@@ -178,3 +178,25 @@ def drain(test: Any) -> None:
         finally:
             test.kube.run("uncordon", DRAINED_NODE)
         test.queue.settled(3)
+
+
+@row("W7", "the loss of a Node that runs only a proxy fails no request on another Node", machine=True)
+def lost_proxy(test: Any) -> None:
+    test.rolled_out()
+    test.queue.ctl("topic", "create", "near", "--proxied")
+    test.queue.ctl("channel", "create", "near", "work", "--proxied")
+    # The lost Node may have run the cluster's DNS.
+    proxy = f"http://{test.kube.get('service', 'rustqueue-proxy')['spec']['clusterIP']}:4151"
+    # Each request has its own connection, so a Service that chose among all four proxies would soon pick the lost one.
+    script = f"""post() {{ curl -sS --connect-timeout 3 --max-time 15 -d "$2" "{proxy}$1" 2>&1; echo; }}
+        for n in $(seq 15); do
+          post '/pub?topic=near' job
+          receipt=$(post '/v1/receive?topic=near&channel=work&max=1' | sed -n 's/.*"receipt": *"\\([^"]*\\)".*/\\1/p')
+          post "/v1/finish?topic=near&channel=work&receipt=$receipt"
+        done"""
+    test.machine.node("cut", SPARE_NODE)
+    try:
+        responses = test.clients.shell(script).splitlines()
+    finally:
+        test.machine.node("join", SPARE_NODE)
+    need(responses == ["OK"] * 30, str(collections.Counter(responses)))

@@ -9,8 +9,9 @@ secure tries queue.requireCredentials on three such Nodes, declared tries queue.
 external tries queue.externalAccess, and trial pastes the manual's page of that name.
 levels upgrades the last release at level 1, and leaving has a scale-down that cannot end.
 users pastes the recipe of the security page. --without-users names the folder with the older Broker that it rolls back to.
+https pastes that recipe too, captures the traffic between the Nodes, renews both certificates and drains a Node.
 lost installs by the README on four Nodes, loses some, and pastes the recipes for a dead Node, security and cert-manager.
-pull installs by the README on small volumes, and runs HTTP workers through rollouts, a scale-down, full disks and a Node drain.
+pull installs by the README on small volumes, and runs HTTP workers through rollouts, a scale-down, full disks, a Node drain and a lost Node.
 degraded installs likewise on four Nodes that enforce NetworkPolicies, fills every disk, lets a rollout fail, and sets allowedFrom.
 IPV6=1 starts a cluster without IPv4, and HELM=helm4 uses Helm 4.
 The rows N1 to N8 of multi (incidents.py) can each run alone. `--part incidents` runs only those, and `--part main` only the others.
@@ -19,7 +20,7 @@ One line a row; logs and objects of what failed are kept; a last line `N passed,
 import argparse, contextlib, os, pathlib, shutil, subprocess, sys, time
 
 from tests.compat import build
-from tests.k8s import base, declared, degraded, external, incidents, kodo, leaving, levels, lost, manual, multi, pull, secure, trial, upgrade, users  # noqa: F401  They hold the rows.
+from tests.k8s import base, declared, degraded, external, https, incidents, kodo, leaving, levels, lost, manual, multi, pull, secure, trial, upgrade, users  # noqa: F401  They hold the rows.
 from tests.k8s.cluster_under_test import Queue
 from tests.k8s.images import OLDER, OLDER_RELEASE, Images
 from tests.k8s.kube import Kube, until
@@ -29,8 +30,8 @@ from tests.k8s.rows import Runner
 from tests.support import ROOT
 from tests.support.report import Report
 
-WITH_POLICIES = ("kodo", "secure", "external", "degraded")
-AS_PRINTED = ("degraded", "lost", "pull", "secure", "upgrade", "levels")  # They paste blocks that name the manual's namespace.
+WITH_POLICIES = ("kodo", "secure", "https", "external", "degraded")
+AS_PRINTED = ("degraded", "https", "lost", "pull", "secure", "upgrade", "levels")  # They paste blocks that name the manual's namespace.
 
 
 class Test:
@@ -106,7 +107,7 @@ def check_context(kube, nodes):
 
 def main():
     parser = argparse.ArgumentParser(usage=__doc__)
-    parser.add_argument("which", choices=("base", "multi", "kodo", "secure", "declared", "upgrade", "levels", "leaving", "trial", "external", "users", "lost", "pull", "degraded"))
+    parser.add_argument("which", choices=("base", "multi", "kodo", "secure", "declared", "upgrade", "levels", "leaving", "trial", "external", "users", "https", "lost", "pull", "degraded"))
     parser.add_argument("--only", default="")
     parser.add_argument("--part", choices=("main", "incidents"))
     parser.add_argument("--context")

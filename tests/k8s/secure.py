@@ -157,6 +157,7 @@ def administered(test):
     need("from-ctl" in ctl(test, "peek", TOPIC, CHANNEL, "--limit", "1000")[1], "it cannot read")
     said = ctl(test, "doctor")[1]
     need(not re.search("requireCredentials|allowedFrom|do not confirm", said), said)
+    need("note: these stay in clear text" in said, said)
 
 
 @row("S6", "producers with credentials go through a rollout of the Brokers", machine=True)

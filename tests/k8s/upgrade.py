@@ -1,5 +1,6 @@
 """From the last release to this tree and back, by the commands of the manual, with a backlog and a ledger throughout."""
-import re
+import re, time
+from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 from tests.k8s import manual
@@ -13,13 +14,14 @@ from tests.k8s.rows import row
 from tests.support import ROOT
 
 LAST_RELEASE, LAST = "c3b8329c", "rustqueue:last"
+WITHOUT_PULLING_RELEASE, WITHOUT_PULLING = "0957df54", "rustqueue:without-pulling"  # Its operator refuses queue.http_consumers.
 
 
-def paste(test: Any, heading: str) -> None:
+def paste(test: Any, heading: str, more_flags: str = "") -> None:
     """Runs the first block under a heading of the manual, with this test's images."""
     page = (ROOT / "docs/operations/kubernetes.md").read_text().partition("# %s\n" % heading)[2]
     block = re.findall(r"^```sh\n(.*?)^```$", page, re.M | re.S)[0]
-    block = re.sub(r"REGISTRY/rustqueue:\S+", NEWER + " --set operator.image.tag=newer", block).replace("REVISION", "1")
+    block = re.sub(r"REGISTRY/rustqueue:\S+", NEWER + " --set operator.image.tag=newer " + more_flags, block).replace("REVISION", "1")
     manual.paste(test, block)
 
 
@@ -39,17 +41,21 @@ def need_long_delay(test: Any, status: int) -> None:
     need(found == [status] * 3, "a delay of two days gets %s" % found)
 
 
-def install_release(test: Any, brokers: int, values: dict[str, Any]) -> None:
-    chart = chart_of(LAST_RELEASE, test.folder)
+def install_chart(test: Any, release: str, image: str, brokers: int, values: dict[str, Any]) -> None:
+    chart = chart_of(release, test.folder / release)
     for node in test.nodes:
-        test.machine.load(node, *test.images.released(LAST_RELEASE, LAST))
+        test.machine.load(node, *test.images.released(release, image))
     for node in test.nodes[:brokers]:
         test.label(node, ELIGIBLE + "=true")
     apply_definitions(test, chart)
     test.kube.run("wait", "--for=condition=Established", "--timeout=60s", "-f", str(chart / "crds"))
-    test.queue.values = {"queue": {**SMALL, "image": LAST, **values}, "operator": {"image": {"tag": "last"}}}
+    test.queue.values = {"queue": {**SMALL, "image": image, **values}, "operator": {"image": {"tag": image.partition(":")[2]}}}
     test.queue.run_helm("install", "rustqueue", str(chart), "-f", test.queue.values_file(), "--skip-crds")
-    runs(test, LAST, brokers)
+    runs(test, image, brokers)
+
+
+def install_release(test: Any, brokers: int, values: dict[str, Any]) -> None:
+    install_chart(test, LAST_RELEASE, LAST, brokers, values)
     test.backlogs, test.ledger = {}, Ledger(test.kube, rate=200)
     add_backlog(test, "old-")
     test.ledger.start()
@@ -118,3 +124,19 @@ def uninstalled(test: Any) -> None:
     test.kube.run("delete", "pvc", "other")
     until("nothing is left", lambda: not test.kube.list("pods,pvc", "app.kubernetes.io/instance=rustqueue"), 120, 1)
     need(not test.kube.get("crd", "rustqueues.rustqueue.io"), "the CRD is still there")
+
+
+@row("U7", "an upgrade of %s that also turns on pulling succeeds, although the old operator refuses the key" % WITHOUT_PULLING_RELEASE, machine=True)
+def new_setting(test: Any) -> None:
+    test.machine.network_disks(test.kube.namespace, 1)
+    install_chart(test, WITHOUT_PULLING_RELEASE, WITHOUT_PULLING, 1, {"maxBrokers": 1, "rollout": {"allowLoneBrokerRestart": True}})
+    test.kube.run("cordon", *test.nodes)  # The new operator has to wait, as for a slow image pull.
+    with ThreadPoolExecutor() as terminal:
+        upgrade = terminal.submit(paste, test, "Upgrade", "--set queue.httpConsumers=true")
+        try:
+            until("the old operator refuses", lambda: 'unknown key "queue.http_consumers"' in test.queue.status()["message"], 120, 1)
+            time.sleep(35)  # `rollout status` bears an error of the current operator for 30 s.
+        finally:
+            test.kube.run("uncordon", *test.nodes)
+        upgrade.result()
+    runs(test, NEWER, 1)
