@@ -154,7 +154,8 @@ def test_recipe_with_users(tree):
         for line, ready in zip(re.split(r"(?<!\\)\n", servers.strip()), ("serving", "ready", "brokers"), strict=True):
             running.enter_context(sandbox.terminal(line, folder, ready, **sandbox.relaxed_disk_limits()))
         assert "alice" in sandbox.screen(sandbox.block("docs/security.md", "shop.token"), folder)
-        assert "security" not in sandbox.paste("rustqueuectl doctor --brokers 127.0.0.1:4261 --interval 1s 2>&1", folder)
+        said = sandbox.paste("rustqueuectl doctor --brokers 127.0.0.1:4261 --interval 1s 2>&1", folder)
+        assert "security" not in said and "note: these stay in clear text" in said
 
 
 def test_cluster_on_one_machine(tree):
