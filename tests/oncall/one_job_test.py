@@ -7,6 +7,7 @@ from tests.docs import sandbox
 from tests.oncall import incidents
 from tests.oncall.functions import Function
 from tests.oncall.output import on_terminal, rows, table
+from tests.pull import calls
 from tests.support.cluster import Cluster
 from tests.support.waiting import until
 
@@ -139,3 +140,20 @@ def test_a_job_that_is_cancelled_in_its_run_is_not_said_to_come_again(cluster):
     assert b"come again" not in log and cluster.depths("late", "c") == [0, 0, 0]
     for words in ("rewind", "late", "c", "--to", "1h"), ("create", "late", "new", "--from", "oldest"):
         assert b"Cancelled messages" in cluster.ctl("channel", *words, status=None).stderr
+
+
+def test_a_drain_counts_no_dead_letter_that_was_redriven(workspace):
+    cluster = Cluster(workspace, {"queue": {"http_consumers": True, "bootstrap_retention_seconds": 600}}, brokers=1, admin_token="secret")
+    [broker] = cluster.brokers
+    broker.create("orders", "billing")
+    broker.publish("orders", ["bad"])
+    assert calls.report_one(broker, "reject", calls.receive(broker)[0]) == 200
+    until("it is a dead letter", lambda: broker.channel("orders", "billing")["depth"] == 0)
+
+    def drain():
+        done = cluster.ctl("drain", broker.address, "enable", "--yes")
+        cluster.ctl("drain", broker.address, "disable")
+        return (done.stdout + done.stderr).decode()
+    assert "orders.billing.DLQ: 1 (dead letters)" in drain()
+    cluster.ctl("dead-letters", "redrive", "orders", "billing", "--yes")
+    assert "dead letters" not in drain().lower()
