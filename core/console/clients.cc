@@ -140,7 +140,8 @@ std::string_view reason_of(const Owner& owner, const diagnosis::Flow& flow) {
   if (owner.waiting + owner.in_flight + owner.deferred == 0) return "empty";
   if (owner.waiting == 0) return owner.in_flight > 0 || flow.flows() ? "flowing" : "only_deferred";
   if (owner.paused) return owner.topic_paused ? "topic_paused" : "channel_paused";
-  if (flow.is_left_out(owner.share())) return "no_clients";
+  // Workers whose slots are all stuck ask no Broker, so their address is not the cause.
+  if (flow.is_left_out(owner.share()) && !flow.holds_long()) return "no_clients";
   if (flow.rate_limited() && !owner.counts.blocked_by_ack_window) return "rate_limited";
   if (flow.lacks_rdy(owner.share()) || (owner.counts.unready_seconds && owner.in_flight == 0 && !flow.works()))
     return "ready_zero";

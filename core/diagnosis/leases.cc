@@ -13,9 +13,11 @@ constexpr std::uint64_t kFinishesPerExpiryMin = 10;
 
 Text expiry_advice() {
   return say(
-      "if a job outlasts its lease, ask for a longer `lease` or call /v1/extend while it runs; otherwise look in the "
-      "workers' log for a crash, or for a finish that is missing or gets a 410",
-      "若任务比租约更久，请申请更长的 `lease`，或在运行期间调用 /v1/extend；"
+      "if a job outlasts its lease, ask for a longer `lease` or call /v1/extend while it runs, and if the workers already "
+      "extend it, raise the Topic's max_lease_seconds; otherwise look in the workers' log for a crash, or for a finish that is "
+      "missing or gets a 410",
+      "若任务比租约更久，请申请更长的 `lease`，或在运行期间调用 /v1/extend；若消费者已在延长租约，请提高该 Topic 的 "
+      "max_lease_seconds；"
       "否则请在消费者的日志中查找崩溃，以及遗漏或收到 410 的完成请求");
 }
 

@@ -39,6 +39,25 @@ TEST_F(Leasing, AHeldLeaseCountsOnlyBehindABacklogAndAfterTwelveMinutes) {
   EXPECT_EQ(why(), "leases_held");
 }
 
+TEST_F(Leasing, AHungWorkerIsNotBlamedOnItsAddress) {
+  publish(0, "orders", 1);
+  pass(50);
+  ASSERT_EQ(receive(900'000), 200);
+  publish(1, "orders", 5);
+  pass(240);
+  EXPECT_EQ(why(), "leases_held");
+}
+
+TEST_F(Leasing, APoolThatIsBusyWithAnotherTopicIsNamedAndNoDeletionIsAdvised) {
+  post(1, "/topic/create?topic=videos");
+  post(1, "/channel/create?topic=videos&channel=billing");
+  post(1, "/pub?topic=videos", "long");
+  ASSERT_EQ(ask("b1:4151", "POST", "/v1/receive?topic=videos&channel=billing&wait=0&lease=900000").status, 200);
+  publish(0, "orders", 1);
+  pass(130);
+  EXPECT_EQ(findings(), "no_consumer orders/billing: rustqueuectl clients videos billing\n");
+}
+
 TEST_F(Leasing, AWorkerThatHasStoppedIsNotCalledBusy) {
   ASSERT_EQ(receive(60'000), 204);
   publish(0, "orders", 1);

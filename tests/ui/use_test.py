@@ -101,7 +101,7 @@ def test_paused(browser, world):
 
 def test_who_holds_it(browser, world):
     """a Channel says who holds its messages and why nothing flows"""
-    for address, why, connections in (("topic=orders&channel=billing", "Every client holds as many|Messages flow", 3), ("topic=orders&channel=audit", "no client is connected", 0),
+    for address, why, connections in (("topic=orders&channel=billing", "waiting for a free worker|Messages flow", 3), ("topic=orders&channel=audit", "no client is connected", 0),
                                   ("topic=reports&channel=nightly", "The Channel is paused", 0), ("topic=mails&channel=sender", "RDY 0", 1)):
         with opened(browser, world.url, "#topics?" + address) as page:
             said = page.locator(".why").text_content()
