@@ -277,6 +277,7 @@ void Forwarder::on_failed_handshake(Exchange& exchange, std::size_t number, std:
     return conclude_fan_out(exchange);
   }
   if (exchange.route == HttpRoute::receipt) return respond(exchange, pull::unavailable(cause));
+  if (broker_tls_.fails_everywhere(now.mono)) exchange.worth_waiting = false;
   if (!exchange.last_word) exchange.last_word = proxy_error(503, "E_NO_BROKER no broker is reachable over TLS; " + cause);
   dispatch_or_wait(exchange, now);
 }

@@ -58,9 +58,11 @@ TEST_F(SecondHop, OnlyLastingFailuresOfTlsItselfAreReported) {
   EXPECT_FALSE(fail_at(10, "tls: bad"));
   EXPECT_TRUE(fail_at(12, "tls: bad"));
   EXPECT_EQ(lines, 2);
+  EXPECT_TRUE(tls.fails_everywhere(Instant{12 * kSecond}));
+  EXPECT_EQ(tls.report(first, Instant{33 * kSecond})->detail, "tls: bad; the last attempt was 21 s ago");
   EXPECT_FALSE(tls.report(first, Instant{12 * kSecond} + BrokerTls::kMemoryNs));
   tls.on_response(kAddress);
-  EXPECT_FALSE(tls.report(first, Instant{12 * kSecond}));
+  EXPECT_FALSE(tls.report(first, Instant{12 * kSecond}) || tls.fails_everywhere(Instant{12 * kSecond}));
 }
 
 }  // namespace

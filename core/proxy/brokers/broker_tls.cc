@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "core/base/check.h"
@@ -22,7 +23,7 @@ void use_tls(http::Call& call, std::string_view name) {
 
 std::string_view likely_cause(std::string_view reason) {
   if (reason.ends_with("does not speak TLS on this port")) return "; that Broker has no certificate, or is older than 0.16.0";
-  if (reason.ends_with("trusted CA")) return "; check the proxy's --broker-ca-file";
+  if (reason.ends_with("trusted CA")) return "; check the proxy's --broker-ca-file, and the Broker's intermediate certificates";
   return {};
 }
 
@@ -61,16 +62,23 @@ std::vector<wire::Producer> BrokerTls::paused(Instant now) const {
   return brokers;
 }
 
+bool BrokerTls::fails_everywhere(Instant now) const {
+  return std::ranges::all_of(inventory_.known(), [&](const wire::Producer& broker) { return report(broker, now).has_value(); });
+}
+
 std::optional<wire::AvoidedBroker> BrokerTls::report(const wire::Producer& broker, Instant now) const {
   const Series* series = series_of(broker);
   if (series == nullptr || !series->is_about_tls) return std::nullopt;
   if (series->latest - series->began < kReportedNs || now - series->latest >= kMemoryNs) return std::nullopt;
+  // After a fix, no HTTPS request may come for a while.
+  const std::int64_t age_ns = now - series->latest;
+  const std::string age = age_ns < kStaleNs ? "" : fmt::format("; the last attempt was {} s ago", age_ns / kSecond);
   return wire::AvoidedBroker{.node_id = broker.node_id,
                              .name = inventory_.name_of(broker),
                              .address = broker.address,
                              .http_port = broker.http_port,
                              .reason = std::string(wire::AvoidedBroker::kTlsFailed),
-                             .detail = series->cause};
+                             .detail = series->cause + age};
 }
 
 }  // namespace rq::proxy

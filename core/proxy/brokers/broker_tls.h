@@ -23,7 +23,7 @@ class BrokerTls {
  public:
   static constexpr std::size_t kHandshakesMax = 8;  // of one http::Client with one Broker
   static constexpr std::int64_t kHandshakeNs = 2 * kSecond;
-  static constexpr std::int64_t kPauseNs = kSecond, kReportedNs = 2 * kSecond, kMemoryNs = 300 * kSecond;
+  static constexpr std::int64_t kPauseNs = kSecond, kReportedNs = 2 * kSecond, kStaleNs = 5 * kSecond, kMemoryNs = 300 * kSecond;
 
   BrokerTls(io::LogSink& log, const Inventory& inventory) : log_(log), inventory_(inventory) {}
 
@@ -36,6 +36,7 @@ class BrokerTls {
   void on_response(const std::string& address);
 
   std::vector<wire::Producer> paused(Instant now) const;
+  bool fails_everywhere(Instant now) const;  // Then a request gains nothing by waiting.
   std::optional<wire::AvoidedBroker> report(const wire::Producer& broker, Instant now) const;
 
  private:
