@@ -75,6 +75,7 @@ void add_unread_variables(const Config& config, const Environment& environment, 
     const std::string_view name = variable.substr(kVariablePrefix.size());
     const auto sets = [&](const ConfigKey& key) { return variable == key.environment || variable == key.full_variable(); };
     if (is_service_link(name, each.second) || std::ranges::any_of(config_table(), sets)) continue;
+    if (name == "URL" || name == "CA_FILE") continue;  // The client libraries read these, often in the same shell.
     if (is_read_elsewhere(name)) {
       const ConfigKey* key = each.second.empty() || each.second == "false" ? nullptr : key_seemingly_set(name, config);
       if (key != nullptr)

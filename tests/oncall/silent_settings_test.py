@@ -47,6 +47,10 @@ def test_the_warning_ends_when_the_Brokers_own_key_is_set(workspace):
                         RUSTQUEUE_SECURITY_CONSOLE_TOKEN_FILE=shared["RUSTQUEUE_CONSOLE_TOKEN_FILE"]).stderr == ""
 
 
+def test_the_variables_of_the_client_libraries_cause_no_warning(workspace):
+    assert check_config(workspace, "", RUSTQUEUE_URL="https://queue:4152", RUSTQUEUE_CA_FILE="ca.pem").stderr == ""
+
+
 # Each command line is wrong in a way that ends the program after it has read its environment, and before it opens a socket.
 ENDING = {"proxy": ["--max-connections", "0"], "discovery": ["--brokers", ","], "console": ["--brokers", ","], "operator": ["crd"]}
 
