@@ -21,7 +21,7 @@ import (
 const (
 	version        = "0.16.0"
 	connectTimeout = 2 * time.Second
-	urlAdvice      = "Check that the URL names the HTTP port of a running proxy or Broker"
+	urlAdvice      = "Check that the URL names the HTTP port of a running proxy or Broker, or for https:// the proxy's HTTPS port"
 )
 
 // The server sends these codes without an explanation.
