@@ -16,7 +16,9 @@ from ._errors import Error
 
 VERSION = "0.16.0"
 CONNECT_TIMEOUT = 2.0
-URL_ADVICE = "Check that the URL names the HTTP port of a running proxy or Broker, or for https:// the proxy's HTTPS port"
+URL_ADVICE = (
+    "Check that the URL names the HTTP port of a running proxy or Broker, or for https:// the proxy's HTTPS port"
+)
 # The server sends these codes without an explanation.
 ADVICE = {
     "INVALID_TOPIC": "A name has 1 to 64 letters, digits, '.', '_' or '-'",

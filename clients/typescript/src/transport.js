@@ -10,7 +10,8 @@ import { LONGEST_TIMER_MS } from './waiting.js';
 
 const VERSION = '0.16.0';
 const CONNECT_TIMEOUT_MS = 2000;
-const URL_ADVICE = "Check that the URL names the HTTP port of a running proxy or Broker, or for https:// the proxy's HTTPS port";
+const URL_ADVICE =
+  "Check that the URL names the HTTP port of a running proxy or Broker, or for https:// the proxy's HTTPS port";
 // The server sends these codes without an explanation.
 const ADVICE = new Map([
   ['INVALID_TOPIC', "A name has 1 to 64 letters, digits, '.', '_' or '-'"],
