@@ -266,7 +266,7 @@ def test_a_producer_and_a_worker_use_the_proxys_https_port(start, workspace):
     certificate, key, ca_file = (str(workspace.folder / name) for name in ("node-1.pem", "node-1.key", "ca.pem"))
     rig = start(brokers=2, config={"security.tls": {"certificate_file": certificate, "private_key_file": key}})
     url = "https://" + rig.add_https_proxy(certificate, key, ca_file).address
-    rig.producer(url=url, ca_file=ca_file).value("publish", bodies=[b"secret-%d" % number for number in range(50)])
+    rig.producer(url=url, ca_file=ca_file).value("publish_many", bodies=[b"secret-%d" % number for number in range(50)])
     rig.worker(url=url, ca_file=ca_file).wait_for("done")
     rig.wait_until_empty()
     assert rig.proxy.metric("rustqueue_proxy_received_messages_total") == 50
