@@ -18,7 +18,7 @@ constexpr std::size_t kWordBytes = 8;
 constexpr std::size_t kFieldBytes = 200;  // of a message, apart from its body
 static_assert(std::endian::native == std::endian::little);
 
-constexpr std::uint64_t each_byte(std::uint8_t value) { return 0x0101010101010101 * value; }
+constexpr std::uint64_t each_byte(std::uint8_t value) { return 0x0101010101010101U * value; }
 
 // How many bytes at the start of a word are printable ASCII that needs no escape. A borrow or a carry can only mark bytes behind
 // one that is rightly marked.
