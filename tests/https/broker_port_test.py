@@ -63,7 +63,7 @@ def statuses(setup, server):
         target += "&wait=0" * (path in ("/v1/receive", "/v1/waiting"))
         for token in setup.tokens:
             status, _, headers = exchange(server.address, method, target, b"m" if path.endswith("pub") else None,
-                                          {"Authorization": "Bearer " + token} if token else {}, context=server.context)
+                                          {"Authorization": "Bearer " + token} if token else {}, context=server.https_context)
             assert (headers["WWW-Authenticate"] == "Bearer") == (status == 401)
             found[method, path, token] = status
     return found
@@ -86,7 +86,7 @@ def test_required_for_http_admits_a_client_certificate_only_on_the_https_port(wo
     with pytest.raises(OSError):
         https_port.get("/ping")
     for server in (http_port, https_port):
-        server.context.load_cert_chain(*setup.ca.issue("client"))
+        server.https_context.load_cert_chain(*setup.ca.issue("client"))
     assert https_port.get("/ping")[0] == 200 and b"TLS_REQUIRED" in http_port.get("/ping")[1]
 
 

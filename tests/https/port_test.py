@@ -16,7 +16,7 @@ SPELLINGS = ("/{}", "//{}", "/{}/", "/./{}", "/pub/../{}", "/pub/%2e%2e/{}", "/p
 
 
 def raw_status(server, request):
-    with server.context.wrap_socket(socket.create_connection(("127.0.0.1", server.http), 30), server_hostname="127.0.0.1") as tls:
+    with server.https_context.wrap_socket(socket.create_connection(("127.0.0.1", server.http), 30), server_hostname="127.0.0.1") as tls:
         tls.sendall(request.encode())
         return int(tls.makefile("rb").readline().split()[1])
 

@@ -24,7 +24,7 @@ FAULTS = {"expired": ({"days_left": -1}, "has expired", "certificate_expired", "
 def begin_receive(stack, server, token, query):
     plain = socket.create_connection(("127.0.0.1", server.http), 90)
     plain.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-    connection = stack.enter_context(server.context.wrap_socket(plain, server_hostname="127.0.0.1"))
+    connection = stack.enter_context(server.https_context.wrap_socket(plain, server_hostname="127.0.0.1"))
     connection.sendall(f"POST /v1/receive?{query} HTTP/1.1\r\nHost: queue\r\nAuthorization: Bearer {token}\r\n\r\n".encode())
     return connection
 
@@ -43,7 +43,7 @@ def use_every_route(cluster, server, mark):
         assert calls.post(server, route, mark * (route != "finish"), receipt=job.receipt)[0] == 200
     assert calls.report_one(server, "finish", calls.receive_many(server, 1)[0]) == 200
     headers = exchange(server.address, "POST", "/pub?topic=orders&defer=60000", mark, {"Authorization": "Bearer " + cluster.token},
-                       context=server.context)[2]
+                       context=server.https_context)[2]
     results = json.loads(server.post("/topic/cancel?topic=orders&id=" + headers["X-RustQueue-Message-Id"])[1])["results"]
     assert len(results) == 1
     for broker in cluster.brokers:
@@ -117,7 +117,7 @@ def test_a_restart_under_a_thousand_watches_costs_the_other_broker_nothing(works
         list(pool.map(lambda name: cluster.create("orders2", name), channels))
 
     def first_outcome(channel):
-        connection = http.client.HTTPSConnection(cluster.https.address, timeout=90, context=cluster.https.context)
+        connection = http.client.HTTPSConnection(cluster.https.address, timeout=90, context=cluster.https.https_context)
         while True:
             connection.request("POST", "/v1/receive?topic=orders2&channel=" + channel, headers={"Authorization": "Bearer " + cluster.token})
             with connection.getresponse() as response:

@@ -25,7 +25,7 @@ def post(server, route, body=b"", **query):
     """Returns the status, the body and the headers."""
     query = urllib.parse.urlencode({"topic": "orders", "channel": "billing", **query}, safe=",")
     headers = {"Authorization": "Bearer " + server.token} if server.token else {}
-    return exchange(server.address, "POST", f"/v1/{route}?{query}", body, headers, context=server.context)
+    return exchange(server.address, "POST", f"/v1/{route}?{query}", body, headers, context=server.https_context)
 
 
 def job_of(entry):

@@ -12,7 +12,7 @@ from tests.support.web import Headers, answers, exchange, get
 
 class Server(Program):
     token = ""  # post() presents it
-    context: ssl.SSLContext | None = None  # With one, request() speaks TLS.
+    https_context: ssl.SSLContext | None = None  # With one, request() speaks TLS.
 
     def listen_at(self, host: str = "127.0.0.1", ports: tuple[int, int] | None = None) -> None:
         """A subclass calls this before it starts the process. `address` is that of HTTP, by which the tools name a server."""
@@ -26,7 +26,7 @@ class Server(Program):
         """The same server for clients that speak HTTPS, on its HTTP port or on another one."""
         view = copy.copy(self)
         view.http = port or self.http
-        view.address, view.context = f"{self.host}:{view.http}", ssl.create_default_context(cafile=ca_file)
+        view.address, view.https_context = f"{self.host}:{view.http}", ssl.create_default_context(cafile=ca_file)
         return view
 
     def wait_listening(self) -> Self:
@@ -44,7 +44,7 @@ class Server(Program):
 
     def request(self, method: str, path: str, body: Any = None, headers: Headers | None = None,
                 timeout: float = ANSWER_SECONDS) -> tuple[int, bytes]:
-        return exchange(self.address, method, path, body, headers, timeout, self.context)[:2]
+        return exchange(self.address, method, path, body, headers, timeout, self.https_context)[:2]
 
     def get(self, path: str) -> tuple[int, bytes]:
         return self.request("GET", path)
