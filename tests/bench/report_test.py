@@ -53,7 +53,7 @@ def with_batches(folder: Path) -> Results:
 
 def test_batches_are_compared_with_the_best_rate_of_river(tmp_path: Path) -> None:
     rows = report_pages.batches_block(with_batches(tmp_path)).splitlines()[2:]
-    assert [row.split("|")[4].strip() for row in rows] == ["3.00"] * 4 + ["0.50", "1.00", "0.50"]
+    assert [row.split("|")[4].strip() for row in rows] == ["3.00"] * len(backlog.LOADS) + ["0.50", "1.00", "0.50"]
 
 
 def test_the_readme_leads_with_http_beside_river_and_quotes_the_performance_page(tmp_path: Path) -> None:
