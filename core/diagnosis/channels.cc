@@ -37,19 +37,19 @@ Symptoms symptoms_of(std::span<const Share> shares) {
   return is;
 }
 
-// A pool of HTTP workers reads Channels of the same name in several Topics, and asks for nothing while all of its slots are busy.
-const wire::MergedTopic* topic_that_may_hold_the_pool(std::span<const wire::MergedTopic> topics,
-                                                      const wire::MergedChannel& idle) {
-  const auto has_lease = [](const wire::ChannelCounts* share) { return share->oldest_lease_seconds.has_value(); };
-  for (const wire::MergedTopic& topic : topics)
-    for (const wire::MergedChannel& channel : topic.channels)
-      if (channel.name == idle.name && std::ranges::any_of(channel.shares, has_lease)) return &topic;
-  return nullptr;
-}
-
 Text waiting_text(const wire::MergedChannel& channel) { return counted(channel.waiting, "waiting message", "条等待的消息"); }
 
 }  // namespace
+
+// A pool of HTTP workers reads Channels of the same name in several Topics, and asks for nothing while all of its slots are busy.
+Diagnoser::TopicsByChannel Diagnoser::topics_with_leases(std::span<const Topic> topics) {
+  const auto has_lease = [](const wire::ChannelCounts* share) { return share->oldest_lease_seconds.has_value(); };
+  TopicsByChannel out;
+  for (const Topic& topic : topics)
+    for (const Channel& channel : topic.channels)
+      if (std::ranges::any_of(channel.shares, has_lease)) out.emplace(channel.name, topic.name);
+  return out;
+}
 
 void Diagnoser::judge_channel_owners(const Topic& topic, const Channel& channel) {
   const std::string names = fmt::format("{} {}", topic.name, channel.name);
@@ -189,15 +189,15 @@ void Diagnoser::judge_backlog(const Topic& topic, const Channel& channel, std::s
                   say("no consumer, because its subscriptions are refused; see clients_refused",
                       "但没有消费者，因为其订阅被拒绝；请查看 clients_refused"),
                   "peek " + names);
-    if (const Topic* busy = topic_that_may_hold_the_pool(topics_, channel))
+    if (const auto busy = busy_topics_.find(channel.name); busy != busy_topics_.end())
       return tell(
           "no_consumer",
           say("no worker asks for them; if the HTTP workers of {}/{} also serve this Topic, their slots are all busy, so "
               "add workers or give this Topic its own; otherwise start a consumer",
               "但没有消费者来请求；若 {}/{} 的 HTTP 消费者也处理该 Topic，说明其并发已占满，请增加消费者或为该 Topic 单独部署；"
               "否则请启动一个消费者",
-              busy->name, channel.name),
-          fmt::format("clients {} {}", busy->name, channel.name));
+              busy->second, channel.name),
+          fmt::format("clients {} {}", busy->second, channel.name));
     return tell("no_consumer",
                 say("no consumer; start one, or read the log of the one that is running",
                     "但没有消费者；请启动一个，若已在运行，请查看其日志"),

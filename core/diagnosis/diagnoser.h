@@ -79,6 +79,8 @@ class Diagnoser {
   bool judge_pace(const Topic& topic, const Channel& channel, std::span<const Share> shares, const Flow& flow);
   bool judge_drops(const Topic& topic, const Text& cure);
   bool judge_held_topic(const Topic& topic, std::uint64_t seconds);
+  using TopicsByChannel = std::map<std::string_view, std::string_view>;
+  static TopicsByChannel topics_with_leases(std::span<const Topic> topics);  // one for each name of a Channel
   Text idle_workers_text(const Topic& topic, const Channel& channel) const;
   std::vector<Share> shares_of(const Topic& topic, const Channel& channel) const;
 
@@ -98,6 +100,7 @@ class Diagnoser {
 
   const std::span<const BrokerReport> brokers_;
   const std::span<const Topic> topics_;
+  const TopicsByChannel busy_topics_ = topics_with_leases(topics_);
   const Options& options_;
   std::string_view dead_letter_suffix_ = ".DLQ";
   std::map<std::string_view, std::uint64_t> counted_at_ms_;  // by Broker
