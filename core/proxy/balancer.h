@@ -37,7 +37,9 @@ class Balancer {
  public:
   using Broker = wire::Producer;
   enum class Outliers : std::uint8_t { ignore, eject };
-  enum class State : std::uint8_t { well, slow, timed_out, stalled, unreachable };  // from the best to the worst
+  // From the best to the worst. A Broker stays stalled for a while after its disk is back, so when all are stalled, those whose
+  // disk still hangs while another's works are set apart as hung.
+  enum class State : std::uint8_t { well, slow, timed_out, stalled, hung, unreachable };
 
   static constexpr std::int64_t kSuspectNs = 2 * kSecond, kGiveUpNs = 10 * kSecond;  // of a publish without progress
   static constexpr std::int64_t kCheckNs = 2 * kSecond;  // the period and the timeout of a Broker's checks
@@ -130,11 +132,12 @@ class Balancer {
     bool serves;    // Those of other Brokers are given up early for its sake, and its ejection can end.
   };
   static constexpr Consequences kConsequences[] = {
-      {"well", 0, 2, false, true},         //
-      {"slow", 1, 3, false, true},         //
-      {"timed_out", 4, 5, true, true},     //
-      {"stalled", 6, 7, true, false},      //
-      {"unreachable", 8, 9, true, false},  //
+      {"well", 0, 2, false, true},           //
+      {"slow", 1, 3, false, true},           //
+      {"timed_out", 4, 5, true, true},       //
+      {"stalled", 6, 7, true, false},        //
+      {"stalled", 8, 9, true, false},        //
+      {"unreachable", 10, 11, true, false},  //
   };
 
   static constexpr std::uint64_t kSmallBytes = 64 * 1024;  // The time of a larger publish says little about its Broker.
@@ -160,6 +163,7 @@ class Balancer {
     bool ever_answered = false;  // Otherwise a firewall may admit only its NSQ port.
     bool reports_commits = false;
     bool answered_since_timeout = false;
+    bool hangs_longer = false;  // Its disk still hung at a moment when that of another stalled Broker seemed to be back.
     Instant next_at, began, failing_since;
     std::uint32_t failures = 0;
     std::string failure = "discovery has lost it";
@@ -184,6 +188,8 @@ class Balancer {
     Verdict verdict;
 
     const Consequences& is() const { return kConsequences[static_cast<std::size_t>(state)]; }
+    bool is_stalled() const { return state == State::stalled || state == State::hung; }
+    bool has_hung_for(std::int64_t ns) const { return std::cmp_greater_equal(checked.stalled_ms.value_or(0), ns / kMillisecond); }
     bool in_backoff(Port port, Instant now) const { return now < backoff[index(port)].until; }
   };
 

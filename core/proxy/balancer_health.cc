@@ -82,6 +82,9 @@ void Balancer::on_check_answered(const Broker& broker, const BrokerInfo& info, I
   checked.ever_answered = checked.answered_since_timeout = true;
   checked.failures = 0;
   checked.stalled_ms = info.stalled_ms;
+  // This is decided only here, so that disks which recover together never differ because one was checked first.
+  const auto recovers = [](const Record& other) { return other.is_stalled() && !other.has_hung_for(kSuspectNs); };
+  checked.hangs_longer = record->has_hung_for(kGiveUpNs) && another(broker, recovers) != nullptr;
   checked.reports_commits = info.committing_bytes.has_value();
   const auto waited_ms = static_cast<std::int64_t>(std::min<std::uint64_t>(info.stalled_ms.value_or(0), INT32_MAX));
   const Instant progress_at = now + -waited_ms * kMillisecond;
@@ -108,11 +111,12 @@ Balancer::State Balancer::diagnose(const Record& record) const {
   if (!ejects_) return State::well;
   const Checked& checked = record.checked;
   if (checked.failures >= kFailedChecksMin && (checked.ever_answered || is_remembered(record))) return State::unreachable;
+  if (checked.hangs_longer) return State::hung;
   return record.listing.stalled || checked.stalled_ms ? State::stalled : record.ejection.state;
 }
 
 std::string_view Balancer::cause_of(const Record& record) {
-  if (record.state == State::stalled) return "its disk makes no progress";
+  if (record.is_stalled()) return "its disk makes no progress";
   return record.state == State::unreachable ? record.checked.failure : record.ejection.cause;
 }
 
@@ -123,7 +127,9 @@ void Balancer::judge(Instant now) {
   usable_ = 0;
   std::size_t in_reserve = 0;
   for (Record& record : records_) {
-    if (const State before = std::exchange(record.state, diagnose(record)); record.state != before) {
+    const std::string_view before = record.is().name;
+    record.state = diagnose(record);
+    if (record.is().name != before) {
       const std::string who = fmt::format("node_id={} address={}", record.broker.node_id, record.broker.address);
       record.state == State::well ? log_.log(io::Level::info, "broker_recovered", who)
                                   : log_.log(io::Level::warn, "broker_sick",
@@ -140,14 +146,13 @@ void Balancer::judge(Instant now) {
   }
   if (usable_ == 0) usable_ = in_reserve;
   for (Record& record : records_) {
-    Verdict verdict{.stalled = record.state == State::stalled};
+    Verdict verdict{.stalled = record.is_stalled()};
     // Discovery omits a stalled Broker from the publishers, but it has not left, and may still answer what it has taken.
     verdict.departed = !record.listing.named && !record.listing.stalled && has_publishers_;
     // After a hang of all disks the Brokers recover one by one, and all connections would otherwise go to the first.
     verdict.repels = record.state > best_ && !(verdict.stalled && now < record.storing_until);
-    const bool hangs = std::cmp_greater_equal(record.checked.stalled_ms.value_or(0), kGiveUpNs / kMillisecond);
     const bool motionless = record.state == State::unreachable ? now - record.checked.failing_since >= kGiveUpNs
-                                                               : hangs && now >= record.committing_until;
+                                                               : record.has_hung_for(kGiveUpNs) && now >= record.committing_until;
     verdict.ends_tunnels = motionless && is_hopeless(Port::tcp, record.broker);
     changed_ |= std::exchange(record.verdict, verdict) != verdict;
   }

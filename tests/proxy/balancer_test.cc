@@ -301,6 +301,26 @@ TEST_P(Judging, OldTimesOfOtherBrokersConvictNobodyAndOneConnectionGoesToCompare
   EXPECT_FALSE(balancer.take_trial(1, &all.back(), now));
 }
 
+TEST_P(Judging, ADiskThatIsBackIsPreferredWhileAllStillCountAsStalled) {
+  list(3);
+  for (std::size_t i = 0; i < 3; ++i) answer(i, 5'000);
+  for (std::size_t i = 0; i < 3; ++i) {
+    answer(i, 20'000);
+    EXPECT_EQ(chosen(), "123");
+  }
+  answer(0, 0);
+  EXPECT_EQ(chosen(), "123");  // The others may be back too.
+  answer(1, 0);
+  answer(2, 22'000);
+  EXPECT_EQ(chosen(), "12");
+  EXPECT_EQ(reason(2), "stalled");
+  EXPECT_TRUE(balancer.verdict_on(all[2]).repels);
+  EXPECT_FALSE(balancer.verdict_on(all[0]).repels);
+  answer(2, 0);
+  EXPECT_EQ(chosen(), "123");
+  balancer.check_invariants();
+}
+
 TEST_P(Judging, WhileAllAreStalledNobodyIsAvoidedOrGivenUp) {
   list(2);
   answer(0, 9'999);
