@@ -3,8 +3,15 @@
 #include <fmt/format.h>
 
 #include <ctime>
-#include <regex>
 #include <string>
+
+// With AddressSanitizer, GCC 12 warns about std::regex's own code, and the release gate fails on any warning.
+#pragma GCC diagnostic push
+#ifndef __clang__
+#pragma GCC diagnostic ignored "-Wmaybe-uninitialized"
+#endif
+#include <regex>
+#pragma GCC diagnostic pop
 
 #include "core/base/quantities.h"
 #include "core/base/text.h"
