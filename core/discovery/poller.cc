@@ -19,6 +19,11 @@ std::string status_text(int status) {
   return fmt::format("HTTP {}", status);
 }
 
+bool connection_broke(const http::CallFailure& failure) {
+  if (failure.stage == http::CallFailure::Stage::connecting) return false;
+  return failure.reason != http::kTimedOut && failure.reason != http::kAnswerTooLong && failure.reason != http::kUnusableAnswer;
+}
+
 }  // namespace
 
 struct Poller::Registry {
@@ -100,7 +105,7 @@ void Poller::serve(Now now) {
     polls_.erase(at);
     if (poll.registry == nullptr) --heads_;
     if (event->what == What::failed) {
-      fail(poll.endpoint, poll.began, std::string(event->failure.reason), now);
+      on_failure(std::move(poll), event->failure, now);
     } else {
       on_response(std::move(poll), client_.head(event->id).status, client_.body(event->id), now);
     }
@@ -125,6 +130,12 @@ void Poller::ask(Poll poll, Now now) {
   call.limits.all_ns = whole ? kRegistryNs : kRequestNs;
   if (!whole) ++heads_;
   polls_.emplace(client_.start(std::move(call), now), std::move(poll));
+}
+
+void Poller::on_failure(Poll poll, const http::CallFailure& failure, Now now) {
+  if (poll.repeated || !connection_broke(failure)) return fail(poll.endpoint, poll.began, std::string(failure.reason), now);
+  poll.repeated = true;
+  ask(std::move(poll), now);
 }
 
 void Poller::on_response(Poll poll, int status, Slice body, Now now) {

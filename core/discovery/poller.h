@@ -8,6 +8,8 @@
 //     new, and so is the end of it: a Broker that is down for a day costs two lines.
 //  I4 Unless the endpoints are fresh, a token is sent only after GET /info has named an expected Broker in the same round.
 //  I5 A request whose token is rejected is repeated with each of the fallback tokens in turn.
+//  I6 A request whose connection breaks is repeated once, right away. A Broker expires after only two failed polls, and a reset
+//     says little about its health.
 #pragma once
 
 #include <cstdint>
@@ -71,11 +73,13 @@ class Poller {
     Document document = Document::head;
     Registry* registry = nullptr;  // for Document::registry
     std::size_t token = 0;         // its index in Round::tokens
+    bool repeated = false;         // after a broken connection
   };
   using Registries = std::map<std::string, std::unique_ptr<Registry>, std::less<>>;  // by endpoint
 
   void serve(Now now);
   void ask(Poll poll, Now now);
+  void on_failure(Poll poll, const http::CallFailure& failure, Now now);
   void on_response(Poll poll, int status, Slice body, Now now);
   void on_info(Poll poll, int status, const Slice& body, Now now);
   void on_head(const Poll& poll, int status, const Slice& body, Now now);

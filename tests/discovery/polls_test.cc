@@ -109,6 +109,33 @@ TEST_F(Polls, AFrozenBrokerExpiresBetweenTwoCycles) {
   EXPECT_LT(process->idle_turns_max, 10u);
 }
 
+TEST_F(Polls, ABrokenConnectionDoesNotCostAHealthyBrokerItsPoll) {
+  begin(2);
+  bool breaks = false;
+  servers[0]->answer = [&](const std::string& head) {
+    const std::string response = answer(told[0], head);
+    breaks = !breaks;
+    return breaks ? response.substr(0, response.size() - 1) : response;
+  };
+  told[0].revision = 2;
+  told[0].topics = {"new"};
+  world.run_for(2 * kSecond);
+  EXPECT_EQ(owners("new"), 1u);
+  EXPECT_FALSE(world.run_until([&] { return owners("new") == 0; }, 20 * kSecond));
+}
+
+TEST_F(Polls, OnlyABrokenRequestIsRepeatedAndOnlyOnce) {
+  begin(3);
+  told[0].instead = "HTTP/1.1 200 OK\r\nContent-Length: 100\r\n\r\n{";
+  told[1].head_works = false;
+  for (const auto& server : servers) server->heads.clear();
+  world.run_for(10 * kSecond);
+  const std::size_t rounds = servers[2]->heads.size();
+  EXPECT_EQ(servers[0]->heads.size(), 2 * rounds);
+  EXPECT_EQ(servers[1]->heads.size(), rounds);
+  EXPECT_EQ(owners(), 1u);
+}
+
 // DS-07
 TEST_F(Polls, AnHourWithoutNewsCostsHeadsAlone) {
   begin(2);
