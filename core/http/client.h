@@ -21,7 +21,7 @@
 //  I4 A request is sent a second time only on a new connection, when a kept one ended before a byte of the answer came, all of
 //     the request is still here, and either none of it was taken or the caller said `repeatable`.
 //  I5 At most handshakes_by_origin_max TLS handshakes run with one origin. Further connections wait, the oldest first, and their
-//     connect_ns starts again with each one that succeeds. So a burst is not held against a server that works through it.
+//     connect_ns and all_ns start again with each one that succeeds. So a server that works through a burst isn't blamed for it.
 #pragma once
 
 #include <cstdint>

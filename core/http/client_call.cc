@@ -230,7 +230,10 @@ std::int64_t ClientCall::limit_ns(Waits waits) const {
 
 void ClientCall::watch(Now now) {
   if (moved_) moved_at_ = now.mono;
-  if (link_ == CallFailure::Stage::securing) phase_at_ = connect_deadline();
+  if (link_ == CallFailure::Stage::securing) {
+    phase_at_ = connect_deadline();
+    all_at_ = std::max(all_at_, pool_.secured_at + limits_.all_ns);
+  }
   if (link_ == CallFailure::Stage::sending) connected_at_ = std::min(connected_at_, now.mono);
   const Waits next = waits();
   const bool moved = std::exchange(moved_, false) && next != Waits::head;

@@ -32,11 +32,11 @@ class BusyTlsServer final : public sim::ScriptedServer {
 
 class HandshakeTurns : public testing::Test {
  protected:
-  std::vector<CallId> start_burst() {
+  std::vector<CallId> start_burst(const CallLimits& limits = {.connect_ns = kSecond}) {
     server.start();
     std::vector<CallId> calls;
     while (calls.size() < 60)
-      calls.push_back(process.start({.origin = {server.process().ip() + ":443", true}, .limits = {.connect_ns = kSecond}}));
+      calls.push_back(process.start({.origin = {server.process().ip() + ":443", true}, .limits = limits}));
     return calls;
   }
 
@@ -51,6 +51,24 @@ TEST_F(HandshakeTurns, ABurstIsNotHeldAgainstAServerThatWorksThroughIt) {
   EXPECT_EQ(server.requests, calls.size());
   EXPECT_LE(server.longest_queue_ns, 4 * server.handshake_ns);
   for (const CallId call : calls) EXPECT_FALSE(process.told(call).failed);
+  EXPECT_TRUE(process.stop());
+}
+
+// The burst takes 6 s, and the server never responds.
+TEST_F(HandshakeTurns, TheLimitOfAWholeCallStartsWithItsTurn) {
+  const std::vector<CallId> calls = start_burst({.connect_ns = 3 * kSecond, .all_ns = 2 * kSecond});
+  world.run_for(7 * kSecond);
+  EXPECT_EQ(server.requests, calls.size());
+  world.run_for(1'500 * kMillisecond);
+  for (const CallId call : calls) EXPECT_EQ(process.told(call).text, "failed: head timed out");
+  EXPECT_TRUE(process.stop());
+}
+
+TEST_F(HandshakeTurns, TheLimitOfAWholeCallEndsItsWaitForAServerThatHangs) {
+  server.handshake_ns = 100 * kSecond;
+  const std::vector<CallId> calls = start_burst({.all_ns = kSecond});
+  world.run_for(kSecond + 10 * kMillisecond);
+  for (const CallId call : calls) EXPECT_EQ(process.told(call).text, "failed: securing timed out");
   EXPECT_TRUE(process.stop());
 }
 
