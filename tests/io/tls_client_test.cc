@@ -92,6 +92,7 @@ class TlsClients : public testing::TestWithParam<unsigned> {
   const Identity client_ = make_identity({.subject = {{"CN", "client"}}, .issuer = &authority_});
   std::string directory_;
   QuietShard shard_;
+  ChunkPool chunks_;
   std::unique_ptr<real::Runtime> runtime_;
   io::StreamId listener_{};
 };
@@ -192,6 +193,41 @@ TEST_P(TlsClients, HandshakesThatWaitForAWorkerCanBeClosedTimeOutOrGoOn) {
     EXPECT_EQ(pairs[i].client.error.code, i % 3 == 0 ? Errc::timed_out : i % 3 == 1 ? Errc::cancelled : Errc::ok) << i;
     EXPECT_EQ(pairs[i].server.error.code, i % 3 == 2 ? Errc::ok : Errc::eof) << i;
   }
+}
+
+// The second blocked job holds up every handshake that is still queued in the net by then.
+TEST_P(TlsClients, ADialGoesBeforeTheClientsThatWait) {
+  const auto run_for_a_second = [&] {
+    const Instant later = in_seconds(1);
+    while (runtime_->loop().now() < later) runtime_->loop().step(shard_, later);
+  };
+  std::promise<void> first, second;
+  runtime_->pool().submit(*new BlockedHandshakeWorker(first.get_future()));
+  std::deque<WaitOp> servers(40);
+  for (WaitOp& server : servers) {
+    WaitOp accept, connecting;
+    connect(accept, connecting);
+    const ConstBuf hello = bytes_of("this is no hello");
+    net().start_tls(server, accept.stream(), {&hello, 1}, io::ClientCertificate::as_configured, in_seconds(60));
+  }
+  run_for_a_second();
+  WaitOp accept, connecting, dial;
+  connect(accept, connecting);
+  net().start_tls_client(dial, connecting.stream(), {.server_name = "127.0.0.1"}, in_seconds(60));
+  run_for_a_second();
+  runtime_->pool().submit(*new BlockedHandshakeWorker(second.get_future()));
+  first.set_value();
+
+  WaitRead hello;
+  net().read_some(hello, accept.stream(), chunks_);
+  EXPECT_TRUE(run_until([&] { return !hello.in_flight; }));
+  EXPECT_FALSE(hello.error);
+  EXPECT_TRUE(std::ranges::any_of(servers, &io::Op::in_flight));
+
+  second.set_value();
+  net().close(connecting.stream());
+  EXPECT_TRUE(
+      run_until([&] { return !dial.in_flight && !hello.in_flight && std::ranges::none_of(servers, &io::Op::in_flight); }));
 }
 
 // The worker would answer these bytes with the error `tls`.
