@@ -12,7 +12,8 @@ from stages import Stage
 # These stages share a job, because they need the same builds. Every other stage gets a job of its own.
 SHARED = {
     "suite": (*(stage.name for stage in stages.SUITE), "as-nsqd", "screenshots", "workflows"),
-    "load": ("soak", "sick-broker", "volume-long", "applications-long", "oncall-scale", "migration-scale", "pull-long"),
+    "load": ("soak", "sick-broker", "volume-long", "applications-long", "oncall-scale", "migration-scale", "pull-long",
+             "https-storm"),
     "releases": ("gaps-full", "channel-cuts", "producers", "upgrade", "library-trials"),
     "simulator": ("sim-long", "hashes"),
     "assets": ("install", "package", "harmless"),

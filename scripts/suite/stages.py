@@ -71,7 +71,8 @@ SUITE = (
           prepare="build dev rustqueued rustqueue-discovery rustqueue-proxy rustqueue-ledger rustqueue-bench", needs="clients"),
     Stage("pull", Load.WAITS, pytest("tests/pull -m 'not gate'"),
           prepare="build dev rustqueued rustqueue-discovery rustqueue-proxy rustqueuectl", needs="clients"),
-    Stage("https", Load.WAITS, pytest("tests/https"), prepare="build dev rustqueued rustqueue-discovery rustqueue-proxy rustqueuectl"),
+    Stage("https", Load.WAITS, pytest("tests/https -m 'not gate'"),
+          prepare="build dev rustqueued rustqueue-discovery rustqueue-proxy rustqueuectl"),
     Stage("python-library", Load.WAITS, pytest("tests/clients -m 'not gate' -k python --ignore tests/clients/install_test.py"),
           prepare="build dev rustqueued rustqueue-discovery rustqueue-proxy"),
     Stage("libraries", Load.WAITS,
@@ -195,6 +196,9 @@ GATE = (
     Stage("library-trials", Load.ALONE, pytest(f"tests/clients -m gate {RELEASE} --older build/released/c3b8329c"),
           prepare="build release rustqueued rustqueue-discovery rustqueue-proxy && build_released c3b8329c",
           needs="go node debian-12"),
+    # A thousand workers connect at once, and the proxy needs a whole core to finish their handshakes in time.
+    Stage("https-storm", Load.ALONE, pytest(f"tests/https -m gate {RELEASE}"),
+          prepare="build release rustqueued rustqueue-discovery rustqueue-proxy rustqueuectl"),
     # It judges how long producers are blocked, and their rates.
     Stage("sick-broker", Load.ALONE, pytest(f"tests/cluster/sick_broker_test.py {RELEASE} --full"), prepare="build release",
           needs="clients"),

@@ -109,10 +109,12 @@ def test_new_certificates_and_restarts_under_load_fail_no_publish_and_repeat_no_
     assert collections.Counter(job.body for job in workers.started) == collections.Counter(published) and workers.lost == []
 
 
-def test_a_restart_under_a_thousand_watches_costs_the_other_broker_nothing(workspace):
+@pytest.mark.parametrize("at_once", [100, pytest.param(1_000, marks=pytest.mark.gate)])
+def test_a_restart_under_a_thousand_watches_costs_the_other_broker_nothing(workspace, at_once):
+    """Each new worker costs the proxy three handshakes, and has 30 s for its own. On a busy machine a thousand take longer."""
     cluster = Secured(workspace, [{}, {}])
     restarted, healthy = cluster.brokers
-    channels = [f"tenant-{number}" for number in range(1_000)]
+    channels, workers = [f"tenant-{number}" for number in range(1_000)], []
     with ThreadPoolExecutor(16) as pool:
         list(pool.map(lambda name: cluster.create("orders2", name), channels))
 
@@ -128,11 +130,12 @@ def test_a_restart_under_a_thousand_watches_costs_the_other_broker_nothing(works
         assert [each.result() for each in workers if each.done()] == []
         healthy.publish("orders", ["job"])
         assert calls.report_one(cluster.https, "finish", calls.receive(cluster.https)[0]) == 200
-        return cluster.proxy.metric("rustqueue_proxy_watches") >= 2_000
+        return cluster.proxy.metric("rustqueue_proxy_watches") >= 2 * len(workers)
     with ThreadPoolExecutor(1_000) as pool, contextlib.ExitStack() as stack:
         stack.push(lambda failure, *_: failure and cluster.proxy.kill())  # Otherwise the workers would wait indefinitely.
-        workers = [pool.submit(first_outcome, channel) for channel in channels]
-        until("all are watched", all_are_watched)
+        for first in range(0, len(channels), at_once):
+            workers += [pool.submit(first_outcome, channel) for channel in channels[first:first + at_once]]
+            until("all are watched", all_are_watched)
         restarted.stop()
         restarted.start().wait_healthy()
         until("all are watched again", all_are_watched)
