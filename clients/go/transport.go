@@ -24,6 +24,10 @@ const (
 	urlAdvice      = "Check that the URL names the HTTP port of a running proxy or Broker, or for https:// the proxy's HTTPS port"
 )
 
+// A request waits for the TLS handshake until its own timeout, because giving up sooner would only add work for a busy
+// server. This ends a handshake that net/http continues after that.
+const handshakeTimeout = time.Minute
+
 // The server sends these codes without an explanation.
 var adviceFor = map[string]string{
 	"INVALID_TOPIC": "A name has 1 to 64 letters, digits, '.', '_' or '-'",
@@ -68,7 +72,7 @@ func newTransport(address, token, caFile string) (*transport, error) {
 	}
 	pool := &http.Transport{
 		DialContext:         (&net.Dialer{Timeout: connectTimeout}).DialContext,
-		TLSHandshakeTimeout: connectTimeout,
+		TLSHandshakeTimeout: handshakeTimeout,
 		MaxIdleConnsPerHost: 256,
 		IdleConnTimeout:     time.Minute,
 		DisableCompression:  true,

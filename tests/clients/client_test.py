@@ -1,5 +1,5 @@
 """Publishing, connections, credentials, and what a user is told about a mistake."""
-import base64, contextlib, json, socket, subprocess, time
+import base64, contextlib, json, signal, socket, subprocess, threading, time
 
 import pytest
 
@@ -261,12 +261,34 @@ def test_rules_13_and_15_warnings_and_newer_parameters_return_after_a_minute(sta
     worker.wait_for("done", 2)
 
 
-def test_a_producer_and_a_worker_use_the_proxys_https_port(start, workspace):
+def start_with_https(start, workspace):
+    """The rig, and the settings that lead a client to its proxy's HTTPS port."""
     subprocess.run([ROOT / "scripts/dev-certs", workspace.folder], check=True, capture_output=True)
     certificate, key, ca_file = (str(workspace.folder / name) for name in ("node-1.pem", "node-1.key", "ca.pem"))
     rig = start(brokers=2, config={"security.tls": {"certificate_file": certificate, "private_key_file": key}})
-    url = "https://" + rig.add_https_proxy(certificate, key, ca_file).address
-    rig.producer(url=url, ca_file=ca_file).value("publish_many", bodies=[b"secret-%d" % number for number in range(50)])
-    rig.worker(url=url, ca_file=ca_file).wait_for("done")
+    return rig, {"url": "https://" + rig.add_https_proxy(certificate, key, ca_file).address, "ca_file": ca_file}
+
+
+def test_a_producer_and_a_worker_use_the_proxys_https_port(start, workspace):
+    rig, https = start_with_https(start, workspace)
+    rig.producer(**https).value("publish_many", bodies=[b"secret-%d" % number for number in range(50)])
+    rig.worker(**https).wait_for("done")
     rig.wait_until_empty()
     assert rig.proxy.metric("rustqueue_proxy_received_messages_total") == 50
+
+
+def test_rule_11_a_slow_handshake_is_awaited_and_a_silent_one_times_out(start, workspace):
+    """The kernel accepts connections for a paused proxy, so only their handshakes wait."""
+    rig, https = start_with_https(start, workspace)
+    producer, proxy = rig.producer(**https), rig.proxy.process
+    workspace.callback(proxy.send_signal, signal.SIGCONT)
+    proxy.send_signal(signal.SIGSTOP)
+    threading.Timer(5, proxy.send_signal, [signal.SIGCONT]).start()
+    producer.value("publish", bodies=[b"patient"])
+    assert producer.warnings() == ""
+
+    proxy.send_signal(signal.SIGSTOP)
+    worker = rig.worker(**https)
+    worker.wait_for_warning("timed out")
+    proxy.send_signal(signal.SIGCONT)
+    worker.wait_for("done")

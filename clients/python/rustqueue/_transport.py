@@ -108,10 +108,17 @@ class Transport:
             return http.client.HTTPSConnection(self._address, timeout=CONNECT_TIMEOUT, context=self._tls)
         return http.client.HTTPConnection(self._address, timeout=CONNECT_TIMEOUT)
 
+    def _connect(self, connection: http.client.HTTPConnection, timeout: float) -> None:
+        """The TLS handshake gets the request's timeout. Giving up sooner would only add work for a busy server."""
+        http.client.HTTPConnection.connect(connection)
+        if self._tls:
+            connection.sock.settimeout(timeout)
+            connection.sock = self._tls.wrap_socket(connection.sock, server_hostname=connection.host)
+
     def _exchange(self, connection: http.client.HTTPConnection, target: str, body: bytes, timeout: float) -> Response:
         try:
             if connection.sock is None:
-                connection.connect()
+                self._connect(connection, timeout)
             connection.sock.settimeout(timeout)
             # A server can refuse a large body before it has read it all, and its response then says why.
             with contextlib.suppress(*CLOSED):

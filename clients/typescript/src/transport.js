@@ -117,7 +117,7 @@ export class Transport {
         reject(new Timeout(`timed out after ${Math.round(timeoutMs)} ms`));
         request.destroy();
       });
-      request.on('socket', (socket) => socket.connecting && limitConnecting(socket));
+      request.on('socket', (socket) => socket.connecting && limitConnecting(socket, timeoutMs));
       request.on('error', (error) => reject(classify(request, error)));
       request.on('response', (reply) => {
         /** @type {Buffer[]} */
@@ -165,11 +165,21 @@ export function header(response, name) {
   return value;
 }
 
-/** @param {import('node:net').Socket} socket */
-function limitConnecting(socket) {
-  const timer = setTimeout(() => socket.destroy(new Timeout('connecting timed out')), CONNECT_TIMEOUT_MS);
-  socket.once(socket instanceof TLSSocket ? 'secureConnect' : 'connect', () => clearTimeout(timer));
-  socket.once('close', () => clearTimeout(timer));
+/**
+ * The TLS handshake gets the request's timeout, because giving up sooner would only add work for a busy server.
+ *
+ * @param {import('node:net').Socket} socket
+ * @param {number} timeoutMs
+ */
+function limitConnecting(socket, timeoutMs) {
+  /** @type {(event: string, ms: number, message: string) => void} */
+  const expect = (event, ms, message) => {
+    const timer = setTimeout(() => socket.destroy(new Timeout(message)), ms);
+    socket.once(event, () => clearTimeout(timer));
+    socket.once('close', () => clearTimeout(timer));
+  };
+  expect('connect', CONNECT_TIMEOUT_MS, 'connecting timed out');
+  if (socket instanceof TLSSocket) expect('secureConnect', timeoutMs, 'the TLS handshake timed out');
 }
 
 /**
