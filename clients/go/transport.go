@@ -19,7 +19,7 @@ import (
 )
 
 const (
-	version        = "0.16.0"
+	version        = "0.17.0"
 	connectTimeout = 2 * time.Second
 	urlAdvice      = "Check that the URL names the HTTP port of a running proxy or Broker, or for https:// the proxy's HTTPS port"
 )

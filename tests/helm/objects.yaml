@@ -6,9 +6,9 @@ metadata:
   labels:
     app.kubernetes.io/name: rustqueue
     app.kubernetes.io/instance: try
-    app.kubernetes.io/version: 0.16.0
+    app.kubernetes.io/version: 0.17.0
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: rustqueue-0.16.0
+    helm.sh/chart: rustqueue-0.17.0
   annotations:
     helm.sh/hook: pre-upgrade
     helm.sh/hook-weight: '-1'
@@ -39,9 +39,9 @@ metadata:
   labels:
     app.kubernetes.io/name: rustqueue
     app.kubernetes.io/instance: try
-    app.kubernetes.io/version: 0.16.0
+    app.kubernetes.io/version: 0.17.0
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: rustqueue-0.16.0
+    helm.sh/chart: rustqueue-0.17.0
 rules:
 - apiGroups:
   - ''
@@ -76,9 +76,9 @@ metadata:
   labels:
     app.kubernetes.io/name: rustqueue
     app.kubernetes.io/instance: try
-    app.kubernetes.io/version: 0.16.0
+    app.kubernetes.io/version: 0.17.0
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: rustqueue-0.16.0
+    helm.sh/chart: rustqueue-0.17.0
   annotations:
     helm.sh/hook: pre-upgrade
     helm.sh/hook-weight: '-1'
@@ -99,9 +99,9 @@ metadata:
   labels:
     app.kubernetes.io/name: rustqueue
     app.kubernetes.io/instance: try
-    app.kubernetes.io/version: 0.16.0
+    app.kubernetes.io/version: 0.17.0
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: rustqueue-0.16.0
+    helm.sh/chart: rustqueue-0.17.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -120,9 +120,9 @@ metadata:
     app.kubernetes.io/instance: try
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: rustqueue
-    app.kubernetes.io/version: 0.16.0
+    app.kubernetes.io/version: 0.17.0
     grafana_dashboard: '1'
-    helm.sh/chart: rustqueue-0.16.0
+    helm.sh/chart: rustqueue-0.17.0
 data: (dashboards/rustqueue.json)
 ---
 apiVersion: apps/v1
@@ -163,7 +163,7 @@ spec:
           type: RuntimeDefault
       containers:
       - name: console
-        image: rustqueue:0.16.0
+        image: rustqueue:0.17.0
         imagePullPolicy: IfNotPresent
         command:
         - rustqueue-console
@@ -239,9 +239,9 @@ metadata:
   labels:
     app.kubernetes.io/name: rustqueue
     app.kubernetes.io/instance: try
-    app.kubernetes.io/version: 0.16.0
+    app.kubernetes.io/version: 0.17.0
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: rustqueue-0.16.0
+    helm.sh/chart: rustqueue-0.17.0
     app.kubernetes.io/component: operator
 spec:
   replicas: 2
@@ -259,9 +259,9 @@ spec:
       labels:
         app.kubernetes.io/name: rustqueue
         app.kubernetes.io/instance: try
-        app.kubernetes.io/version: 0.16.0
+        app.kubernetes.io/version: 0.17.0
         app.kubernetes.io/managed-by: Helm
-        helm.sh/chart: rustqueue-0.16.0
+        helm.sh/chart: rustqueue-0.17.0
         app.kubernetes.io/component: operator
       annotations:
         prometheus.io/path: /metrics
@@ -288,7 +288,7 @@ spec:
           type: RuntimeDefault
       containers:
       - name: operator
-        image: rustqueue-operator:0.16.0
+        image: rustqueue-operator:0.17.0
         imagePullPolicy: IfNotPresent
         env:
         - name: POD_NAME
@@ -335,9 +335,9 @@ metadata:
   labels:
     app.kubernetes.io/name: rustqueue
     app.kubernetes.io/instance: try
-    app.kubernetes.io/version: 0.16.0
+    app.kubernetes.io/version: 0.17.0
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: rustqueue-0.16.0
+    helm.sh/chart: rustqueue-0.17.0
   annotations:
     helm.sh/hook: pre-upgrade
     helm.sh/hook-weight: '0'
@@ -350,9 +350,9 @@ spec:
       labels:
         app.kubernetes.io/name: rustqueue
         app.kubernetes.io/instance: try
-        app.kubernetes.io/version: 0.16.0
+        app.kubernetes.io/version: 0.17.0
         app.kubernetes.io/managed-by: Helm
-        helm.sh/chart: rustqueue-0.16.0
+        helm.sh/chart: rustqueue-0.17.0
     spec:
       serviceAccountName: try-rustqueue-crds
       restartPolicy: Never
@@ -364,7 +364,7 @@ spec:
           type: RuntimeDefault
       containers:
       - name: crds
-        image: rustqueue-operator:0.16.0
+        image: rustqueue-operator:0.17.0
         imagePullPolicy: IfNotPresent
         args:
         - crd
@@ -414,9 +414,9 @@ metadata:
   labels:
     app.kubernetes.io/name: rustqueue
     app.kubernetes.io/instance: try
-    app.kubernetes.io/version: 0.16.0
+    app.kubernetes.io/version: 0.17.0
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: rustqueue-0.16.0
+    helm.sh/chart: rustqueue-0.17.0
     app.kubernetes.io/component: operator
 spec:
   podSelector:
@@ -440,9 +440,9 @@ metadata:
   labels:
     app.kubernetes.io/name: rustqueue
     app.kubernetes.io/instance: try
-    app.kubernetes.io/version: 0.16.0
+    app.kubernetes.io/version: 0.17.0
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: rustqueue-0.16.0
+    helm.sh/chart: rustqueue-0.17.0
 spec:
   minAvailable: 1
   selector:
@@ -458,8 +458,8 @@ metadata:
     app.kubernetes.io/instance: try
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: rustqueue
-    app.kubernetes.io/version: 0.16.0
-    helm.sh/chart: rustqueue-0.16.0
+    app.kubernetes.io/version: 0.17.0
+    helm.sh/chart: rustqueue-0.17.0
 spec:
   groups:
   - name: rustqueue.production
@@ -908,9 +908,9 @@ metadata:
   labels:
     app.kubernetes.io/name: rustqueue
     app.kubernetes.io/instance: try
-    app.kubernetes.io/version: 0.16.0
+    app.kubernetes.io/version: 0.17.0
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: rustqueue-0.16.0
+    helm.sh/chart: rustqueue-0.17.0
 rules:
 - apiGroups:
   - rustqueue.io
@@ -1083,9 +1083,9 @@ metadata:
   labels:
     app.kubernetes.io/name: rustqueue
     app.kubernetes.io/instance: try
-    app.kubernetes.io/version: 0.16.0
+    app.kubernetes.io/version: 0.17.0
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: rustqueue-0.16.0
+    helm.sh/chart: rustqueue-0.17.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -1102,9 +1102,9 @@ metadata:
   labels:
     app.kubernetes.io/name: rustqueue
     app.kubernetes.io/instance: try
-    app.kubernetes.io/version: 0.16.0
+    app.kubernetes.io/version: 0.17.0
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: rustqueue-0.16.0
+    helm.sh/chart: rustqueue-0.17.0
 spec:
   bootstrapRetentionSeconds: 90
   brokerResources:
@@ -1121,7 +1121,7 @@ spec:
   diskPressureGraceSeconds: 60
   eligibleNodeSelector: rustqueue.io/eligible=true
   followOwners: true
-  image: rustqueue:0.16.0
+  image: rustqueue:0.17.0
   imagePullPolicy: IfNotPresent
   maintenanceStartupDelaySeconds: 30
   maxBrokers: 500
@@ -1179,9 +1179,9 @@ metadata:
   labels:
     app.kubernetes.io/name: rustqueue
     app.kubernetes.io/instance: try
-    app.kubernetes.io/version: 0.16.0
+    app.kubernetes.io/version: 0.17.0
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: rustqueue-0.16.0
+    helm.sh/chart: rustqueue-0.17.0
     app.kubernetes.io/component: operator
 spec:
   selector:
@@ -1209,9 +1209,9 @@ metadata:
   labels:
     app.kubernetes.io/name: rustqueue
     app.kubernetes.io/instance: try
-    app.kubernetes.io/version: 0.16.0
+    app.kubernetes.io/version: 0.17.0
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: rustqueue-0.16.0
+    helm.sh/chart: rustqueue-0.17.0
   annotations:
     helm.sh/hook: pre-upgrade
     helm.sh/hook-weight: '-1'
@@ -1224,9 +1224,9 @@ metadata:
   labels:
     app.kubernetes.io/name: rustqueue
     app.kubernetes.io/instance: try
-    app.kubernetes.io/version: 0.16.0
+    app.kubernetes.io/version: 0.17.0
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: rustqueue-0.16.0
+    helm.sh/chart: rustqueue-0.17.0
 ---
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
@@ -1236,8 +1236,8 @@ metadata:
     app.kubernetes.io/instance: try
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: rustqueue
-    app.kubernetes.io/version: 0.16.0
-    helm.sh/chart: rustqueue-0.16.0
+    app.kubernetes.io/version: 0.17.0
+    helm.sh/chart: rustqueue-0.17.0
 spec:
   selector:
     matchLabels:
@@ -1257,8 +1257,8 @@ metadata:
     app.kubernetes.io/instance: try
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: rustqueue
-    app.kubernetes.io/version: 0.16.0
-    helm.sh/chart: rustqueue-0.16.0
+    app.kubernetes.io/version: 0.17.0
+    helm.sh/chart: rustqueue-0.17.0
 spec:
   selector:
     matchLabels:
@@ -1277,8 +1277,8 @@ metadata:
     app.kubernetes.io/instance: try
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: rustqueue
-    app.kubernetes.io/version: 0.16.0
-    helm.sh/chart: rustqueue-0.16.0
+    app.kubernetes.io/version: 0.17.0
+    helm.sh/chart: rustqueue-0.17.0
 spec:
   selector:
     matchExpressions:

@@ -14,7 +14,7 @@ from typing import NamedTuple
 
 from ._errors import Error
 
-VERSION = "0.16.0"
+VERSION = "0.17.0"
 CONNECT_TIMEOUT = 2.0
 URL_ADVICE = (
     "Check that the URL names the HTTP port of a running proxy or Broker, or for https:// the proxy's HTTPS port"

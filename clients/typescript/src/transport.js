@@ -8,7 +8,7 @@ import { TLSSocket } from 'node:tls';
 import { QueueError } from './errors.js';
 import { LONGEST_TIMER_MS } from './waiting.js';
 
-const VERSION = '0.16.0';
+const VERSION = '0.17.0';
 const CONNECT_TIMEOUT_MS = 2000;
 const URL_ADVICE =
   "Check that the URL names the HTTP port of a running proxy or Broker, or for https:// the proxy's HTTPS port";
