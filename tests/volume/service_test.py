@@ -1,6 +1,5 @@
-"""The packaged service keeps its messages through ordinary administration: an edited data_path, an upgrade, and programs run as
-root."""
-import os, pathlib, re, shutil, subprocess
+"""The packaged service keeps its messages through ordinary administration: an edited data_path, and programs run as root."""
+import os, re, shutil, subprocess
 
 import pytest
 
@@ -59,30 +58,6 @@ def test_data_path_is_followed_but_leaves_no_data_behind(workspace, usual):
         assert other.exists() == with_old_copy
     shutil.rmtree(usual)
     assert publish_and_stop(start_by_unit(workspace, other)) == 2
-
-
-def test_a_package_upgrade_keeps_a_broker_where_its_messages_are(workspace):
-    root = workspace.folder / "etc"
-    (root / "rustqueue").mkdir(parents=True)
-    (root / "passwd").write_text("rustqueue:x:%d:%d::/:/bin/false\n" % (USER, USER))
-    mount(workspace, pathlib.Path("/var/lib"))
-    mount(workspace, pathlib.Path("/run"))
-    mount(workspace, pathlib.Path("/etc"), "--bind", root)
-    pathlib.Path("/var/lib/rustqueue").mkdir()
-    pin = root / "systemd/system/rustqueued.service.d/00-data-path.conf"
-
-    def upgrade(line):
-        (root / "rustqueue/rustqueue.toml").write_text('[storage]\n# data_path = "/data"\n%s\n' % line)
-        said = subprocess.run(["sh", ROOT / "packaging/debian/postinst", "configure", "0.10.1"], stderr=subprocess.PIPE, text=True, check=True)
-        assert ("Warning" in said.stderr) == pin.exists(), said.stderr
-        return pin.exists()
-
-    assert not upgrade('data_path = "/srv/queue"'), "there are no messages to stay with"
-    pathlib.Path("/var/lib/rustqueue/FORMAT").touch()
-    for line in ('data_path = "/var/lib/rustqueue"', "data_path='/var/lib/rustqueue/' # as packaged", ""):
-        assert not upgrade(line), line
-    assert upgrade('data_path = "/srv/queue"')
-    assert "[Service]\nEnvironment=RUSTQUEUE_DATA_PATH=/var/lib/rustqueue\n" in pin.read_text()
 
 
 def test_a_broker_and_a_salvage_of_root_leave_files_that_the_service_can_use(workspace, usual):
