@@ -19,50 +19,35 @@ x-development-disk-limits: &development-disk-limits
   RUSTQUEUE_DISK_LOW_WATERMARK_PERCENT: "99"
   RUSTQUEUE_MIN_FREE_BYTES: "67108864"
 
-# New data gets feature level 3, and keeps it. The Broker would do that unasked, but images before 0.12.0 need it written out.
-# A consumer of new data need not wait for the fsync of each FIN either. The file .unsynced-finishes remembers that choice.
-x-broker-entrypoint: &broker-entrypoint
-  - sh
-  - -c
-  - |
-    if [ ! -e /data/FORMAT ] || grep -qs '"active_writer_feature_level": *3' /data/COMPATIBILITY; then
-      export RUSTQUEUE_STORAGE_FEATURE_LEVEL="$${RUSTQUEUE_STORAGE_FEATURE_LEVEL:-3}"
-    fi
-    [ -e /data/FORMAT ] || touch /data/.unsynced-finishes
-    if [ -e /data/.unsynced-finishes ] && ! grep -qs '^ *unsynced_finishes' /etc/rustqueue/rustqueue.toml; then
-      export RUSTQUEUE_UNSYNCED_FINISHES="$${RUSTQUEUE_UNSYNCED_FINISHES:-64}"
-    fi
-    exec /usr/local/bin/rustqueued "$$@"
-  - rustqueued
+x-broker-environment: &broker-environment
+  <<: *development-disk-limits
+  # A consumer need not wait for the fsync of each FIN (docs/concepts.md#durability).
+  RUSTQUEUE_UNSYNCED_FINISHES: ${RUSTQUEUE_UNSYNCED_FINISHES:-64}
+  RUSTQUEUE_QUEUE_HTTP_CONSUMERS: ${RUSTQUEUE_QUEUE_HTTP_CONSUMERS:-true}
+  RUSTQUEUE_SECURITY_OPEN_BODIES: ${RUSTQUEUE_SECURITY_OPEN_BODIES:-false}
 
 x-broker: &broker
   image: rustqueue:dev
   pull_policy: never
   profiles: [cluster, proxy]
-  entrypoint: *broker-entrypoint
   command: ["--config", "/etc/rustqueue/rustqueue.toml"]
   restart: unless-stopped
   stop_grace_period: 45s
 
 # A Channel whose consumers are away then misses nothing on a Broker that gets the Topic later (docs/owners.md).
 x-cluster-environment: &cluster-environment
-  <<: *development-disk-limits
+  <<: *broker-environment
   RUSTQUEUE_BROKER_DISCOVERY_URLS: http://discovery:4161,http://discovery-2:4161
-  RUSTQUEUE_QUEUE_HTTP_CONSUMERS: ${RUSTQUEUE_QUEUE_HTTP_CONSUMERS:-true}
-  RUSTQUEUE_SECURITY_OPEN_BODIES: ${RUSTQUEUE_SECURITY_OPEN_BODIES:-false}
 
 services:
   rustqueue:
     image: rustqueue:dev
     build: .
     pull_policy: build  # so that a newer clone does not run an older image
-    entrypoint: *broker-entrypoint
     command: ["--config", "/etc/rustqueue/rustqueue.toml"]
     environment:
-      <<: *development-disk-limits
+      <<: *broker-environment
       RUST_LOG: ${RUST_LOG:-info}
-      RUSTQUEUE_QUEUE_HTTP_CONSUMERS: ${RUSTQUEUE_QUEUE_HTTP_CONSUMERS:-true}
-      RUSTQUEUE_SECURITY_OPEN_BODIES: ${RUSTQUEUE_SECURITY_OPEN_BODIES:-false}
     ports:
       - "${RUSTQUEUE_BIND:-}:4150:4150"
       - "${RUSTQUEUE_BIND:-}:4151:4151"

@@ -72,13 +72,14 @@ def compose(builder):
         run(["mount", "--bind", "/" + name, root / name])
     services = verify.compose_file()["services"]
     tcp, http, page = (free_port() for _ in range(3))
-    broker, console = ([word.replace("$$", "$").replace("rustqueue:4151", "127.0.0.1:%d" % http).replace(":4180", "127.0.0.1:%d" % page)
-                        for word in services[name]["entrypoint"] + services[name]["command"]] for name in ("rustqueue", "console"))
-    variables = services["rustqueue"]["environment"] | {"RUST_LOG": "info", "RUSTQUEUE_TCP_ADDRESS": "127.0.0.1:%d" % tcp,
-                                                        "RUSTQUEUE_HTTP_ADDRESS": "127.0.0.1:%d" % http}
-    for first, level in (broker, 3), (["rustqueued", *services["rustqueue"]["command"]], 1):
+    broker = ["rustqueued", *services["rustqueue"]["command"]]
+    console = [word.replace("rustqueue:4151", "127.0.0.1:%d" % http).replace(":4180", "127.0.0.1:%d" % page)
+               for word in services["console"]["entrypoint"] + services["console"]["command"]]
+    variables = {name: re.sub(r"\$\{\w+:-(.*)\}", r"\1", value) for name, value in services["rustqueue"]["environment"].items()}
+    variables |= {"RUSTQUEUE_TCP_ADDRESS": "127.0.0.1:%d" % tcp, "RUSTQUEUE_HTTP_ADDRESS": "127.0.0.1:%d" % http}
+    for level in 3, 1:
         run(["mount", "-t", "tmpfs", "-o", "uid=65532,gid=65532,size=512m", "tmpfs", root / "data"])
-        with running(root, first, variables | ({"RUSTQUEUE_STORAGE_FEATURE_LEVEL": "1"} if level == 1 else {})):
+        with running(root, broker, variables | ({"RUSTQUEUE_STORAGE_FEATURE_LEVEL": "1"} if level == 1 else {})):
             wait_for(http, "/v1/health")
             run(["chroot", root, "curl", "-fsS", "-d", "hello", "http://127.0.0.1:%d/pub?topic=greetings" % http])
         with running(root, broker, variables), running(root, console):

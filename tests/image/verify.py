@@ -66,6 +66,7 @@ def compose(_):
         "ports": ["${RUSTQUEUE_BIND:-}:4150:4150", "${RUSTQUEUE_BIND:-}:4151:4151"],
         "volumes": ["rustqueue-data:/data", "./rustqueued.example.toml:/etc/rustqueue/rustqueue.toml:ro"],
         "environment": {"RUST_LOG": "${RUST_LOG:-info}", **DEVELOPMENT_DISK_LIMITS,
+                        "RUSTQUEUE_UNSYNCED_FINISHES": "${RUSTQUEUE_UNSYNCED_FINISHES:-64}",
                         "RUSTQUEUE_QUEUE_HTTP_CONSUMERS": "${RUSTQUEUE_QUEUE_HTTP_CONSUMERS:-true}",
                         "RUSTQUEUE_SECURITY_OPEN_BODIES": "${RUSTQUEUE_SECURITY_OPEN_BODIES:-false}"},
         "restart": "unless-stopped", "read_only": True,
