@@ -143,7 +143,7 @@ queue:
   # Changing it restarts the Brokers. The Kodo profile ignores it.
   followOwners: true
   # Workers may receive messages over HTTP, on the port that takes publishes (docs/reference/pulling.md). It needs followOwners.
-  # Changing it restarts the Brokers, which must be 0.15.0 or later. The Kodo profile refuses it.
+  # Changing it restarts the Brokers. The Kodo profile refuses it.
   httpConsumers: false
   # Topics and Channels with their limits (docs/operations/topics.md). The first use restarts the Brokers, and later changes do not.
   #   - {name: orders, maxBacklogBytes: 10GiB, keepFinishedSeconds: 24h, channels: [{name: billing, maxDeliveries: 5}, audit]}

@@ -21,7 +21,7 @@ TEMPLATES: list[tuple[chart.Object, str]] = [
     ({"queue": {"kodoCompatibility": {"cleanupEnabled": True}}}, CLEANUP),
     ({"queue": {"kodoCompatibility": {"enabled": True, "cleanupEnabled": True}}}, CLEANUP),
     ({"queue": {"kodoCompatibility": KODO}}, PINNED),
-    ({"queue": {"kodoCompatibility": KODO, "image": "rustqueue:0.10.1"}}, PINNED),
+    ({"queue": {"kodoCompatibility": KODO, "image": "rustqueue:1"}}, PINNED),
     ({"queue": {"kodoCompatibility": KODO, "image": DIGEST + "0"}}, PINNED),
     ({"queue": {"kodoCompatibility": KODO, "image": DIGEST, "publishAckMode": "nsq_relaxed"}}, DURABLE),
     ({"queue": {"brokerConfig": {"queue": {"max_defer": "7d"}}}}, UNKNOWN % ("queue.max_defer", " Did you mean queue.max_defer_ms?")),

@@ -55,7 +55,7 @@ constexpr const char* kProbe =
 TEST_F(Pods, AProbeLeavesWhatItsImageCanDo) {
   k8s_.images().add(
       "rustqueue:old",
-      {.version = "0.8.0", .capabilities = json(R"({"maximum_writer_feature_level":1,"websocket_ttl_live_v1":null})")});
+      {.version = "9.9.9", .capabilities = json(R"({"maximum_writer_feature_level":1,"websocket_ttl_live_v1":null})")});
   apply("Pod", "p", fmt::format(kProbe, "p", "rustqueue:old", "IfNotPresent"));
   ASSERT_TRUE(until([&] { return text_at(get("Pod", "p"), {"status", "phase"}) == "Succeeded"; }));
   const Json pod = get("Pod", "p");
@@ -63,7 +63,7 @@ TEST_F(Pods, AProbeLeavesWhatItsImageCanDo) {
   EXPECT_FALSE(text_at(container, {"imageID"}).empty());
   EXPECT_EQ(number_at(container, {"state", "terminated", "exitCode"}), 0);
   const Json said = json(text_at(container, {"state", "terminated", "message"}));
-  EXPECT_EQ(text_at(said, {"binary_version"}), "0.8.0");
+  EXPECT_EQ(text_at(said, {"binary_version"}), "9.9.9");
   EXPECT_EQ(number_at(said, {"data_format"}), 7);
   EXPECT_EQ(number_at(said, {"maximum_writer_feature_level"}), 1);
   EXPECT_EQ(find(said, {"websocket_ttl_live_v1"}), nullptr);

@@ -165,19 +165,6 @@ TEST_F(Leaving, it_starts_in_service_once_reconciliation_is_paused) {
   EXPECT_TRUE(k8s.ready(last));
 }
 
-// The Brokers of a Scene are of 0.10.1.
-TEST(LeavingBroker, is_not_replaced_by_an_image_that_would_start_in_service) {
-  Scene scene;
-  scene.settle();
-  scene.set("maxBrokers", 2);
-  scene.settle();
-  scene.set("image", "rq:2");
-  for (int i = 0; i < 5; ++i) scene.settle();
-  EXPECT_EQ(scene.brokers.at(0).image + scene.brokers.at(2).image, "rq:2rq:1");
-  EXPECT_NE(scene.message().find("q-2 keeps its old revision, because an image before 0.13.0"), std::string::npos)
-      << scene.message();
-}
-
 TEST(LeavingBroker, has_a_state_that_follows_from_the_facts) {
   using enum Leaver::State;
   enum class With : std::uint8_t { nothing, its_drain, the_status, no_other, its_maintenance, no_node };

@@ -71,7 +71,7 @@ TEST(DeclaredInSpec, AnInvalidEntryIsNamedAndTheLastValidFileStays) {
   }
 }
 
-TEST(DeclaredInSpec, TheConditionNamesBrokersThatAreTooOldDifferOrRejectTheFile) {
+TEST(DeclaredInSpec, TheConditionNamesBrokersThatLagOrRejectTheFile) {
   Scene scene(kOrdersSpec);
   scene.settle();
   load_topics(scene, "q-0");
@@ -80,9 +80,9 @@ TEST(DeclaredInSpec, TheConditionNamesBrokersThatAreTooOldDifferOrRejectTheFile)
   scene.pass();
   EXPECT_EQ(scene.writes(), 0u);
   EXPECT_EQ(scene.phase(), "Ready");
-  EXPECT_EQ(scene.condition("TopicsApplied"), "False BrokerTooOld");
+  EXPECT_EQ(scene.condition("TopicsApplied"), "False Pending");
   EXPECT_EQ(scene.condition("TopicsApplied", "message"),
-            "spec.topics is not in force: q-2 runs rq:1, which is too old for them; q-1 has another file");
+            "spec.topics is not in force: q-1 has another file; q-2 must be replaced once to read them");
   load_topics(scene, "q-1");
   load_topics(scene, "q-2");
   scene.answers.at("q-2").topics_error = "topics file f: line 1";

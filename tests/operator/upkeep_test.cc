@@ -103,8 +103,6 @@ TEST(Reconcile, a_deleted_PVC_is_a_hazard_only_while_its_Pod_has_a_Node) {
 TEST(Reconcile, written_keys_are_not_in_force_on_a_Broker_that_does_not_answer) {
   Scene scene(R"({"brokerConfig":{"queue.max_defer_ms":360000}})");
   scene.settle();
-  for (auto& [name, answer] : scene.answers) answer.binary.version = "0.11.0";
-  scene.pass();
   EXPECT_EQ(scene.condition("BrokerConfigApplied"), "True InForce");
   scene.make_unready(1, "CrashLoopBackOff", false);
   scene.pass();
@@ -186,7 +184,7 @@ TEST(Reconcile, OP78_a_lost_Node_costs_no_Broker_and_stops_no_growth) {
 
 TEST(Reconcile, OP33_OP34_a_level_comes_after_the_image_that_has_it) {
   Scene scene;
-  scene.ability = R"({"binary_version":"0.9","data_format":7,"minimum_reader_feature_level":1,"maximum_reader_feature_level":1,
+  scene.ability = R"({"binary_version":"0.16.0","data_format":7,"minimum_reader_feature_level":1,"maximum_reader_feature_level":1,
                       "maximum_writer_feature_level":1,"maximum_message_bytes":104857600,"maximum_batch_bytes":134217728})";
   scene.settle();
   const std::string old = scene.ability;

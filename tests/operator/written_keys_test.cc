@@ -108,15 +108,10 @@ TEST_F(WrittenKeys, another_spelling_restarts_nothing_and_a_removal_restores_the
   EXPECT_EQ(value_on("q-0", "queue.max_defer_ms"), "3600000");
 }
 
-TEST_F(WrittenKeys, older_Brokers_are_named_and_get_variables_that_they_can_read) {
+TEST_F(WrittenKeys, reach_the_Brokers_as_variables_with_plain_numbers) {
   const Json queue = boost::json::parse(R"({"spec":{"image":"rq:1","brokerConfig":{"queue.message_retention_seconds":"1h"}}})");
   const BrokerConfig config = read_broker_config(read_spec(queue), 1);
   EXPECT_EQ(boost::json::serialize(config.variables), R"([{"name":"RUSTQUEUE_MESSAGE_RETENTION_SECONDS","value":"3600"}])");
-  Observation seen{queue};
-  for (const char* version : {"0.9", "0.10.1", "0.11.0", "1.0.0"})
-    seen.brokers.emplace_back().name = seen.answers[version].binary.version = version;
-  EXPECT_EQ(config.condition(seen, 4)->reason, "BrokerTooOld");
-  EXPECT_TRUE(config.condition(seen, 4)->message.ends_with(": 0.9, 0.10.1"));
 }
 
 }  // namespace

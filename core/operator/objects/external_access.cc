@@ -57,7 +57,6 @@ bool serves_external_lookups(const Observation& seen) {
 
 }  // namespace
 
-// By variables, which the discovery of a released image ignores.
 void add_external_listener(const Blueprint& from, Object& discovery, Array& volumes) {
   Array& env = discovery["env"].as_array();
   env.push_back(variable("RUSTQUEUE_DISCOVERY_EXTERNAL_ADDRESS", fmt::format(":{}", kExternalLookupPort)));
@@ -227,12 +226,6 @@ std::optional<Condition> ExternalAccess::condition(const std::vector<std::string
   if (!from_.spec.external.enabled) {
     if (!shows_condition(seen_.queue, kType)) return std::nullopt;
     return Condition{kType, false, "Disabled", "spec.externalAccess.enabled is false"};
-  }
-  // Discovery runs the image of the Brokers, and gets a new one before them.
-  for (const Pod& pod : seen_.brokers) {
-    const Answer* answer = seen_.answer(pod);
-    if (answer != nullptr && is_before_0_12(answer->binary) && pod.revision == from_.revision)
-      return Condition{kType, false, "ImageTooOld", "discovery before 0.12.0 has no listener for consumers outside the cluster"};
   }
   if (!unwritten.empty())
     return Condition{kType, false, "ServiceNotUpdated",

@@ -107,7 +107,6 @@ void mount_proxy_certificate(const Blueprint& from, Object& container, Object& p
   if (from.proxy_has_ca) env.push_back(variable("RUSTQUEUE_PROXY_BROKER_CA_FILE", "/run/tls/rustqueue/ca.crt"));
 }
 
-// A proxy before 0.16.0 ignores the variable. No probe uses the port, so that one still becomes ready.
 void open_https_port(Object& container) {
   container["env"].as_array().push_back(variable("RUSTQUEUE_PROXY_HTTPS_ADDRESS", fmt::format(":{}", kProxyHttps.number)));
   container["ports"].as_array().push_back(

@@ -217,12 +217,4 @@ bool is_node_ready(const Json& node) {
   });
 }
 
-bool is_before_0_12(const wire::Capabilities& binary) {
-  return binary.version.starts_with("0.10.") || binary.version.starts_with("0.11.");
-}
-
-bool can_start_drained(const wire::Capabilities& binary) {
-  return !is_before_0_12(binary) && !binary.version.starts_with("0.12.");
-}
-
 }  // namespace rq::op

@@ -136,8 +136,4 @@ std::string trouble_of(const Observation& seen, const Pod& pod);
 void add_claim(Observation& seen, const Json& object);
 bool is_node_ready(const Json& node);
 
-// For what 0.12.0 added without a capability of its own.
-bool is_before_0_12(const wire::Capabilities& binary);
-bool can_start_drained(const wire::Capabilities& binary);
-
 }  // namespace rq::op

@@ -8,7 +8,6 @@
 #include <boost/json/serialize.hpp>
 
 #include "core/base/json_writer.h"
-#include "core/base/text.h"
 #include "core/config/config_keys.h"
 #include "core/config/config_notes.h"
 #include "core/operator/objects/config_text.h"
@@ -86,12 +85,6 @@ tl::expected<broker::Environment, std::string> written_variables(const Spec& spe
   return out;
 }
 
-// Since 0.11.0, every key has a variable.
-bool reads_every_variable(std::string_view version) {
-  if (!version.starts_with("0.")) return !version.empty();
-  return parse_decimal(version.substr(2, version.find('.', 2) - 2)).value_or(0) >= 11;
-}
-
 std::string some_names(const std::vector<std::string_view>& names) {
   constexpr std::ptrdiff_t kShownMax = 5;
   const std::ptrdiff_t more = std::max<std::ptrdiff_t>(std::ssize(names) - kShownMax, 0);
@@ -133,16 +126,12 @@ std::optional<Condition> BrokerConfig::condition(const Observation& seen, std::i
   if (variables.empty() && given != nullptr && given->is_object() && !given->get_object().empty())
     return Condition{kType, false, "Pending", "another field of the spec is invalid"};
   if (variables.empty() && !shows_condition(seen.queue, kType)) return std::nullopt;
-  std::vector<std::string_view> old, pending;
+  std::vector<std::string_view> pending;
   for (const Pod& pod : seen.brokers) {
     const Answer* answer = seen.answer(pod);
     const bool answers = answer != nullptr && answer->trouble.empty();
-    if (answers && !variables.empty() && !reads_every_variable(answer->binary.version)) old.push_back(pod.name);
     if (!answers || !has_variables(pod.inputs, variables)) pending.push_back(pod.name);
   }
-  if (!old.empty())
-    return Condition{kType, false, "BrokerTooOld",
-                     "Brokers before 0.11.0 ignore most keys of spec.brokerConfig: " + some_names(old)};
   if (!pending.empty())
     return Condition{kType, false, "Pending",
                      "these Brokers must still be replaced, or do not answer: " + some_names(pending) + doubt};

@@ -61,8 +61,7 @@ bool add_creations(const wire::RegistryTopic& topic, const std::vector<Heir>& he
   const Heir& heir = *std::ranges::max_element(heirs, {}, [&](const Heir& one) { return std::pair(one.able, owns(one)); });
   if (!heir.able) return false;
   if (!owns(heir)) {
-    // A Broker that sends no tail is a released one, which has no route for a policy.
-    const bool ttl = topic.policy && topic.policy->ttl_discard && heir.registry->tail;
+    const bool ttl = topic.policy && topic.policy->ttl_discard;
     steps.push_back(
         admin_call(*heir.pod, ttl ? admin::policy_target(topic.name, *topic.policy) : change_target(Change::create, topic.name)));
   }

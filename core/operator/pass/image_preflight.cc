@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/base/fingerprint.h"
+#include "core/base/text.h"
 #include "core/operator/objects/validation.h"
 #include "core/operator/pass/preflight.h"
 #include "core/operator/pass/rollout.h"
@@ -73,10 +74,9 @@ std::string owner_uid_of(const Json& object) {
   return {};
 }
 
-// What the image lacks; empty: nothing.
-std::string missing_ability(const wire::Capabilities& has, const Spec& spec) {
+// What the target image and the running Brokers both need, with data at this feature level. Empty: the binary has it all.
+std::string unmet_demand(const wire::Capabilities& has, const Spec& spec, std::int64_t level) {
   if (has.version.empty() || has.format != 7) return fmt::format("it uses data format {}, but format 7 is required", has.format);
-  const std::int64_t level = spec.feature_level;
   if (level < has.least_reader || level > has.most_reader || level > has.most_writer)
     return fmt::format("it supports storage feature levels up to {}, but level {} is in use or requested", has.most_writer,
                        level);
@@ -86,23 +86,23 @@ std::string missing_ability(const wire::Capabilities& has, const Spec& spec) {
   if (has.batch_bytes < batch_bytes_of(spec))
     return fmt::format("it accepts batches of up to {} bytes, but {} are required", has.batch_bytes, batch_bytes_of(spec));
   if (!spec.users_secret.empty() && !has.users_file) return "it knows no users file, but spec.usersSecretName is set";
-  if (spec.websocket.enabled && !has.live_feed) return "it has no live feed, but spec.websocket.enabled is true";
   return {};
 }
 
-// A retained volume can have a higher level than the Brokers are told. Empty: the image opens every volume.
-std::string unopened_volume(const wire::Capabilities& has, const Spec& spec, const Observation& seen) {
-  const auto level_of = [&](const Pod& pod) { return seen.answer(pod) == nullptr ? 0 : seen.answer(pod)->level; };
-  const auto highest = std::ranges::max_element(seen.brokers, {}, level_of);
-  if (highest == seen.brokers.end() || level_of(*highest) <= spec.feature_level) return {};
-  Spec stored = spec;
-  stored.feature_level = level_of(*highest);
-  if (std::string missing = missing_ability(has, stored); !missing.empty()) return missing;
-  if (!is_before_0_12(has)) return {};
-  return fmt::format(
-      "it opens the data of {0}, which has storage feature level {1}, only if spec.storageFeatureLevel is {1}. "
-      "That raises the other Brokers too, and cannot be undone",
-      highest->name, stored.feature_level);
+// What the target image lacks; empty: nothing. Running Brokers are held to less, so that a queue can always roll forward.
+std::string missing_ability(const wire::Capabilities& has, const Spec& spec, const Observation& seen) {
+  constexpr std::uint64_t kOldestMinor = 16;
+  const std::string_view version = has.version;
+  if (version.starts_with("0.") && parse_decimal(version.substr(2, version.find('.', 2) - 2)).value_or(0) < kOldestMinor)
+    return fmt::format("it is version {}, but this operator needs 0.{}.0 or later", version, kOldestMinor);
+  // A retained volume can have a higher level than the Brokers are told.
+  std::int64_t level = spec.feature_level;
+  for (const Pod& pod : seen.brokers)
+    if (const Answer* answer = seen.answer(pod)) level = std::max(level, answer->level);
+  if (std::string unmet = unmet_demand(has, spec, level); !unmet.empty()) return unmet;
+  if (spec.websocket.enabled && !has.live_feed) return "it has no live feed, but spec.websocket.enabled is true";
+  if (spec.kodo.enabled && !has.kodo_gateway) return "it has no Kodo Gateway, but spec.kodoCompatibility.enabled is true";
+  return {};
 }
 
 // A kubelet sorts the statuses by name, and admission may have added containers. Null: there is none yet.
@@ -126,14 +126,8 @@ Verdict judge_report(const Blueprint& from, const Observation& seen, const Json*
   const auto ability = wire::read_capabilities(report);
   if (!ability)
     return {Gate::error, fmt::format("image {} did not report its capabilities: is it a RustQueue image?", from.image)};
-  std::string missing = missing_ability(*ability, from.spec);
-  if (missing.empty()) missing = unopened_volume(*ability, from.spec, seen);
-  if (!missing.empty()) return {Gate::blocked, fmt::format("image {} is incompatible: {}", from.image, missing)};
-  // The Brokers that run need not have it, since a Gateway speaks plain NSQ to them.
-  if (from.spec.kodo.enabled && !ability->kodo_gateway)
-    return {
-        Gate::blocked,
-        fmt::format("image {} is incompatible: it has no Kodo Gateway, but spec.kodoCompatibility.enabled is true", from.image)};
+  if (const std::string missing = missing_ability(*ability, from.spec, seen); !missing.empty())
+    return {Gate::blocked, fmt::format("image {} is incompatible: {}", from.image, missing)};
   return {};
 }
 
@@ -219,8 +213,6 @@ std::string silence_of(const Observation& seen, const Pod& pod) {
 
 BrokersVerdict judge_brokers(const Blueprint& blueprint, const Observation& seen, std::string_view skipped) {
   BrokersVerdict out;
-  Spec asked = blueprint.spec;
-  asked.websocket.enabled = false;  // a running Broker need not have it
   const auto end = [&](Gate gate, std::string message) {
     if (out.gate == Gate::blocked) return;
     if (out.gate == Gate::ready || gate == Gate::blocked) out.message = std::move(message);
@@ -236,8 +228,7 @@ BrokersVerdict judge_brokers(const Blueprint& blueprint, const Observation& seen
       continue;
     }
     const std::int64_t level = std::max(blueprint.spec.feature_level, answer->level);
-    asked.feature_level = level;
-    if (const std::string missing = missing_ability(answer->binary, asked); !missing.empty()) {
+    if (const std::string missing = unmet_demand(answer->binary, blueprint.spec, level); !missing.empty()) {
       end(Gate::blocked, fmt::format("{} does not support this spec: {}. Roll out the new image first, then change the spec",
                                      pod.name, missing));
     } else if (answer->format != 7 || answer->least_reader > answer->binary.most_reader) {

@@ -75,12 +75,8 @@ std::optional<Step> renewed_drain(const Observation& seen, const Leaver& leaver)
   return Step{.what = Step::What::command, .command = {.pod = pod->name, .drain = true}, .disrupts = true};
 }
 
-std::string why_spared(const Observation& seen, const Placement& placement, const RolloutRules& rules, const Pod& pod) {
+std::string why_spared(const Placement& placement, const RolloutRules& rules, const Pod& pod) {
   if (!rules.is_behind(pod) || pod.terminating) return {};
-  for (const Pod& other : seen.brokers)
-    if (const Answer* answer = seen.answer(other);
-        answer != nullptr && other.revision == rules.revision && !can_start_drained(answer->binary))
-      return "an image before 0.13.0 would take publishes when it starts. Delete its Pod if that is acceptable";
   if (pod.node.empty()) return "it has no Node";
   if (placement.claim_hazard(pod)) return "its PVC is being deleted";
   if (!placement.restart_obstacle(pod).empty())

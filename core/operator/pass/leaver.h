@@ -48,7 +48,7 @@ std::string_view requested_maintenance(const Spec& spec);  // its Broker; empty:
 // The command that drains it again, if a restart has ended its drain.
 std::optional<Step> renewed_drain(const Observation& seen, const Leaver& leaver);
 // Why a rollout has to leave its Pod behind (I5); empty: it need not.
-std::string why_spared(const Observation& seen, const Placement& placement, const RolloutRules& rules, const Pod& pod);
+std::string why_spared(const Placement& placement, const RolloutRules& rules, const Pod& pod);
 // The spec requires credentials, and this Broker runs with a configuration that is not known to.
 bool may_be_open(const Observation& seen, const Blueprint& blueprint, const Pod& pod);
 // If the Brokers' ConfigMap tells another one than `leaving` to start drained, this ends that.

@@ -348,7 +348,7 @@ RolloutRules Pass::rollout_rules() const {
                      .restarts_lone = rollout.restarts_lone,
                      .quiesce_ns = rollout.quiesce_seconds * kSecond,
                      .leaving = std::move(leaving)};
-  if (!rules.leaving.empty() && leaver_.pod != nullptr) rules.spared = why_spared(seen_, *placement_, rules, *leaver_.pod);
+  if (!rules.leaving.empty() && leaver_.pod != nullptr) rules.spared = why_spared(*placement_, rules, *leaver_.pod);
   return rules;
 }
 
@@ -452,7 +452,7 @@ void Pass::replace(const Pod& pod) {
     plan_.events.push_back(
         {"InFlightInterrupted",
          fmt::format("{} is replaced after waiting {} s for in-flight messages: {}. Those of NSQ consumers will "
-                     "be redelivered. HTTP jobs keep their leases, unless either image is older than 0.16.0",
+                     "be redelivered. HTTP jobs keep their leases",
                      pod.name, blueprint_.spec.rollout.quiesce_seconds, choice_.interrupts),
          true});
 }

@@ -96,13 +96,12 @@ TopicsFile::Standing TopicsFile::standing_of(const Pod& pod) const {
   if (!answer->topics_error.empty()) return {Lag::rejected, "ignores its " + answer->topics_error};
   if (answer->topics_crc32c) return answer->topics_crc32c == crc32c_ ? Standing{} : Standing{Lag::pending, "has another file"};
   if (!has_entries_) return {};
-  if (!inputs_name_topics(pod.inputs)) return {Lag::pending, "must be replaced once to read them"};
-  return {Lag::unsupported, fmt::format("runs {}, which is too old for them", pod.image)};
+  return {Lag::pending, "must be replaced once to read them"};
 }
 
 std::optional<Condition> TopicsFile::condition(std::int64_t brokers) const {
   constexpr std::size_t kShownMax = 5;
-  constexpr const char* kReasons[] = {"InForce", "Pending", "BrokerTooOld", "Rejected"};
+  constexpr const char* kReasons[] = {"InForce", "Pending", "Rejected"};
   if (!defect_.empty()) return Condition{kTopicsApplied, false, "Invalid", defect_};
   if (!text_) {
     const bool shown = shows_condition(seen_.queue, kTopicsApplied);

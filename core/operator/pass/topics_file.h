@@ -32,7 +32,7 @@ class TopicsFile {
   std::optional<Condition> condition(std::int64_t brokers) const;
 
  private:
-  enum class Lag : std::uint8_t { none, pending, unsupported, rejected };  // from the least to the most lasting
+  enum class Lag : std::uint8_t { none, pending, rejected };  // from the least to the most lasting
   struct Standing {
     Lag lag = Lag::none;
     std::string why{};

@@ -149,7 +149,7 @@ which is not what the definition does without that field. */ -}}
 {{- $_ := set $all "topics" (include "rustqueue.entries" $queue.topics | fromJsonArray) -}}
 {{- $_ := set $all "brokerConfig" dict -}}
 {{- include "rustqueue.dotted" (dict "from" $queue.brokerConfig "prefix" "" "into" $all.brokerConfig "seen" dict) -}}
-{{- /* Older Brokers refuse the key, so it is written only when it is on. */ -}}
+{{- /* The key is written only when it is on, because any new key restarts the Brokers. */ -}}
 {{- if $queue.httpConsumers -}}
   {{- if ne (get $all.brokerConfig "queue.http_consumers" | default "true") "true" -}}
     {{- fail "queue.httpConsumers is true, but queue.brokerConfig turns queue.http_consumers off; remove that key" -}}
