@@ -84,19 +84,10 @@ bool Cache::take(kube::Event& event) {
   return std::ranges::any_of(secrets_, [&](auto& item) { return item.second->take(event); });
 }
 
-// The ClusterRole of an earlier release does not allow reading PersistentVolumes. The operator is then more cautious.
-bool Cache::does_without(const kube::Informer* informer) const {
-  return informer == &volumes_ && !volumes_.known() && volumes_.denied();
-}
-
-bool Cache::known() const {
-  return std::ranges::all_of(watched_,
-                             [&](const kube::Informer* informer) { return informer->known() || does_without(informer); });
-}
+bool Cache::known() const { return std::ranges::all_of(watched_, &kube::Informer::known); }
 
 std::string Cache::trouble() const {
-  const auto at = std::ranges::find_if(
-      watched_, [&](const kube::Informer* informer) { return !informer->trouble().empty() && !does_without(informer); });
+  const auto at = std::ranges::find_if(watched_, [](const kube::Informer* informer) { return !informer->trouble().empty(); });
   return at == watched_.end() ? std::string() : (*at)->trouble();
 }
 
@@ -214,7 +205,7 @@ void Cache::look_at_nodes(Observation& out) const {
       ++out.eligible;
   if (!whole_cluster_) return;
   out.nodes = &nodes_.objects();
-  if (volumes_.known()) out.volumes = &volumes_.objects();
+  out.volumes = &volumes_.objects();
   const auto note_if_lost = [&](const std::string& name) {
     const Json* node = nodes_.find(name);
     if (!name.empty() && (node == nullptr || !is_node_ready(*node))) out.lost_nodes.insert(name);

@@ -43,7 +43,6 @@ class Cache {
 
  private:
   kube::Informer* find(const kube::Resource& resource, const std::string& name);
-  bool does_without(const kube::Informer* informer) const;
   void look_at_nodes(Observation& out) const;
 
   kube::Client& client_;

@@ -61,7 +61,7 @@ bool unlabel_child(Site& site, Random& draws) {
 void prepare_blunders(Site& site) {
   site.k8s().images().add("rq:level1", {.capabilities = json::object{{"maximum_writer_feature_level", 1}}});
   site.k8s().images().add("rq:format6", {.capabilities = json::object{{"data_format", 6}}});
-  add_secret(site, "good", {{"admin-token", "a1"}, {"registry-token", "r1"}, {"console-token", "c1"}, {"observer-token", "o1"}});
+  add_secret(site, "good", {{"admin-token", "a1"}, {"registry-token", "r1"}, {"console-token", "c1"}});
   add_secret(site, "twins", {{"admin-token", "a2"}, {"registry-token", "r2"}, {"console-token", "a2\n"}});
   add_secret(site, "blank", {{"admin-token", "a3"}, {"registry-token", " "}, {"console-token", "c3"}});
   add_secret(site, "short", {{"admin-token", "a4"}, {"registry-token", "r4"}});

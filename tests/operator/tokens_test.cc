@@ -10,19 +10,6 @@ using Texts = std::vector<std::string>;
 
 Json base64(std::string_view text) { return Json(to_json(to_base64(text))); }
 
-TEST(Tokens, OP65_a_generated_Secret_of_an_earlier_release_gets_what_it_lacks) {
-  Scene scene;
-  scene.settle();
-  Object& old = scene.object(kSecrets, "q-auth").at("data").as_object();
-  old = Object{{"admin-token", base64("one")}, {"registry-token", base64("two")}, {"observer-token", base64("three")}};
-  scene.pass();
-  EXPECT_EQ(scene.done, Texts{"patch secrets/q-auth"});
-  EXPECT_EQ(scene.object(kSecrets, "q-auth").at("data"),
-            (Json{{"admin-token", base64("one")}, {"registry-token", base64("two")}, {"console-token", base64("token-a")}}));
-  scene.settle();
-  EXPECT_EQ(scene.phase(), "Ready") << scene.message();
-}
-
 TEST(Tokens, OP65_a_Secret_of_the_user_is_never_written) {
   Scene scene(R"({"registrySecretName":"mine"})");
   scene.settle();
@@ -30,7 +17,7 @@ TEST(Tokens, OP65_a_Secret_of_the_user_is_never_written) {
   EXPECT_TRUE(scene.objects.empty());
   const Json secret{
       {"metadata", {{"name", "mine"}, {"resourceVersion", "5"}}},
-      {"data", {{"admin-token", base64("one")}, {"registry-token", base64("two")}, {"observer-token", base64("three")}}}};
+      {"data", {{"admin-token", base64("one")}, {"registry-token", base64("two")}}}};
   scene.objects[{"secrets", "mine"}] = secret;
   scene.settle();
   EXPECT_EQ(scene.phase(), "ReconcileError");

@@ -22,7 +22,7 @@ bool would_lose_messages(const Observation& seen, const Pod& pod, const Json& no
     const auto claim = std::ranges::find(*claims, pod.ordinal, &Claim::ordinal);
     if (claim == claims->end() || !claim->has_volume()) continue;
     const Json* volume = entry_of(seen.volumes, claim->volume);
-    return volume == nullptr ? seen.volumes == nullptr : volume_is_on(*volume, node);
+    return volume != nullptr && volume_is_on(*volume, node);
   }
   return false;
 }

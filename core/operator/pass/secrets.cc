@@ -54,28 +54,16 @@ Step make_secret(const Observation& seen, const std::string& name) {
                       .manager = std::string(kManager)}};
 }
 
-Step merge_into_secret(const Observation& seen, const std::string& name, Object body) {
+// Only into the Secret as it was seen: a late watch must not replace a token that producers already have.
+Step add_publish_token(const Observation& seen, const std::string& name, const Json& secret) {
+  Object body{{"metadata", Object{{"resourceVersion", to_json(kube::version_of(secret))}}},
+              {"stringData", Object{{"publish-token", to_json(seen.new_tokens.at(0))}}}};
   return {.request = {.verb = kube::Verb::merge,
                       .resource = kSecrets,
                       .name_space = std::string(kube::text_at(seen.queue, {"metadata", "namespace"})),
                       .name = name,
                       .body = std::move(body),
                       .manager = std::string(kManager)}};
-}
-
-// A Secret of an earlier release has another name for the Console's token.
-Step renew_console_token(const Observation& seen, const std::string& name, bool missing) {
-  Object body;
-  if (missing) body["stringData"] = Object{{"console-token", to_json(seen.new_tokens.at(0))}};
-  body["data"] = Object{{"observer-token", nullptr}};
-  return merge_into_secret(seen, name, std::move(body));
-}
-
-// Only into the Secret as it was seen: a late watch must not replace a token that producers already have.
-Step add_publish_token(const Observation& seen, const std::string& name, const Json& secret) {
-  return merge_into_secret(seen, name,
-                           {{"metadata", Object{{"resourceVersion", to_json(kube::version_of(secret))}}},
-                            {"stringData", Object{{"publish-token", to_json(seen.new_tokens.at(0))}}}});
 }
 
 // Of the first `count` tokens.
@@ -182,9 +170,6 @@ tl::expected<Secrets, std::string> look_at_secrets(const Observation& seen, cons
     return tl::unexpected(fmt::format(
         "Secret {} has no {} and was not created for this RustQueue: rename it, or name another in spec.registrySecretName", name,
         kTokens[1]));
-  const bool missing = kube::find(*secret, {"data", "console-token"}) == nullptr;
-  if (generated && (missing || kube::find(*secret, {"data", "observer-token"}) != nullptr))
-    return Secrets{{}, renew_console_token(seen, name, missing)};
   if (generated && spec.requires_credentials && kube::find(*secret, {"data", "publish-token"}) == nullptr)
     return Secrets{{}, add_publish_token(seen, name, *secret)};
   if (std::string defect = defect_of_tokens(*secret, name, tokens_for(spec).size()); !defect.empty())
