@@ -11,7 +11,7 @@ inline constexpr std::string_view kConditionTypes[] = {
     "KodoCleanupActive", "KodoCutoverReady", "KodoDecommissionConfirmed", "KodoDirectBrokersAdvertised", "KodoGatewaysActive",
     "KodoGatewaysAdvertised", "KodoGatewaysReady", "KodoProducerRestartConfirmed", "Maintenance", "NodesProtected", "OrphanedPVCs",
     "Progressing", "Ready", "ReconciliationPaused", "ScalingDown", "SecretsObserved", "Stalled", "StorageLevelApplied",
-    "StorageReady", "TopicsApplied", "Upgradeable", "UsersApplied", "UsersUnguarded"};
+    "StorageReady", "TopicsApplied", "Upgradeable", "UsersApplied"};
 // clang-format on
 
 }  // namespace rq::api

@@ -220,11 +220,6 @@ Failure apply_pod_name(Config& config, const std::string& pod) {
 }
 
 Failure apply_environment(Config& config, const Environment& environment) {
-  for (const char* variable : {"RUSTQUEUE_SECURITY_USERS_FILE", "RUSTQUEUE_USERS_FILE"})
-    if (environment.contains(variable))
-      return std::string(variable) +
-             ": set security.users_file in the configuration file, because an older Broker would ignore a variable and admit "
-             "everyone";
   for (const ConfigKey& key : config_table()) {
     const auto* found = key.variable_in(environment);
     if (found == nullptr) continue;

@@ -91,7 +91,7 @@ constexpr ConfigKey kTable[] = {
     RQ_VAL(queue.http_consumers, ""),
 
     RQ_VAL(security.auth_http_addresses, ""),
-    RQ_VAL(security.users_file, ""),
+    RQ_VAL(security.users_file, "RUSTQUEUE_USERS_FILE"),
     RQ_VAL(security.admin_token_file, ""),
     RQ_VAL(security.publish_token_file, ""),
     RQ_VAL(security.registry_token_file, ""),

@@ -24,10 +24,8 @@ struct ConfigKey {
   Form form = Form::plain;
   ConfigSlot (*slot)(Config&) = nullptr;
 
-  // An older Broker would ignore the variable and run open, whereas the unknown key keeps it from starting.
-  bool only_in_file() const { return name == "security.users_file"; }
   std::string full_variable() const;  // RUSTQUEUE_QUEUE_MAX_DEFER_MS for queue.max_defer_ms
-  // The variable that sets this key, or null. The short name wins, because older Brokers know no other.
+  // The variable that sets this key, or null. The short name wins.
   const Environment::value_type* variable_in(const Environment& variables) const;
 };
 

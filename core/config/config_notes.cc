@@ -31,7 +31,6 @@ std::string intended_variable(std::string_view name) {
   std::string best;
   std::pair<bool, std::size_t> least{true, name.size() / 3 + 1};
   for (const ConfigKey& key : config_table()) {
-    if (key.only_in_file()) continue;
     const std::string full = key.full_variable();
     const std::string last_part = full.substr(kVariablePrefix.size() + (key.name.rfind('.') + 1));
     const bool contained = (name.find('_') != name.npos && (full + "_").find(fmt::format("_{}_", name)) != full.npos) ||

@@ -56,7 +56,7 @@ class SecretEdits final : public Part {
     }
     if (!settle() || draws.chance(512)) return;
     site_.patch(R"({"usersSecretName":null})");
-    if (settle() && (has_condition(*site_.queue(), "UsersUnguarded") || site_.broker("q-0")->config().security.users_file))
+    if (settle() && site_.broker("q-0")->config().security.users_file)
       site_.fail("JQ2: the users outlive their removal from the spec");
   }
 

@@ -71,7 +71,7 @@ constexpr Row kRows[] = {
     {"queue.dead_letter_suffix", ".DLQ", "RUSTQUEUE_DEAD_LETTER_SUFFIX"},
     {"queue.topics_file", "", "RUSTQUEUE_TOPICS_FILE"},
     {"security.auth_http_addresses", "[]", ""},
-    {"security.users_file", "", ""},
+    {"security.users_file", "", "RUSTQUEUE_USERS_FILE"},
     {"security.admin_token_file", "", ""},
     {"security.publish_token_file", "", ""},
     {"security.registry_token_file", "", ""},

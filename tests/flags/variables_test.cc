@@ -18,7 +18,7 @@ TEST(Variables, EveryKeyHasOneOfItsOwn) {
     for (const char* text : {"7", "true", "false", "0.5", "127.0.0.1:1", "syncfs", "write_ack", "tls1.3", "require"})
       if (const auto config = load_config({}, {{key.full_variable(), text}}))
         changed = changed || config_value_text(*config, key.name) != config_value_text({}, key.name);
-    EXPECT_EQ(changed, !key.only_in_file()) << key.name;
+    EXPECT_TRUE(changed) << key.name;
   }
   EXPECT_TRUE(load_config({}, {{"RUSTQUEUE_SECURITY_TLS_REQUIRED", "true"}}).value().security.tls.present);
 }

@@ -64,6 +64,8 @@ CASES: list[tuple[str, chart.Object, list[str], list[str]]] = [
     ("certificates that can be skipped", {"queue": {**VERIFIED, "websocket": {"enabled": True}}}, [OPEN, "- skip its client certificate", "- read live feeds"], []),
     ("certificates that cannot", {"queue": {**TLS, "clientTls": {"clientAuth": "require-verify", "required": True}}}, ["can\n  - publish over HTTP\n"], ["HTTP\n  -"]),
     ("AUTH alone", {"queue": {"auth": {"addresses": ["auth:80"]}, "websocket": {"enabled": True}}}, [OPEN, "- send its AUTH secret in clear text"], ["- read live feeds"]),
+    ("users alone", {"queue": {**TLS, "usersSecretName": "users"}}, ["can\n  - send its AUTH secret in clear text"], ["- publish"]),
+    ("users who must use TLS", {"queue": {**TLS, "usersSecretName": "users", "clientTls": {"required": True}}}, [], [OPEN]),
     ("management alone", {"console": {"management": {"enabled": True}}}, [OPEN, DELETE], []),
     ("failed jobs alone", {"console": {"management": {"deadLetters": True, "userHeader": "X-User"}}},
      [UNLOCK, OPEN, "- discard failed jobs through the Console", "WARNING: every Pod can reach the Console"], [READS, DELETE]),

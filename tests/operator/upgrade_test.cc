@@ -30,5 +30,12 @@ TEST(Upgrade, restarts_no_Broker) {
   EXPECT_EQ(boost::json::serialize(set).find("ADOPT_LEVEL"), std::string::npos);
 }
 
+TEST(Upgrade, removes_a_condition_that_only_0_16_maintains) {
+  Scene scene;
+  scene.set_status(R"({"conditions":[{"type":"UsersUnguarded","status":"True","reason":"CredentialsNotRequired"}]})");
+  scene.settle();
+  EXPECT_EQ(scene.condition("UsersUnguarded"), "");
+}
+
 }  // namespace
 }  // namespace rq::op

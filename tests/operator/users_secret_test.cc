@@ -11,7 +11,7 @@ class UsersOnPods : public Incident {
   static constexpr std::string_view kWithUsers = R"(,"usersSecretName":"users")";
 
   UsersOnPods() {
-    k8s.images().add("rq:old", {.capabilities = Object{{"users_file_v1", nullptr}}});
+    k8s.images().add("rq:plain", {.capabilities = Object{{"users_file_v1", nullptr}}});
     put_secret("users", R"("users.toml":"users = []")");
   }
   void put_secret(std::string_view name, std::string_view data) {
@@ -39,7 +39,6 @@ class UsersOnPods : public Incident {
 
 TEST_F(UsersOnPods, a_new_user_arrives_and_restarts_nothing) {
   install(kWithUsers);
-  EXPECT_EQ(condition("UsersUnguarded"), "CredentialsNotRequired");
   EXPECT_FALSE(admits("q-0"));
   const std::string before = uids();
   save(users::file_text({{.name = "app", .secrets = {users::digest_of("s")}, .publish = {"t"}}}));
@@ -70,16 +69,16 @@ TEST_F(UsersOnPods, an_invalid_Secret_holds_back_the_key_and_every_replacement) 
   }
 }
 
-TEST_F(UsersOnPods, an_older_image_is_refused_before_any_drain) {
+TEST_F(UsersOnPods, an_image_without_the_capability_is_refused_before_any_drain) {
   install(kWithUsers);
-  change(R"({"rollout":{"rollbackToImage":"rq:old"}})");
+  change(R"({"rollout":{"rollbackToImage":"rq:plain"}})");
   EXPECT_FALSE(disrupts_within_a_minute());
-  EXPECT_EQ(story(), "PreflightBlocked: image rq:old is incompatible: it knows no users file, but spec.usersSecretName is set");
+  EXPECT_EQ(story(), "PreflightBlocked: image rq:plain is incompatible: it knows no users file, but spec.usersSecretName is set");
 }
 
-TEST_F(UsersOnPods, a_lost_ConfigMap_does_not_bring_the_key_to_an_older_image) {
+TEST_F(UsersOnPods, a_lost_ConfigMap_does_not_bring_the_key_to_an_image_without_the_capability) {
   install();
-  change(R"({"image":"rq:old","usersSecretName":"users"})");
+  change(R"({"image":"rq:plain","usersSecretName":"users"})");
   ASSERT_TRUE(reaches("PreflightBlocked", 60)) << story();
   remove("ConfigMap", "q-config");
   world.run_for(30 * kSecond);
@@ -118,7 +117,6 @@ TEST_F(UsersScene, the_key_waits_until_the_running_Brokers_know_it) {
   for (auto& [pod, answer] : scene.answers) answer.binary.users_file = true;
   scene.settle();
   EXPECT_EQ(scene.phase(), "Ready") << scene.message();
-  EXPECT_EQ(scene.condition("UsersUnguarded"), "");
 }
 
 TEST_F(UsersScene, the_proxy_gets_only_a_key_of_its_own_and_a_renewal_writes_nothing) {

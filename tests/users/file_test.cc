@@ -68,9 +68,11 @@ TEST(UsersText, PrefixesMatchEphemeralNamesButNoDeadLetters) {
   EXPECT_FALSE(user.may_subscribe("orders", "triage", ".dead"));
 }
 
-TEST(UsersKey, ItHasNoVariableAndExcludesAuthServers) {
-  for (const char* variable : {"RUSTQUEUE_SECURITY_USERS_FILE", "RUSTQUEUE_USERS_FILE"})
-    EXPECT_FALSE(broker::load_config({}, {{variable, "users.toml"}}));
+TEST(UsersKey, ItHasVariablesIsNeverEmptyAndExcludesAuthServers) {
+  for (const char* variable : {"RUSTQUEUE_SECURITY_USERS_FILE", "RUSTQUEUE_USERS_FILE"}) {
+    EXPECT_EQ(broker::load_config({}, {{variable, "users.toml"}}).value().security.users_file, "users.toml");
+    EXPECT_FALSE(broker::load_config({}, {{variable, ""}}));
+  }
   EXPECT_FALSE(broker::load_config({{"security.users_file", std::string()}}, {}));
   broker::Config config = broker::load_config({{"security.users_file", std::string("users.toml")}}, {}).value();
   EXPECT_EQ(broker::validate(config), std::nullopt);

@@ -12,12 +12,8 @@
 #include "core/operator/objects/names.h"
 
 namespace rq::op {
-namespace {
 
 using api::kUsersApplied;
-constexpr std::string_view kUsersUnguarded = "UsersUnguarded";
-
-}  // namespace
 
 UsersSecret::UsersSecret(const Observation& seen) : seen_(seen), name_(kube::text_at(seen.queue, {"spec", "usersSecretName"})) {
   if (name_.empty()) return;
@@ -80,13 +76,6 @@ Condition UsersSecret::applied(std::int64_t brokers) const {
 
 void UsersSecret::add_conditions(std::int64_t brokers, std::vector<Condition>& out) const {
   if (!name_.empty() || shows_condition(seen_.queue, kUsersApplied)) out.push_back(applied(brokers));
-  if (!name_.empty() && !kube::flag_at(seen_.queue, {"spec", "requireCredentials"})) {
-    out.push_back(
-        {kUsersUnguarded, true, "CredentialsNotRequired",
-         "set spec.requireCredentials: without it, an older operator would ignore spec.usersSecretName and open the queue"});
-  } else if (shows_condition(seen_.queue, kUsersUnguarded)) {
-    out.push_back({kUsersUnguarded, false, name_.empty() ? "NoUsers" : "CredentialsRequired", ""});
-  }
 }
 
 }  // namespace rq::op

@@ -68,28 +68,31 @@
 {{- $kodo := ($queue.kodoCompatibility).enabled -}}
 {{- $console := and $managed (or (not .Values.console.allowedFrom) (eq (toString ($queue.networkPolicy).enabled) "false")) -}}
 {{- $feeds := and ($queue.websocket).enabled (not $auth) -}}
-{{- if and (not $queue.requireCredentials) (or $queue.clientTlsSecretName $auth $managed) (or (not $kodo) $console $feeds) }}
+{{- $ways := list -}}
+{{- if not $kodo -}}
+  {{- if not $queue.usersSecretName -}}
+    {{- $ways = append $ways "publish over HTTP" -}}
+  {{- end -}}
+  {{- if not (or $auth $verifies) -}}
+    {{- $ways = append $ways "publish and consume over NSQ without credentials" -}}
+  {{- else if and $verifies (not $required) -}}
+    {{- $ways = append $ways "skip its client certificate by not using TLS" -}}
+  {{- else if not $required -}}
+    {{- $ways = append $ways "send its AUTH secret in clear text" -}}
+  {{- end -}}
+{{- end -}}
+{{- if $feeds -}}
+  {{- $ways = append $ways "read live feeds" -}}
+{{- end -}}
+{{- if $console -}}
+  {{- $change := include "rustqueue.managed" . | empty | ternary "discard failed jobs" "delete Topics" -}}
+  {{- $ways = append $ways (print $change " through the Console, which has no login; console.allowedFrom limits who reaches it") -}}
+{{- end -}}
+{{- if and $ways (not $queue.requireCredentials) (or $queue.clientTlsSecretName $auth $managed) }}
 
 WARNING: {{ if not $kodo }}without queue.requireCredentials=true (docs/security.md), {{ end }}every Pod that reaches the queue can
-{{- if not $kodo }}
-{{- if $queue.usersSecretName }}
-  - publish and consume after a rollback of the operator, because an older one ignores queue.usersSecretName
-{{- else }}
-  - publish over HTTP
-{{- end }}
-{{- if not (or $auth $verifies) }}
-  - publish and consume over NSQ without credentials
-{{- else if and $verifies (not $required) }}
-  - skip its client certificate by not using TLS
-{{- else if not $required }}
-  - send its AUTH secret in clear text
-{{- end }}
-{{- end }}
-{{- if $feeds }}
-  - read live feeds
-{{- end }}
-{{- if $console }}
-  - {{ include "rustqueue.managed" . | empty | ternary "discard failed jobs" "delete Topics" }} through the Console, which has no login; console.allowedFrom limits who reaches it
+{{- range $ways }}
+  - {{ . }}
 {{- end }}
 {{- end }}
 {{- end -}}
