@@ -81,13 +81,6 @@ TEST_F(HandOverSteps, ABrokerWithoutTheFencesIsPassedOverAndWhatItListsStillCoun
   EXPECT_TRUE(next().starts_with("q-0 cannot take over Topic a from q-2: ")) << next();
 }
 
-TEST_F(HandOverSteps, AReleasedBrokerKeepsItsChannelsSinceItWouldIgnoreTheCondition) {
-  give("q-2", "a", {"c"});
-  give("q-1", "a", {"c"});
-  registry("q-2").tail.reset();
-  EXPECT_EQ(next(), "");
-}
-
 TEST_F(HandOverSteps, ItWaitsForAnEmptyRegistryAndForSomebodyToTakeOver) {
   give("q-2", "a", {"c"});
   registry("q-2").stored_messages = 1;

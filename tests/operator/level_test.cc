@@ -96,7 +96,7 @@ TEST_F(Levels, the_status_says_that_a_raise_is_irreversible_before_any_restart) 
 TEST_F(Levels, the_status_quotes_a_refused_start) {
   install(R"(,"maxBrokers":1,"storageFeatureLevel":3)");
   uninstall();
-  // As an older image would, this Broker does not adopt.
+  // This Broker does not adopt the level of its data.
   create(R"({"image":"rq:1","maxBrokers":1,
              "podTemplate":{"broker":{"env":[{"name":"RUSTQUEUE_OPERATOR_ADOPT_LEVEL","value":"false"}]}}})");
   ASSERT_TRUE(says("cannot be lowered")) << story();

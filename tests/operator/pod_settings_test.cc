@@ -27,7 +27,7 @@ TEST_F(Additions, reach_the_Brokers_beside_what_the_operator_sets) {
   expect_no_writes();
 }
 
-// A released Broker refuses an unknown key, so the switches must not be in its file.
+// Old and new Pods share the ConfigMap, and a Broker refuses an unknown key, so the switches must not be in its file.
 TEST_F(Additions, the_switches_for_failed_jobs_are_variables) {
   const auto has = [&](const char* kind, const char* name, const char* text) {
     return boost::json::serialize(*k8s.find(kind, name)).find(text) != std::string::npos;

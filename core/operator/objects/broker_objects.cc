@@ -37,7 +37,7 @@ Object broker_container(const Blueprint& from) {
   Array env{field_variable("POD_NAME", "metadata.name"), field_variable("POD_NAMESPACE", "metadata.namespace"),
             variable("RUSTQUEUE_BROADCAST_ADDRESS", address), variable("RUSTQUEUE_DATA_PATH", "/data"),
             variable("RUSTQUEUE_MESSAGE_INDEX_CACHE_BYTES", fmt::format("{}", from.spec.index_cache_bytes))};
-  // Variables and not keys of the configuration, which released Brokers would refuse.
+  // Variables and not keys of the configuration, because old and new Pods share the ConfigMap, and refuse unknown keys.
   if (from.spec.follows_owners)
     env.push_back(variable("RUSTQUEUE_BROKER_DISCOVERY_URLS", fmt::format("http://{}:4161", discovery_name(from.queue))));
   if (from.topics) env.push_back(variable("RUSTQUEUE_TOPICS_FILE", fmt::format("/etc/rustqueue/{}", kTopicsKey)));

@@ -95,7 +95,7 @@ Object proxy_container(const Blueprint& from) {
   return out;
 }
 
-// Variables and not flags, which released proxies would refuse. The proxy reloads the files, so a renewal changes no template.
+// The proxy reloads the files, so a renewal changes no template.
 void mount_proxy_certificate(const Blueprint& from, Object& container, Object& pod) {
   const std::string& secret = from.spec.proxy_tls_secret;
   pod["volumes"].emplace_array().push_back(Object{{"name", "client-tls"}, {"secret", Object{{"secretName", to_json(secret)}}}});

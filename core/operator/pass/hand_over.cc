@@ -80,7 +80,7 @@ bool add_creations(const wire::RegistryTopic& topic, const std::vector<Heir>& he
 
 HandOver hand_over(const Observation& seen, const Pod& leaving) {
   const wire::Registry* registry = registry_of(seen, leaving);
-  if (registry == nullptr || registry->head.publish_ready || registry->stored_messages > 0)
+  if (registry == nullptr || !registry->tail || registry->head.publish_ready || registry->stored_messages > 0)
     return {{}, fmt::format("reading the Topics and Channels of {}", leaving.name)};
   std::vector<Heir> heirs;
   for (const Pod& pod : seen.brokers)
@@ -102,7 +102,7 @@ HandOver hand_over(const Observation& seen, const Pod& leaving) {
       out.waiting =
           fmt::format("handing Topic {} and its Channels over from {} to the remaining Brokers", topic.name, leaving.name);
   }
-  if (!out.steps.empty() || !registry->tail) return out;
+  if (!out.steps.empty()) return out;
 
   for (const wire::RegistryTopic& topic : registry->topics)
     for (const std::string& channel : topic.channels) {

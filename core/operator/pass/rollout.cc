@@ -75,8 +75,7 @@ Choice replace(const Observation& seen, const Pod& pod, const RolloutRules& rule
     if (rules.quiesce_ns == 0 || !drain->frozen) return out;
     out.wait_ns = std::max<std::int64_t>(rules.quiesce_ns - seen.answer(pod)->draining_ns, 0);
     if (out.wait_ns > 0) return out;
-    // An older Broker does not name its clients.
-    out.interrupts = !drain->holders.empty() ? drain->holders : fmt::format("{} of {}", drain->in_flight, drain->holding);
+    out.interrupts = drain->holders;
   }
   out.outcome = Outcome::replacing;
   out.message = fmt::format("replacing {}", pod.name);
