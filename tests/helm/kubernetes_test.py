@@ -30,7 +30,12 @@ def run(network, workspace):
 
 
 def test_a_value_that_the_CRD_would_drop_is_refused_and_arrives_with_the_new_CRD(run):
-    run("helm", "install", "q", ROOT / "tests/k8s/released/rustqueue-0.10.1.tgz")
+    run("kubectl", "apply", "--server-side", "-f", CHART / "crds")
+    fields = "/spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/"
+    lacking = ("topics", "brokerConfig", "podTemplate/properties/proxy/properties/nodeSelector")
+    run("kubectl", "patch", "crd/rustqueues.rustqueue.io", "--type=json", "-p", json.dumps([{"op": "remove", "path": fields + name} for name in lacking]))
+    run("kubectl", "wait", "--for=condition=Established", "crd", "--all")
+    run("helm", "install", "q", CHART, "--skip-crds")
     upgrade = ("helm", "upgrade", "q", CHART, "-f", CHART / "values-new.yaml", "--set",
                "queue.topics[0].name=orders,nodeSelector.pool=a,queue.brokerConfig.queue.max_defer_ms=7d")
     said = run(*upgrade, status=1)
