@@ -89,7 +89,8 @@ void Controller::step(Now now) {
   step_ended(refusal, now);
 }
 
-// An API server that lacks the field responds with 500, and one that lacks the value with 422. Both name the field.
+// An API server that lacks the field responds with 500, and one that lacks the value with 422. Both name the field, and the
+// 500 has no reason or cause that would tell it from any other fault.
 // The Service keeps the signature of what was wanted, so no pass tries again until it changes or the operator restarts.
 bool Controller::drop_refused_preference(const kube::Failure& failure) {
   Step& step = plan_.steps[next_step_];

@@ -15,9 +15,8 @@ TEST(Tokens, OP65_a_Secret_of_the_user_is_never_written) {
   scene.settle();
   EXPECT_EQ(scene.message(), "Secret mine of spec.registrySecretName does not exist");
   EXPECT_TRUE(scene.objects.empty());
-  const Json secret{
-      {"metadata", {{"name", "mine"}, {"resourceVersion", "5"}}},
-      {"data", {{"admin-token", base64("one")}, {"registry-token", base64("two")}}}};
+  const Json secret{{"metadata", {{"name", "mine"}, {"resourceVersion", "5"}}},
+                    {"data", {{"admin-token", base64("one")}, {"registry-token", base64("two")}}}};
   scene.objects[{"secrets", "mine"}] = secret;
   scene.settle();
   EXPECT_EQ(scene.phase(), "ReconcileError");

@@ -15,8 +15,7 @@ TEST(Upgrade, restarts_no_Broker) {
   scene.settle();
   EXPECT_EQ(scene.operation("revision"), "99471fe0d4c2ddc45e7c270cd06ab720");
   const Json& set = scene.object(kStatefulSets, "q");
-  // A StatefulSet of an earlier release lacks two variables. The last one and the policy reach a Pod when something else replaces
-  // it.
+  // Two variables and the policy are no part of the revision, so they reach a Pod only when something else replaces it.
   Object& container = scene.object(kStatefulSets, "q").at("spec").at("template").at("spec").at("containers").at(0).as_object();
   for (int i = 0; i < 2; ++i) container.at("env").as_array().pop_back();
   container.stable_erase("terminationMessagePolicy");

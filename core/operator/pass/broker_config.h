@@ -1,7 +1,7 @@
 // spec.brokerConfig: the Broker's keys that have no field of their own.
 //
 //  I1 The Broker's own table and rules judge them, together with what the operator sets. A new key needs no edit here.
-//  I2 They reach a Broker as variables with plain numbers, because an older one refuses units and unknown keys of a file.
+//  I2 They reach a Broker as variables with plain numbers, because old and new Pods share the file and refuse unknown keys.
 //  I3 Another spelling or order of the same values gives the same variables, and so restarts nothing.
 #pragma once
 

@@ -2,7 +2,7 @@
 // that.
 //
 //  I1 It is added to the running Pod, so no Broker restarts for it. A value that the user has set stays.
-//  I2 Only Brokers on Karpenter's Nodes get it, and only where the volume is on that Node or cannot be read.
+//  I2 Only Brokers on Karpenter's Nodes get it, and only where the volume is on that Node.
 #pragma once
 
 #include <optional>

@@ -15,7 +15,7 @@
 namespace rq::op {
 
 Step mark_emptied(const Observation& seen, const Claim& claim, bool emptied);
-// Clears the marks of the first `brokers`. Beyond them, it sets those that only the status knows of, as under an older operator.
+// Clears the marks of the first `brokers`. Beyond them, it sets those that only the status knows of.
 std::vector<Step> correct_marks(const Observation& seen, std::int64_t brokers);
 
 std::string doubt_about(const Observation& seen, const std::vector<std::string>& orphans);  // for people; empty: all are empty
