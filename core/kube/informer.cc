@@ -58,7 +58,6 @@ bool Informer::take(Event& event) {
       break;
     }
     case Event::What::troubled:
-      denied_ |= event.failure.kind == Failure::Kind::denied;
       trouble_ = event.failure.text();
       break;
     case Event::What::resumed:

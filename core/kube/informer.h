@@ -37,7 +37,6 @@ class Informer {
   const Json* find(const std::string& name) const;
   std::uint64_t changes() const { return changes_; }       // so far
   const std::string& trouble() const { return trouble_; }  // why nothing new comes; empty: it does
-  bool denied() const { return denied_; }                  // The server has refused the watch for want of permission.
 
  private:
   void renew(Json object);
@@ -47,7 +46,7 @@ class Informer {
   Request watched_;
   const Trim trim_;
   RequestId request_ = RequestId::none;
-  bool known_ = false, denied_ = false;
+  bool known_ = false;
   std::map<std::string, Json> objects_;
   std::string told_;  // the version that the watch has come to
   std::uint64_t changes_ = 0;
