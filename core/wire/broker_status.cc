@@ -64,7 +64,6 @@ std::optional<Drain> read_drain(std::string_view json, std::string_view letters_
     return fmt::format("{} of {} at client {}{}{}", item.messages, channel_of(item), id, id.empty() ? "" : " ",
                        item.remote_address.value_or(""));
   });
-  out.in_flight = static_cast<std::int64_t>(state->in_flight);
   out.stalled_seconds = state->stalled_seconds;
   return out;
 }

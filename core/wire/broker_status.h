@@ -71,7 +71,6 @@ struct Drain {
   std::optional<bool> quiesced, frozen, empty;  // An old Broker does not report them.
   std::string holding;                          // for people: Topics and Channels that still have messages
   std::string holders{};                        // for people: clients that have messages in flight
-  std::int64_t in_flight = 0;
   bool unattended = false;  // Some of the messages stay until a person acts, because nobody consumes them.
   std::optional<std::uint64_t> stalled_seconds{};
   bool dead_letters = false;  // Some of those are dead letters.
