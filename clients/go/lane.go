@@ -174,10 +174,10 @@ func (l *lane) takeUnsent() []*lease {
 		l.reporters--
 		return nil
 	}
-	outcome, limit := l.unsent[0].outcome, l.receipts.limit()
+	outcome := l.unsent[0].outcome
 	var taken, left []*lease
 	for _, held := range l.unsent {
-		if len(taken) < limit && held.outcome == outcome {
+		if len(taken) < batchLimit && held.outcome == outcome {
 			taken = append(taken, held)
 		} else {
 			left = append(left, held)

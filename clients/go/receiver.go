@@ -29,7 +29,6 @@ type receiver struct {
 	channel       string
 	rotation      *rotation
 	backoff       backoff
-	fallback      fallback
 	silence       time.Duration
 	workingTopics map[string]bool
 }
@@ -74,15 +73,8 @@ func (r *receiver) receive(ctx, stopping context.Context, count int) ([]delivery
 
 func (r *receiver) ask(ctx context.Context, turn turn, count int) ([]delivery, error) {
 	wait := strconv.FormatInt(turn.wait.Milliseconds(), 10)
-	query := url.Values{"topic": {turn.topic}, "channel": {r.channel}, "wait": {wait}}
-	batch := count > 1 && !r.fallback.active()
-	if batch {
-		query.Set("max", strconv.Itoa(count))
-	}
+	query := url.Values{"topic": {turn.topic}, "channel": {r.channel}, "wait": {wait}, "max": {strconv.Itoa(count)}}
 	reply, err := r.transport.post(ctx, request{path: "/v1/receive", query: query, timeout: turn.wait + r.silence})
-	if batch && r.fallback.activateFor(err) {
-		return r.ask(ctx, turn, 1)
-	}
 	if err != nil {
 		return nil, err
 	}
@@ -132,6 +124,7 @@ func decodeBatch(topic string, body []byte) ([]delivery, error) {
 	return deliveries, nil
 }
 
+// decodeSingle decodes a job that is too large for a batch, and so arrives alone.
 func decodeSingle(topic string, reply *response) ([]delivery, error) {
 	attempts, attemptsErr := strconv.Atoi(reply.header.Get("X-RustQueue-Attempts"))
 	leaseMs, leaseErr := strconv.Atoi(reply.header.Get("X-RustQueue-Lease"))

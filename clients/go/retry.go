@@ -1,6 +1,6 @@
 package rustqueue
 
-// What every retry loop needs: growing pauses, warnings that don't flood the log, and a fallback for older servers.
+// What every retry loop needs: growing pauses, and warnings that don't flood the log.
 
 import (
 	"context"
@@ -15,7 +15,6 @@ const (
 	firstPause      = 100 * time.Millisecond
 	longestPause    = 5 * time.Second
 	warningInterval = time.Minute
-	fallbackPeriod  = time.Minute
 )
 
 // backoff yields pauses that double. They are jittered, so that workers don't all come back at once after an outage.
@@ -76,27 +75,4 @@ func (l *logger) warnRarely(kind, format string, args ...any) {
 
 func (l *logger) retrying(action string, err error) {
 	l.warnRarely(fmt.Sprint(action, " ", requestError(err).Status), "%v (retrying)", err)
-}
-
-// fallback remembers for a minute that a server refused a parameter which 0.15.0 doesn't have.
-type fallback struct {
-	mu    sync.Mutex
-	until time.Time
-}
-
-func (f *fallback) active() bool {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	return time.Now().Before(f.until)
-}
-
-// activateFor returns whether the error is such a refusal.
-func (f *fallback) activateFor(err error) bool {
-	if requestError(err).Code != "E_BAD_ARGUMENT" {
-		return false
-	}
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	f.until = time.Now().Add(fallbackPeriod)
-	return true
 }

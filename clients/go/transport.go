@@ -116,7 +116,7 @@ func readCertificates(file string) (*x509.CertPool, error) {
 	return roots, nil
 }
 
-// post returns an error unless the status is 200, 204 or 410.
+// post returns an error unless the status is 200 or 204.
 func (t *transport) post(ctx context.Context, r request) (*response, error) {
 	reply, err := t.exchange(ctx, r)
 	if err != nil {
@@ -126,7 +126,7 @@ func (t *transport) post(ctx context.Context, r request) (*response, error) {
 		return nil, t.unreachable(r, err)
 	}
 	switch reply.status {
-	case http.StatusOK, http.StatusNoContent, http.StatusGone:
+	case http.StatusOK, http.StatusNoContent:
 		return reply, nil
 	default:
 		return nil, refusal(r, reply)

@@ -250,13 +250,11 @@ def test_rule_10_a_publish_gives_up_after_70_seconds(start):
 
 
 @pytest.mark.gate
-def test_rules_13_and_15_warnings_and_newer_parameters_return_after_a_minute(start):
+def test_rule_13_a_warning_returns_after_a_minute(start):
     rig = start()
-    rig.relay.mistreat("receive", 400)
     worker = rig.worker(topics=["jbos"])
     until("it warns twice", lambda: worker.warnings().count("does not exist") == 2)
-    refused, again, *_ = until("it asks for a batch", lambda: len(found := [each for each in rig.relay.log if "max" in each.query]) > 1 and found)
-    assert again.began - refused.began >= 60
+    assert time.monotonic() - rig.relay.log[0].began >= 60
     rig.put(*numbered("job", 2), topic="jbos")
     worker.wait_for("done", 2)
 

@@ -112,8 +112,8 @@ def test_rule_3_permanent_combined_with_another_error_is_retried(start):
 def test_rule_3_the_delay_stops_growing_at_ten_minutes(start):
     rig = start()
     rig.relay.replaced_headers["X-RustQueue-Attempts"] = "5000"
-    rig.put("old fail")
-    rig.worker(concurrency=1)
+    rig.put("old fail " + "x" * 300_000)  # A job this large arrives alone, with its attempts in that header.
+    rig.worker()
     [requeue] = until("it fails", lambda: rig.relay.requests("requeue"))
     assert 480_000 <= int(requeue.query["defer"]) <= 720_000
 

@@ -1,5 +1,5 @@
 """How a worker keeps its jobs through long handlers, shutdowns and outages."""
-import itertools, signal, threading, time
+import signal, threading, time
 
 import pytest
 
@@ -171,7 +171,7 @@ def test_rule_9_a_lost_response_is_no_reason_to_warn_of_a_repeat(start):
     rig.relay.mistreat("finish", 503, 429, CUT, LOSE_RESPONSE)
     rig.put("quick")
     worker = rig.worker()
-    until("the finish is repeated", lambda: [each.status for each in rig.relay.requests("finish")] == [503, 429, None, None, 410])
+    until("the finish is repeated", lambda: [each.status for each in rig.relay.requests("finish")] == [503, 429, None, None, 200])
     worker.stop()
     assert worker.count("done") == {"quick": 1} and "lost its lease" not in worker.warnings()
 
@@ -224,20 +224,3 @@ def test_rule_11_a_silent_finish_is_retried_on_a_new_connection(start, lease_ms,
     first, second = rig.relay.requests("finish")
     assert seconds - 1 <= first.ended - first.began < 2 * seconds and first.connection != second.connection
     assert worker.count("start") == {"quick": 1}
-
-
-def test_rule_15_newer_parameters_are_left_out_once_they_are_refused(start):
-    """older_test.py has the real programs of 0.15.0."""
-    def newer(request):
-        return request.query.keys() & {"max", "receipts", "attempt"}
-    rig = start(**LEASE)
-    rig.relay.fault = lambda request: 400 if newer(request) else None
-    jobs = rig.put(*numbered("long", 3, "sleep 5"), *numbered("short", 100), "unfinished await never")
-    worker = rig.worker(grace=3)
-    until("one job is left", lambda: rig.total("depth") == 1 and worker.events("start", "unfinished"))
-    worker.stop()
-    assert worker.count("start") == once_each(jobs) and "failed" not in worker.warnings()
-    assert rig.next_attempts() == 2
-    refused = [each for each in rig.relay.log if each.status == 400]
-    assert [each.verb for each in refused].count("receive") == 1 and 2 <= len(refused) <= 10
-    assert not any(newer(each) for each in itertools.dropwhile(lambda each: each is not refused[-1], rig.relay.log) if each.status != 400)

@@ -3,7 +3,7 @@ import contextlib, dataclasses, http.client, http.server, itertools, json, socke
 
 # What `Relay.fault` can return, besides None to pass the request on, and a status to refuse it with.
 CUT, HANG, LOSE_RESPONSE = "cut", "hang", "lose the response"
-CODES = {400: "E_BAD_ARGUMENT", 401: "E_UNAUTHORIZED", 403: "E_FORBIDDEN", 429: "E_THROTTLED"}
+CODES = {401: "E_UNAUTHORIZED", 403: "E_FORBIDDEN", 429: "E_THROTTLED"}
 
 
 @dataclasses.dataclass
@@ -19,7 +19,7 @@ class Request:
 
     @property
     def receipts(self):
-        return self.query.get("receipts", self.query.get("receipt", "")).split(",")
+        return self.query.get("receipts", "").split(",")
 
 
 class Relay:

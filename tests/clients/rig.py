@@ -28,17 +28,16 @@ class Rig(Cluster):
     """Drivers reach it through the relay, and then through the proxy unless `proxy` is false. Other keywords are settings of [queue]."""
 
     def __init__(self, workspace, language, brokers=1, *, proxy=True, config=None, topics=("jobs",), admin_token="",
-                 broker_programs=None, proxy_programs=None, deliveries=15, **queue):
+                 deliveries=15, **queue):
         command(language)  # Building it must not count toward a lease or a timeout.
         queue["max_delivery_attempts"] = deliveries + 1
-        program = (broker_programs or workspace.programs) / "rustqueued"
-        super().__init__(workspace, merge(merge(CONFIG, {"queue": queue}), config), brokers, admin_token, program=program)
+        super().__init__(workspace, merge(merge(CONFIG, {"queue": queue}), config), brokers, admin_token)
         self.language, self.broker, self.drivers = language, self.brokers[0], []
         for topic in topics:
             self.create(topic, "workers")
         if proxy:
             self.add_discovery().wait_healthy()
-            self.add_proxy(programs=proxy_programs).wait_for_brokers(brokers)
+            self.add_proxy().wait_for_brokers(brokers)
         self.relay = Relay((self.proxy if proxy else self.broker).address)
         workspace.callback(self.relay.close)
 

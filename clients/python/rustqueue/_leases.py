@@ -12,6 +12,7 @@ from ._errors import Error
 from ._receipts import EXTEND, Action, Receipts, Result
 from ._receiver import Delivery
 from ._retry import Backoff, Warnings, log
+from ._settings import BATCH_LIMIT
 from ._transport import Transport
 
 RENEWAL_TICK = 0.1
@@ -173,12 +174,11 @@ class Leases:
                 return None
             outcome = next(iter(lane.unsent))
             leases = lane.unsent.pop(outcome)
-            limit = lane.receipts.limit
-            if len(leases) > limit:
-                lane.unsent[outcome] = leases[limit:]
+            if len(leases) > BATCH_LIMIT:
+                lane.unsent[outcome] = leases[BATCH_LIMIT:]
             if lane.unsent and lane.reporters < REPORTERS_PER_LANE:
                 self._add_reporter(lane)
-            return outcome, leases[:limit]
+            return outcome, leases[:BATCH_LIMIT]
 
     def _end_report(self, lane: Lane, outcome: Action, done: list[Lease], left: list[Lease]) -> None:
         now = time.monotonic()

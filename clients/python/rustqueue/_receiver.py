@@ -8,8 +8,8 @@ from collections.abc import Sequence
 from typing import NamedTuple
 
 from ._errors import Error
-from ._retry import Backoff, Fallback, Warnings
-from ._transport import Response, Timeout, Transport
+from ._retry import Backoff, Warnings
+from ._transport import Query, Response, Timeout, Transport
 
 WAIT_MS = 1000  # A receive is never interrupted, so an idle worker takes this long to stop.
 SHORTEST_SILENCE = 10.0
@@ -69,7 +69,6 @@ class Receiver:
         self._stopping = stopping
         self._rotation = Rotation(topics)
         self._backoff = Backoff()
-        self._fallback = Fallback()
         self._warnings = Warnings()
         self._silence = SHORTEST_SILENCE
         self._working_topics: set[str] = set()
@@ -98,15 +97,8 @@ class Receiver:
         return deliveries
 
     def _request(self, topic: str, wait_ms: int, count: int) -> Response:
-        query: dict[str, str | int] = {"topic": topic, "channel": self._channel, "wait": wait_ms}
-        timeout = wait_ms / 1000 + self._silence
-        if count > 1 and not self._fallback.active:
-            try:
-                return self._transport.post("/v1/receive", query | {"max": count}, timeout=timeout)
-            except Error as error:
-                if not self._fallback.activate_for(error):
-                    raise
-        return self._transport.post("/v1/receive", query, timeout=timeout)
+        query: Query = {"topic": topic, "channel": self._channel, "wait": wait_ms, "max": count}
+        return self._transport.post("/v1/receive", query, timeout=wait_ms / 1000 + self._silence)
 
     def _decode(self, topic: str, response: Response) -> list[Delivery]:
         if response.status == 204:
@@ -134,6 +126,7 @@ def _decode_batch(topic: str, response: Response) -> list[Delivery]:
 
 
 def _decode_single(topic: str, response: Response) -> Delivery:
+    """A job that is too large for a batch arrives alone."""
     return Delivery(
         topic=topic,
         id=response.headers["X-RustQueue-Message-Id"],

@@ -1,4 +1,4 @@
-"""What every retry loop needs: growing pauses, warnings that don't flood the log, and a fallback for older servers."""
+"""What every retry loop needs: growing pauses, and warnings that don't flood the log."""
 
 import logging
 import math
@@ -12,7 +12,6 @@ log = logging.getLogger("rustqueue")
 FIRST_PAUSE = 0.1
 LONGEST_PAUSE = 5.0
 WARNING_INTERVAL = 60.0
-FALLBACK_SECONDS = 60.0
 
 
 class Backoff:
@@ -44,21 +43,3 @@ class Warnings:
 
     def retrying(self, action: str, error: Error) -> None:
         self.warn(f"{action} {error.status}", f"{error} (retrying)")
-
-
-class Fallback:
-    """Remembers for a minute that a server refused a parameter which 0.15.0 doesn't have."""
-
-    def __init__(self) -> None:
-        self._until = -math.inf
-
-    @property
-    def active(self) -> bool:
-        return time.monotonic() < self._until
-
-    def activate_for(self, error: Error) -> bool:
-        """Returns whether the error is such a refusal."""
-        if error.code != "E_BAD_ARGUMENT":
-            return False
-        self._until = time.monotonic() + FALLBACK_SECONDS
-        return True

@@ -56,7 +56,7 @@ class Transport:
         self._pid = os.getpid()
 
     def post(self, path: str, query: Query, body: bytes = b"", *, timeout: float) -> Response:
-        """Raises Error unless the status is 200, 204 or 410. `timeout` limits how long the server may be silent."""
+        """Raises Error unless the status is 200 or 204. `timeout` limits how long the server may be silent."""
         target = f"{self._prefix}{path}?{urllib.parse.urlencode(query, safe=',')}"
         failed = f'{path.rpartition("/")[2]} failed for the Topic "{query["topic"]}"'
         try:
@@ -70,7 +70,7 @@ class Transport:
             self.close()  # Whatever broke this connection has probably broken the idle ones too.
             kind = Timeout if isinstance(error, TimeoutError) else Error
             raise kind(f"{failed}: no response from {self.url} ({error!r}). {URL_ADVICE}", retryable=True) from error
-        if response.status not in (200, 204, 410):
+        if response.status not in (200, 204):
             raise _refusal(failed, response)
         return response
 

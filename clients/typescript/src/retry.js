@@ -1,10 +1,8 @@
-// What every retry loop needs: growing pauses, warnings that don't flood the log, and a fallback for older servers.
-import { QueueError } from './errors.js';
+// What every retry loop needs: growing pauses, and warnings that don't flood the log.
 
 const FIRST_PAUSE_MS = 100;
 const LONGEST_PAUSE_MS = 5000;
 const WARNING_INTERVAL_MS = 60_000;
-const FALLBACK_MS = 60_000;
 
 /** Pauses that double. They are jittered, so that workers don't all come back at once after an outage. */
 export class Backoff {
@@ -45,29 +43,9 @@ export class Warnings {
 
   /**
    * @param {string} action
-   * @param {QueueError} error
+   * @param {import('./errors.js').QueueError} error
    */
   retrying(action, error) {
     this.warn(`${action} ${error.status}`, `${error.message} (retrying)`);
-  }
-}
-
-/** Remembers for a minute that a server refused a parameter which 0.15.0 doesn't have. */
-export class Fallback {
-  #until = 0;
-
-  get active() {
-    return performance.now() < this.#until;
-  }
-
-  /**
-   * Returns whether the error is such a refusal.
-   *
-   * @param {unknown} error
-   */
-  activateFor(error) {
-    if (!(error instanceof QueueError) || error.code !== 'E_BAD_ARGUMENT') return false;
-    this.#until = performance.now() + FALLBACK_MS;
-    return true;
   }
 }

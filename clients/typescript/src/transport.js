@@ -53,7 +53,7 @@ export class Transport {
   }
 
   /**
-   * Throws a QueueError unless the status is 200, 204 or 410.
+   * Throws a QueueError unless the status is 200 or 204.
    *
    * @param {string} path
    * @param {Query} query
@@ -71,7 +71,7 @@ export class Transport {
       this.#closeIdle(); // Whatever broke this connection has probably broken the idle ones too.
       throw this.#unreachable(failed, /** @type {NodeJS.ErrnoException} */ (error));
     }
-    if (![200, 204, 410].includes(response.status)) throw refusal(failed, response);
+    if (![200, 204].includes(response.status)) throw refusal(failed, response);
     return response;
   }
 

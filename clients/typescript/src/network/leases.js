@@ -4,6 +4,7 @@ import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promi
 
 import { QueueError } from '../errors.js';
 import { Backoff, Warnings } from '../retry.js';
+import { BATCH_LIMIT } from '../settings.js';
 import { Condition, atMost } from '../waiting.js';
 import { Receipts, equalActions } from './receipts.js';
 
@@ -271,11 +272,10 @@ export class Leases {
  * @param {Action} outcome
  */
 function takeUnsent(lane, outcome) {
-  const { limit } = lane.receipts;
   const taken = [];
   const left = [];
   for (const settled of lane.unsent) {
-    if (taken.length < limit && equalActions(settled.outcome, outcome)) taken.push(settled);
+    if (taken.length < BATCH_LIMIT && equalActions(settled.outcome, outcome)) taken.push(settled);
     else left.push(settled);
   }
   lane.unsent = left;

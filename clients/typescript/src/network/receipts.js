@@ -1,5 +1,4 @@
 // The requests that take receipts: finish, requeue, reject and extend.
-import { Fallback } from '../retry.js';
 import { BATCH_LIMIT } from '../settings.js';
 
 /**
@@ -31,7 +30,6 @@ export function equalActions(a, b) {
 export class Receipts {
   #transport;
   #names;
-  #fallback = new Fallback();
 
   /**
    * @param {import('../transport.js').Transport} transport
@@ -43,67 +41,25 @@ export class Receipts {
     this.#names = { topic, channel };
   }
 
-  /** How many receipts fit in one request. */
-  get limit() {
-    return this.#fallback.active ? 1 : BATCH_LIMIT;
-  }
-
   /**
-   * Returns results for as many of the receipts as the server takes at once, in order.
+   * Returns results for as many of the receipts as fit in one request, in order.
    *
    * @param {Action} action
    * @param {string[]} receipts
    * @param {number} timeoutMs
-   * @returns {Promise<Result[]>}
    */
-  async send(action, receipts, timeoutMs) {
-    if (!this.#fallback.active && (receipts.length > 1 || action.keepsAttempt)) {
-      try {
-        return await this.#sendBatch(action, receipts.slice(0, BATCH_LIMIT), timeoutMs);
-      } catch (error) {
-        if (!this.#fallback.activateFor(error)) throw error;
-      }
-    }
-    return [await this.#sendSingle(action, /** @type {string} */ (receipts[0]), timeoutMs)];
-  }
-
-  /**
-   * @param {Action} action
-   * @param {string[]} receipts
-   * @param {number} timeoutMs
-   */
-  async #sendBatch(action, receipts, timeoutMs) {
-    const query = { receipts: receipts.join(), ...(action.keepsAttempt && { attempt: 'false' }) };
-    const { body } = await this.#post(action, query, timeoutMs);
+  async send({ verb, error = '', delayMs, keepsAttempt }, receipts, timeoutMs) {
+    const sent = receipts.slice(0, BATCH_LIMIT);
+    /** @type {import('../transport.js').Query} */
+    const query = { ...this.#names, receipts: sent.join() };
+    if (keepsAttempt) query.attempt = 'false';
+    if (delayMs) query.defer = String(delayMs);
+    const { body } = await this.#transport.post(`/v1/${verb}`, query, error, timeoutMs);
     return this.#transport.decoding(() => {
       /** @type {Result[]} */
       const results = JSON.parse(body.toString()).results;
-      if (results.length !== receipts.length) throw new Error(`it has ${results.length} of ${receipts.length} results`);
+      if (results.length !== sent.length) throw new Error(`it has ${results.length} of ${sent.length} results`);
       return results;
     });
-  }
-
-  /**
-   * Uses only what 0.15.0 understands, where giving a job back is an ordinary requeue.
-   *
-   * @param {Action} action
-   * @param {string} receipt
-   * @param {number} timeoutMs
-   * @returns {Promise<Result>}
-   */
-  async #sendSingle(action, receipt, timeoutMs) {
-    const { status, body } = await this.#post(action, { receipt }, timeoutMs);
-    if (status === 410) return this.#transport.decoding(() => ({ status, reason: JSON.parse(body.toString()).reason }));
-    return action.verb === 'extend' ? { status: 200, lease_ms: Number(body.toString()) } : { status: 200 };
-  }
-
-  /**
-   * @param {Action} action
-   * @param {Record<string, string>} query
-   * @param {number} timeoutMs
-   */
-  #post({ verb, error = '', delayMs }, query, timeoutMs) {
-    const delay = delayMs ? { defer: String(delayMs) } : undefined;
-    return this.#transport.post(`/v1/${verb}`, { ...this.#names, ...query, ...delay }, error, timeoutMs);
   }
 }

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 
 import { QueueError } from '../errors.js';
-import { Backoff, Fallback, Warnings } from '../retry.js';
+import { Backoff, Warnings } from '../retry.js';
 import { Timeout, header } from '../transport.js';
 import { Rotation } from './rotation.js';
 
@@ -28,7 +28,6 @@ export class Receiver {
   #rotation;
   #warnings;
   #backoff = new Backoff();
-  #fallback = new Fallback();
   #silenceMs = SHORTEST_SILENCE_MS;
   /** @type {Set<string>} */
   #workingTopics = new Set();
@@ -78,17 +77,9 @@ export class Receiver {
    * @param {number} waitMs
    * @param {number} count
    */
-  async #request(topic, waitMs, count) {
-    const query = { topic, channel: this.#channel, wait: String(waitMs) };
-    const timeoutMs = waitMs + this.#silenceMs;
-    if (count > 1 && !this.#fallback.active) {
-      try {
-        return await this.#transport.post('/v1/receive', { ...query, max: String(count) }, '', timeoutMs);
-      } catch (error) {
-        if (!this.#fallback.activateFor(error)) throw error;
-      }
-    }
-    return await this.#transport.post('/v1/receive', query, '', timeoutMs);
+  #request(topic, waitMs, count) {
+    const query = { topic, channel: this.#channel, wait: String(waitMs), max: String(count) };
+    return this.#transport.post('/v1/receive', query, '', waitMs + this.#silenceMs);
   }
 
   /**
@@ -126,6 +117,8 @@ function decodeBatch(topic, response) {
 }
 
 /**
+ * A job that is too large for a batch arrives alone.
+ *
  * @param {string} topic
  * @param {Response} response
  * @returns {Delivery}
