@@ -236,7 +236,6 @@ rq_program(rustqueue-console rustqueue-console_options server)
 rq_program(rustqueue-operator rustqueue-operator_options server)
 rq_program(rustqueuectl rustqueuectl_options declared run kubeconfig)
 rq_program(rustqueue-bench bench run command_line)
-rq_program(rustqueue-qualify bench command_line)
 rq_program(rustqueue-ledger bench server)
 if(RQ_FAULT_INJECTION)
   rq_program(rustqueue-sim simtable command_line)
@@ -356,10 +355,10 @@ else()
   target_link_libraries(alert_faults PRIVATE Threads::Threads GTest::gtest GTest::gtest_main)
   set_tests_properties(operator sim queue console PROPERTIES COST 100)  # The longest start first.
   if(TARGET test_process AND TARGET rustqueued)
-    add_dependencies(test_process rustqueued rustqueue-bench rustqueue-qualify)
+    add_dependencies(test_process rustqueued rustqueue-bench)
     target_link_libraries(cases_process PUBLIC OpenSSL::SSL)  # for its clients
     target_compile_definitions(cases_process PRIVATE RQ_PROGRAM="$<TARGET_FILE:rustqueued>"
-                               RQ_BENCH="$<TARGET_FILE:rustqueue-bench>" RQ_QUALIFY="$<TARGET_FILE:rustqueue-qualify>")
+                               RQ_BENCH="$<TARGET_FILE:rustqueue-bench>")
   endif()
 endif()
 

@@ -15,7 +15,7 @@ COPY core core
 COPY io io
 COPY services services
 COPY tests/bench/*.cc tests/bench/
-RUN bash -c '. scripts/lib.sh && build release rustqueued rustqueuectl rustqueue-{discovery,proxy,console,bench,qualify,ledger}'
+RUN bash -c '. scripts/lib.sh && build release rustqueued rustqueuectl rustqueue-{discovery,proxy,console,bench,ledger}'
 
 FROM debian:bookworm-slim
 # hadolint ignore=DL3008
@@ -25,7 +25,7 @@ RUN apt-get update && apt-get install -y --no-install-recommends \
     && rm -rf /var/lib/apt/lists/*
 RUN mkdir /data && chown 65532:65532 /data && ln -s rustqueued /usr/local/bin/rustqueue-nsqd
 COPY --from=build /src/build/release/bin/rustqueued /src/build/release/bin/rustqueue-discovery /src/build/release/bin/rustqueue-proxy \
-     /src/build/release/bin/rustqueuectl /src/build/release/bin/rustqueue-bench /src/build/release/bin/rustqueue-qualify \
+     /src/build/release/bin/rustqueuectl /src/build/release/bin/rustqueue-bench \
      /src/build/release/bin/rustqueue-ledger /src/build/release/bin/rustqueue-console /usr/local/bin/
 COPY --from=build /src/build/ui /usr/share/rustqueue-console
 COPY rustqueued.example.toml /etc/rustqueue/rustqueue.toml

@@ -1,10 +1,7 @@
-"""The machine under a measured run: cores, what it counted meanwhile, and a watch on the server and its disk."""
-import contextlib, os, re, signal, subprocess, sys, threading, time
-
-from tests.bench import limits
+"""The machine under a measured run: what a process has used, and a watch on the server and its disk."""
+import contextlib, os, pathlib, re, signal, subprocess, sys, threading, time
 
 SAMPLE_SECONDS = 1
-PRESSURE = ("cpu", "io", "memory")
 # /proc/diskstats, after the name of the device; sectors have 512 bytes.
 DISK = ("reads", "reads_merged", "sectors_read", "ms_reading", "writes", "writes_merged", "sectors_written", "ms_writing", "in_flight", "ms_busy", "ms_weighted",
         "discards", "discards_merged", "sectors_discarded", "ms_discarding", "flushes", "ms_flushing")
@@ -20,9 +17,21 @@ def end_on_signals():
         signal.signal(each, end)
 
 
+def read(path):
+    try:
+        return pathlib.Path(path).read_text()
+    except OSError:
+        return None
+
+
+def unescape(text):
+    """A path in /proc/mounts."""
+    return re.sub(r"\\([0-7]{3})", lambda m: chr(int(m[1], 8)), text)
+
+
 def mounts_of(text):
     """(device, mount point, file system, options) of each line of /proc/mounts."""
-    return [tuple(limits.unescape(word) for word in line.split()[:4]) for line in text.splitlines() if len(line.split()) >= 4]
+    return [tuple(unescape(word) for word in line.split()[:4]) for line in text.splitlines() if len(line.split()) >= 4]
 
 
 def mount_of(path, mounts):
@@ -45,72 +54,20 @@ def memory_behind(path, mounts, backing=lambda device: None, depth=4):
 
 
 def loop_file(device):
-    text = limits.read("/sys/block/%s/loop/backing_file" % os.path.basename(device)) if device.startswith("/dev/loop") else None
+    text = read("/sys/block/%s/loop/backing_file" % os.path.basename(device)) if device.startswith("/dev/loop") else None
     return text.strip() if text else None
 
 
 def refuse_memory(directory):
-    found = memory_behind(os.path.realpath(directory), mounts_of(limits.read("/proc/mounts") or ""), loop_file)
+    found = memory_behind(os.path.realpath(directory), mounts_of(read("/proc/mounts") or ""), loop_file)
     if found:
         sys.exit("Error: %s is in memory (%s), where a barrier costs nothing; --dir names another place" % (directory, found))
 
 
-def cores():
-    """Cores of the server and of the generator: two each where there are four."""
-    own = sorted(os.sched_getaffinity(0))
-    return {"server": own[:2], "generator": own[2:4]} if len(own) >= 4 else None
-
-
-@contextlib.contextmanager
-def pinned(role):
-    """Processes that are started meanwhile inherit the cores."""
-    own, wanted = os.sched_getaffinity(0), cores()
-    if wanted:
-        os.sched_setaffinity(0, wanted[role])
-    try:
-        yield
-    finally:
-        os.sched_setaffinity(0, own)
-
-
-def pinning():
-    found = cores()
-    return found or {"server": None, "generator": None, "why": "%d cores, pinning needs 4" % len(os.sched_getaffinity(0))}
-
-
-def disk_counters(diskstats, device):
-    """Those of a device (major, minor); None where the kernel has no such line."""
-    for line in diskstats.splitlines():
-        words = line.split()
-        if words[:2] == [str(n) for n in device]:
-            return {"device": words[2], **dict(zip(DISK, map(int, words[3:])))}
-    return None
-
-
-def pressure():
-    """Microseconds during which something, or everything, waited; None where the kernel does not count it."""
-    out = {}
-    for name in PRESSURE:
-        out.update(limits.numbers(name, limits.read("/proc/pressure/" + name) or ""))
-    return out or None
-
-
 def process_counters(pid):
     """/proc/PID/io: `write_bytes` is what went towards the device."""
-    text = limits.read("/proc/%d/io" % pid)
+    text = read("/proc/%d/io" % pid)
     return {k: int(v) for k, v in (line.split(": ") for line in text.splitlines())} if text else None
-
-
-def grown(before, after):
-    """What was added to counters; names and momentary values (`in_flight`) are those of the end."""
-    if before is None or after is None:
-        return None
-    return {k: v - before[k] if isinstance(v, int) and k in before and k != "in_flight" else v for k, v in after.items()}
-
-
-def snapshot(directory):
-    number = os.stat(directory).st_dev
-    return {"pressure_us": pressure(), "disk": disk_counters(limits.read("/proc/diskstats") or "", (os.major(number), os.minor(number)))}
 
 
 def cpu_us(pid):
@@ -139,15 +96,12 @@ def size_bytes(directory):
 
 
 class Watch:
-    """Looks once a second: resident memory of the server, counters of both groups, and the disk. Ends the generator when the disk must not take more."""
+    """Looks once a second at the server's resident memory and at the disk. Ends the generator when the disk must not take more."""
 
-    def __init__(self, server, groups, directory, free_bytes, disk_bytes=None):
-        self.server, self.groups, self.directory = server, groups, directory
-        self.free_bytes, self.disk_bytes = free_bytes, disk_bytes
+    def __init__(self, server, directory, free_bytes):
+        self.server, self.directory, self.free_bytes = server, directory, free_bytes
         self.generator, self.full = None, None
-        self.rss, self.found = [], {}
-        self.before = snapshot(directory)
-        self.cpu_us = cpu_us(server)
+        self.rss = []
         self.stop, self.lock = threading.Event(), threading.Lock()
         self.thread = threading.Thread(target=self.work, daemon=True)
 
@@ -167,35 +121,19 @@ class Watch:
         with self.lock:
             with contextlib.suppress(OSError, StopIteration):  # a server that has ended has no memory
                 self.rss.append(memory_bytes(self.server, "VmRSS"))
-            for role, group in self.groups.items():
-                pid = self.server if role == "server" else self.generator.pid if self.generator else None
-                found = group.look(pid) if pid else None
-                if found:
-                    self.found[role] = found
             self.check_disk()
 
     def check_disk(self):
         left = os.statvfs(self.directory)
         if left.f_bavail * left.f_frsize < self.free_bytes:
             self.full = "less than %d bytes are left on the disk" % self.free_bytes
-        elif self.disk_bytes is not None and size_bytes(self.directory) > self.disk_bytes:
-            self.full = "the run wrote more than %d bytes" % self.disk_bytes
         if self.full and self.generator:
             self.generator.kill()
 
-    def evidence(self):
-        """What the machine counted since this began; ask before the server is stopped."""
-        self.look()
-        after = snapshot(self.directory)
-        out = {key: grown(self.before[key], after[key]) for key in after}
-        return dict(out, server_io=process_counters(self.server), cgroup={role: self.found.get(role) for role in self.groups}, rss_samples_bytes=list(self.rss))
-
 
 def generate(argv, watch, seconds):
-    """Runs the generator, in its group where it has one: (exit status, stdout, stderr). It never outlives this."""
-    group = watch.groups.get("generator")
-    with pinned("generator"):
-        process = subprocess.Popen(group.wrap(argv) if group else argv, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
+    """Runs the generator: (exit status, stdout, stderr). It never outlives this."""
+    process = subprocess.Popen(argv, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
     try:
         with watch.lock:
             watch.generator = process

@@ -35,7 +35,7 @@ def measure(args, directory):
             return host.memory_bytes(server.process.pid, "VmRSS")
 
         before = resident(0)
-        with host.Watch(server.process.pid, {}, directory, FREE_BYTES) as watch:
+        with host.Watch(server.process.pid, directory, FREE_BYTES) as watch:
             publish(server, watch, args.messages // 2, args)
             warm = resident(args.settle)
             publish(server, watch, args.messages - args.messages // 2, args)

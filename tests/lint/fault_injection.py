@@ -12,7 +12,7 @@ from tests.support.report import Report
 
 MARK, CRASH_POINT, WORKER, SIMULATOR = "built with RQ_FAULT_INJECTION", "RQ_CRASH_AT", "rustqueued-crash", "rustqueue-sim"
 SHIPPED = ("rustqueued", "rustqueue-discovery", "rustqueue-proxy", "rustqueue-console", "rustqueue-operator", "rustqueuectl", "rustqueue-bench",
-           "rustqueue-qualify", "rustqueue-ledger")
+           "rustqueue-ledger")
 
 
 def injected(*tops):

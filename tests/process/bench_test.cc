@@ -1,35 +1,14 @@
-// rustqueue-bench and rustqueue-qualify from outside, the first one against a real rustqueued on loopback.
+// rustqueue-bench from outside, against a real rustqueued on loopback.
 #include <gtest/gtest.h>
 #include <signal.h>
-#include <source_dir.h>
 
 #include <boost/json.hpp>
-#include <cstdlib>
 #include <regex>
 
 #include "tests/process/program.h"
 
 namespace rq::test {
 namespace {
-
-// One scenario, two pairs, each metric of the candidate `ratio` times that of the baseline.
-std::string comparison(double ratio) {
-  std::string runs;
-  for (int i = 0; i < 4; ++i) {
-    const bool candidate = i == 1 || i == 2;
-    runs += std::string(i > 0 ? "," : "") + R"({"case":"raw_write","pair":)" + std::to_string(i / 2 + 1) + R"(,"sequence":)" +
-            std::to_string(i + 1) + R"(,"position_in_pair":)" + std::to_string(i % 2 + 1) + R"(,"variant":")" +
-            (candidate ? "candidate" : "baseline") +
-            R"(","commit":"c","benchmark_exit_code":0,"metrics":{"messages":10,"consumers":0,)" +
-            R"("publish_messages_per_second":)" + std::to_string(candidate ? 1000 * ratio : 1000.0) +
-            R"(,"pub_ack_p99_us":5,"rss_peak_bytes":6}})";
-  }
-  const std::string build = R"({"revision":"r","commit":"c","image_id":"i","binary_sha256":"s"})";
-  return R"({"schema_version":1,"release":"r","generated_at_utc":"t","baseline":)" + build + R"(,"candidate":)" + build +
-         R"(,"environment":{},"protocol":{"pairs":2,"warmup_seconds":1,"measurement_seconds":1,"drain_timeout_seconds":1,)" +
-         R"("alternating_order":"AB_then_BA","bootstrap_iterations":1000,"bootstrap_seed":802,"throughput_regression_ratio":0.95,)" +
-         R"("latency_rss_regression_ratio":1.1,"scenarios":["raw_write"]},"runs":[)" + runs + "]}";
-}
 
 class Bench : public testing::Test {
  protected:
@@ -146,9 +125,6 @@ TEST_F(Bench, AReportThatCannotBeWrittenIsAFailure) {
     EXPECT_EQ(run->wait(), 1);
     EXPECT_EQ(run->err(), why);
   }
-  const auto verdict = into_full(RQ_QUALIFY, {"--input", scratch.write("in.json", comparison(1.0))});
-  EXPECT_EQ(verdict->wait(), 1);
-  EXPECT_EQ(verdict->err(), why);
 }
 
 TEST_F(Bench, ABrokerThatIsNotThereIsAnErrorWithoutAReport) {
@@ -193,78 +169,6 @@ TEST_F(Bench, WrongUseAndBrokenRulesAreToldApart) {
   auto version = bench({"--version"});
   EXPECT_EQ(version->wait(), 0);
   EXPECT_EQ(version->out(), "rustqueue-bench " RQ_VERSION "\n");
-}
-
-TEST_F(Bench, QualifyNamesTheRuleThatItsInputBreaks) {
-  const std::string path = scratch.write("in.json", "{\"schema_version\":1}");
-  Program broken({"--input", path}, {}, RQ_QUALIFY);
-  EXPECT_EQ(broken.wait(), 1);
-  EXPECT_EQ(broken.out(), "");
-  EXPECT_EQ(broken.err(), "Error: " + path + ": release is missing\n");
-  Program missing({"--input", scratch.path("none")}, {}, RQ_QUALIFY);
-  EXPECT_EQ(missing.wait(), 1);
-  Program without({}, {}, RQ_QUALIFY);
-  EXPECT_EQ(without.wait(), 2);
-}
-
-TEST_F(Bench, QualifyPrintsItsVerdictAndExitsByIt) {
-  for (const double ratio : {1.0, 0.9}) {
-    Program program({"--input", scratch.write("in.json", comparison(ratio))}, {}, RQ_QUALIFY);
-    EXPECT_EQ(program.wait(), ratio < 0.95 ? 1 : 0) << program.err();
-    EXPECT_EQ(program.err(), "");
-    EXPECT_EQ(report(program).at("verdict").at("status").as_string(), ratio < 0.95 ? "fail" : "pass");
-    EXPECT_EQ(report(program).at("statistics").as_array().size(), 1u);
-  }
-}
-
-// scripts/bench qualify on one build as both sides, as short as the rules allow.
-class Qualify : public testing::Test {
- protected:
-  std::unique_ptr<Program> compare(const std::vector<std::string>& more) {
-    std::vector<std::string> arguments{"python3",     RQ_SOURCE_DIR "/tests/bench/qualify.py",
-                                       "--baseline",  RQ_PROGRAM,
-                                       "--candidate", RQ_PROGRAM,
-                                       "--bench",     RQ_BENCH,
-                                       "--qualify",   RQ_QUALIFY,
-                                       "--dir",       scratch.path("runs"),
-                                       "--out",       scratch.path("in.json"),
-                                       "--any-disk",  "--pairs",
-                                       "1",           "--warmup",
-                                       "1",           "--measure",
-                                       "1",           "--drain",
-                                       "60",          "--iterations",
-                                       "1000"};
-    arguments.insert(arguments.end(), more.begin(), more.end());
-    std::map<std::string, std::string> environment;
-    for (const char* name : {"PATH", "HOME"})
-      if (const char* text = std::getenv(name)) environment[name] = text;
-    return std::make_unique<Program>(arguments, environment, "/usr/bin/env");
-  }
-  ScratchDirectory scratch;
-};
-
-TEST_F(Qualify, TwoBuildsAreMeasuredInPairsAndJudged) {
-  const auto run = compare({"--calibration-pairs", "0", "--baseline-commit", "one", "--candidate-commit", "two"});
-  const int status = run->wait();
-  boost::system::error_code failed;
-  const boost::json::value out = boost::json::parse(run->out(), failed);
-  ASSERT_FALSE(failed) << run->out() << run->err();
-  // Which verdict is chance here; that there is one says that no rule was broken.
-  EXPECT_EQ(out.at("verdict").at("status").as_string(), status == 0 ? "pass" : "fail") << run->err();
-  EXPECT_EQ(out.at("statistics").as_array().size(), 4u);
-  ASSERT_EQ(out.at("runs").as_array().size(), 6u);
-  EXPECT_EQ(out.at("runs").at(0).at("commit").as_string(), "one");
-  EXPECT_EQ(out.at("runs").at(1).at("commit").as_string(), "two");
-  EXPECT_EQ(out.at("runs").at(5).at("metrics").at("mode").as_string(), "fixed-rate");
-  EXPECT_GT(out.at("runs").at(5).at("metrics").at("rss_peak_bytes").as_int64(), 1'000'000);
-}
-
-TEST_F(Qualify, AMachineWhoseRunsDifferTooMuchComparesNothing) {
-  const auto run = compare({"--calibration-pairs", "1", "--scenarios", "low_load_latency", "--spread=-1,0.1"});
-  EXPECT_EQ(run->wait(), 1);
-  EXPECT_EQ(run->out(), "");
-  EXPECT_NE(run->err().find("Error: runs of one build differ by more than -100 % of throughput"), std::string::npos)
-      << run->err();
 }
 
 }  // namespace
