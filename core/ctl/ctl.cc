@@ -172,7 +172,7 @@ void Ctl::on_queue(Now now) {
   if (command_.action == Action::rollout_status) return on_status(now);
   auto change = change_of(command_, queue_, now.wall);
   if (!change) return end(1, change.error());
-  told_ = command_.format == Format::plain ? plain_confirmation(command_, queue_, *change) : change->done;
+  told_ = change->done;
   for (const std::string& note : change->notes) terminal_.complain(note);
   if (!change->asks || command_.yes || !command_.can_ask) return send_patch(std::move(change->patch), now);
   unconfirmed_ = std::move(change->patch);

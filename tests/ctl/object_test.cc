@@ -158,8 +158,8 @@ TEST_F(Objects, RolloutsPauseGoOnAndGoForward) {
   EXPECT_EQ(changes(), "{}");  // null removes a member
 }
 
-TEST_F(Objects, ScriptsGetTheConfirmationsThatWereReleased) {
-  EXPECT_EQ(run("rollout resume").out, "the rollout goes on\n");
+TEST_F(Objects, AScriptGetsTheSameConfirmationAsAPerson) {
+  EXPECT_EQ(run("rollout resume").out, "resuming the rollout\n");
   EXPECT_EQ(run("rollout resume -o table").out, "resuming the rollout\n");
 }
 

@@ -29,7 +29,7 @@ TEST_F(Waits, ARestartIsFollowedToItsEnd) {
   const Result done = run("rollout restart --wait");
   EXPECT_EQ(done.status, 0) << done.err;
   EXPECT_EQ(done.out,
-            "all Brokers are restarted, one after another\n"
+            "requested a rolling restart of all Brokers\n"
             "waiting for the operator to observe the change\n"
             "Rolling, 2 of 3 Brokers ready: draining rustqueue-2\n"
             "Rolling, 2 of 3 Brokers ready: draining rustqueue-1\n"

@@ -144,29 +144,4 @@ tl::expected<Change, std::string> change_of(const Command& command, const Json& 
   }
 }
 
-std::string plain_confirmation(const Command& command, const Json& queue, const Change& change) {
-  switch (command.action) {
-    case Action::maintenance_begin:
-      return fmt::format("maintenance of {} is asked for: it takes no publishes and hands out what it has", command.argument);
-    case Action::maintenance_end:
-      return fmt::format("maintenance of {} ends: it takes publishes again", command.argument);
-    case Action::rollout_pause:
-      return "the rollout pauses: no further Broker is replaced";
-    case Action::rollout_resume:
-      return "the rollout goes on";
-    case Action::rollout_retry:
-      return "the rollout is tried again";
-    case Action::rollout_restart:
-      return "all Brokers are restarted, one after another";
-    case Action::rollout_rollback:
-      return fmt::format("all Brokers go back to {}, and stay there until `rollout forward`", command.argument);
-    case Action::rollout_forward:
-      return fmt::format("all Brokers go to {}", kube::text_at(queue, {"spec", "image"}));
-    case Action::storage:
-      return fmt::format("each Broker's volume is to have {}", command.argument);
-    default:
-      return change.done;
-  }
-}
-
 }  // namespace rq::ctl

@@ -22,7 +22,4 @@ struct Change {
 // The failure says why this cannot be asked of the queue as it is now.
 tl::expected<Change, std::string> change_of(const Command& command, const kube::Json& queue, WallTime now);
 
-// The line that `-o plain` prints instead of Change::done. Scripts may match it, so it keeps the wording that was released.
-std::string plain_confirmation(const Command& command, const kube::Json& queue, const Change& change);
-
 }  // namespace rq::ctl
