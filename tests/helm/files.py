@@ -7,18 +7,8 @@ import yaml
 from tests.helm import chart, values_schema
 from tests.helm.difference import difference, faults
 
-ORIGINALS = chart.ROOT / "k8s" / "crds"
-# An annotation of this size is the most that client-side apply can write.
+LINKS = chart.ROOT / "k8s" / "crds"
 METRIC = re.compile(r"rustqueue_[a-z0-9_]+")
-
-
-def copies() -> dict[str, bytes]:
-    return {"rustqueue.io_" + path.name: path.read_bytes() for path in sorted(ORIGINALS.iterdir())}
-
-
-def copy_definitions() -> None:
-    for name, content in copies().items():
-        (chart.CHART / "crds" / name).write_bytes(content)
 
 
 def paths(value: Any, at: str = "") -> Iterator[str]:
@@ -82,7 +72,8 @@ def flux() -> Iterator[tuple[str, str | None]]:
 
 def cases() -> Iterator[tuple[str, str | None]]:
     found = {path.name: path.read_bytes() for path in (chart.CHART / "crds").iterdir()}
-    yield "the definitions are those of k8s/crds", None if found == copies() else "run scripts/helm-lint --fix"
+    linked = {path.resolve() for path in LINKS.iterdir()}
+    yield "k8s/crds links to the definitions", ", ".join(map(str, linked ^ {chart.CHART / "crds" / name for name in found})) or None
     yield "they keep no unknown fields", "; ".join(n for n, c in found.items() if b"x-kubernetes-preserve-unknown-fields" in c) or None
     yield "values.schema.json is that of the definitions", None if (chart.CHART / "values.schema.json").read_text() == values_schema.written() else "run scripts/helm-lint --fix"
 

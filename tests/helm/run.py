@@ -29,7 +29,6 @@ def objects(manifests: str) -> dict[str, chart.Object]:
 
 
 def fix() -> None:
-    files.copy_definitions()
     (chart.CHART / "values.schema.json").write_text(values_schema.written())
     everything = objects(chart.render(ALL_OPTIONAL))
     OBJECTS.write_text(HEAD + yaml.safe_dump_all([everything[name] for name in sorted(everything)], sort_keys=False, width=160))

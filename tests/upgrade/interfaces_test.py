@@ -88,7 +88,7 @@ def fields(schema, path=""):
 
 def test_chart(versions, workspace):
     import yaml  # Only the environment of scripts/upgrade has it.
-    names = output("git", "-C", ROOT, "ls-tree", "-r", "--name-only", versions.commit, "k8s/crds").split()
+    names = output("git", "-C", ROOT, "ls-tree", "-r", "--name-only", versions.commit, "helm/rustqueue/crds").split()
     for name in names:
         schema = lambda text: yaml.safe_load(text)["spec"]["versions"][0]["schema"]["openAPIV3Schema"]
         nothing_lost(fields(schema(versions.old_file(name))), fields(schema((ROOT / name).read_text())), "fields of " + name)
