@@ -48,9 +48,8 @@ std::string redrive_target(const Letters& letters, std::uint64_t limit) {
                    {{"topic", topic}, {"channel", channel}, {"via", via}, {"tail", tail}, {"limit", std::to_string(limit)}});
 }
 
-// Brokers before 0.14.0 have only the route for one letter.
 std::string redrive_ids_target(const Letters& letters, std::string_view ids) {
-  return target_of(ids.find(',') == ids.npos ? "/v1/dead-letters/redrive-one" : "/v1/dead-letters/redrive-ids",
+  return target_of("/v1/dead-letters/redrive-ids",
                    {{"topic", letters.topic}, {"channel", letters.channel}, {"via", letters.via}, {"id", ids}});
 }
 

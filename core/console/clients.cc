@@ -56,7 +56,7 @@ struct Holding {
   std::string name;
   std::uint64_t depth = 0;  // without the messages that are in flight or deferred
   wire::ChannelCounts counts;
-  std::optional<Outcomes> outcomes;  // Older Brokers do not count them.
+  Outcomes outcomes;
   std::vector<Client> clients;
 };
 
@@ -115,19 +115,12 @@ struct Owner {
   diagnosis::Share share() const { return {broker, &counts, paused}; }
 };
 
-// Adds what only the clients' rows say. For an older Broker, that includes RDY and the last finish.
-wire::ChannelCounts counts_of(const Holding& channel, std::uint64_t now_s) {
+// Adds what only the clients' rows say.
+wire::ChannelCounts counts_of(const Holding& channel) {
   wire::ChannelCounts out = channel.counts;
   out.client_count = channel.clients.size();
-  if (channel.clients.empty()) return out;
-  const auto most = [&](std::uint64_t Client::*figure) {
-    return (*std::ranges::max_element(channel.clients, {}, figure)).*figure;
-  };
-  out.unanswered_seconds = most(&Client::unanswered_seconds);
-  if (out.ready_seconds || out.unready_seconds) return out;
-  const std::uint64_t finished_s = most(&Client::finished_s), idle_seconds = now_s - std::min(now_s, finished_s);
-  if (finished_s > 0) out.last_finish_seconds = idle_seconds;
-  if (most(&Client::ready) == 0) out.unready_seconds = idle_seconds;
+  for (const Client& client : channel.clients)
+    out.unanswered_seconds = std::max(out.unanswered_seconds, client.unanswered_seconds);
   return out;
 }
 
@@ -152,7 +145,7 @@ std::string_view reason_of(const Owner& owner, const diagnosis::Flow& flow) {
 }
 
 std::optional<Owner> read_owner(const StatsAnswer& answer, std::string_view topic_name, std::string_view channel_name,
-                                std::uint64_t now_s, std::vector<Client>& clients) {
+                                std::vector<Client>& clients) {
   Owner owner;
   owner.broker = answer.broker;
   owner.error = answer.error;
@@ -174,7 +167,7 @@ std::optional<Owner> read_owner(const StatsAnswer& answer, std::string_view topi
       owner.outcomes = channel.outcomes;
       owner.paused = channel.counts.paused || topic.paused;
       owner.topic_paused = topic.paused;
-      owner.counts = counts_of(channel, now_s);
+      owner.counts = counts_of(channel);
       for (Client& client : channel.clients) {
         client.broker = answer.broker;
         if (client.protocol != wire::kHttpProtocol) ++owner.connections;
@@ -295,7 +288,7 @@ ClientsText clients_json(std::string_view topic, std::string_view channel, std::
   wire::HttpWorkers workers;
   Owner all;
   for (const StatsAnswer& answer : answers) {
-    auto owner = read_owner(answer, topic, channel, static_cast<std::uint64_t>(now_ms / 1'000), clients);
+    auto owner = read_owner(answer, topic, channel, clients);
     take_http_rows(clients, workers);
     keep_busiest(clients);
     if (owner) owners.push_back(std::move(*owner));

@@ -44,7 +44,7 @@ tl::unexpected<manage::Refusal> bad_query(std::string_view code, std::string det
 
 std::string_view reason_of(const admin::Reply& reply) {
   if (!reply.responded()) return "unreachable";
-  if (reply.status == 404) return "disabled";  // A Broker that is too old responds like one whose switch is off.
+  if (reply.status == 404) return "disabled";
   if (reply.status == 401 || reply.status == 403) return "forbidden";
   if (reply.code() == "E_VIA_REQUIRED") return "consumed";
   return reply.code() == "E_AMBIGUOUS_NAME" ? "ambiguous" : "failed";

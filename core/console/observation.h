@@ -1,7 +1,7 @@
 // What a Broker says of itself on GET /v1/observe/head and GET /v1/observe, with what was never asked for left out.
 //
-//  I1 Members that a Broker of another version has beside these are ignored; one that is missing is 0, false or empty where older
-//     Brokers do without it, and otherwise the document is refused.
+//  I1 Members that a Broker of another version has beside these are ignored; one that is missing is 0, false or empty, unless the
+//     Console cannot do without it: then the document is refused.
 //  I2 Topics, and the Channels of each, are in the order of their names, none twice.
 #pragma once
 
@@ -26,7 +26,7 @@ struct Head {
   std::uint64_t revision = 0;
   std::string version;
   wire::Health health;
-  std::optional<wire::BacklogTotals> backlog{};  // Older Brokers, and those with very many Topics, report none.
+  std::optional<wire::BacklogTotals> backlog{};  // A Broker with very many Topics reports none.
 };
 
 using wire::ChannelCounts, wire::ChannelRates, wire::TopicCounts;

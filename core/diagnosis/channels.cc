@@ -81,7 +81,7 @@ std::vector<Share> Diagnoser::shares_of(const Topic& topic, const Channel& chann
     const std::uint64_t age = age_seconds(channel.owners[i], counts.oldest_unfinished_ms);
     const bool paused = counts.paused || topic.shares[owner]->paused || (counts.provisional && channel.paused);
     out.push_back({channel.owners[i], &counts, paused, !not_serving_.contains(channel.owners[i]), age,
-                   counts.waiting() == 0 ? 0 : counts.waiting_seconds.value_or(age),
+                   counts.waiting() == 0 ? 0 : counts.waiting_seconds,
                    stalled_.contains(channel.owners[i]) || out_of_space_.contains(channel.owners[i])});
   }
   return out;

@@ -74,11 +74,10 @@ std::optional<Finding> Diagnoser::judge_topics_file(const BrokerReport& broker) 
   if (model == nullptr || model->health->topics_crc32c == broker.health->topics_crc32c) return std::nullopt;
   const Text remark = say(", which is normal for two minutes after a change", "，这在修改后的两分钟内属于正常现象");
   return about(broker, kWarning, "topics_file_differs",
-               broker.health->topics_crc32c
-                   ? say("its topics file differs from that of {}{}", "其 Topic 配置文件与 {} 的不同{}", model->name,
-                         options_.kubernetes ? remark : Text{})
-                   : say("it applies no topics file, unlike {}; it is too old for one, or none is configured",
-                         "与 {} 不同，它没有使用 Topic 配置文件：其版本过旧，或未配置该文件", model->name));
+               broker.health->topics_crc32c ? say("its topics file differs from that of {}{}", "其 Topic 配置文件与 {} 的不同{}",
+                                                  model->name, options_.kubernetes ? remark : Text{})
+                                            : say("it applies no topics file, unlike {}, because none is configured",
+                                                  "与 {} 不同，它没有使用 Topic 配置文件，因为未配置该文件", model->name));
 }
 
 std::optional<Finding> Diagnoser::judge_declared(const BrokerReport& broker) const {
@@ -128,10 +127,7 @@ bool Diagnoser::judge_drops(const Topic& topic, const Text& cure) {
   for (std::size_t i = 0; i < topic.owners.size(); ++i) {
     const std::optional<wire::DeclaredFigures>& figures = topic.shares[i]->declared;
     if (!figures || figures->dropped_messages == 0) continue;
-    // A Broker of 0.10.1 does not say when it dropped them.
-    if (figures->dropped_at_ms ? age_seconds(topic.owners[i], figures->dropped_at_ms) >= kLossSeconds
-                               : !nearly_at_limit(*figures))
-      continue;
+    if (age_seconds(topic.owners[i], figures->dropped_at_ms) >= kLossSeconds) continue;
     owners.push_back(topic.owners[i]);
     dropped += figures->dropped_messages;
   }

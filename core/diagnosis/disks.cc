@@ -88,9 +88,9 @@ Text keeper_of(const wire::TopicCounts& topic, const wire::Health& health) {
   if (last == nullptr) return say("it keeps {} because it has no Channel", "它没有 Channel，因此保留着 {}", messages(needed));
   return say("its Channel {} keeps that space with {}{}", "其 Channel {} 的 {}占住了这些空间{}", last->name,
              counted(last->depth, "unfinished message", "条未完成消息"),
-             last->depth == last->deferred_count      ? say(", all of them deferred", "，且全部在延迟中")
-             : last->client_count == std::uint64_t{0} ? say(", and has no consumer", "，且没有消费者")
-                                                      : Text{});
+             last->depth == last->deferred_count ? say(", all of them deferred", "，且全部在延迟中")
+             : last->client_count == 0           ? say(", and has no consumer", "，且没有消费者")
+                                                 : Text{});
 }
 
 // Redriven copies stay behind a delayed message too, so this Topic need not be the largest to stop the rounds of redrives.

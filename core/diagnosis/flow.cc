@@ -23,26 +23,18 @@ constexpr std::uint64_t kAskedSecondsMax = 45;
 // `rustqueuectl consume` offers a free place to each owner for a fraction of a second.
 bool has_passing_rdy(const wire::ChannelCounts& counts) { return counts.ready_seconds == 0u; }
 
-// Expired leases are judged by their rounds. A Broker before 0.16.0 does not count those, so there it takes more timeouts than
-// the jobs that are being redone.
-std::uint64_t unexplained_timeouts(const wire::ChannelCounts& counts, bool pulled) {
-  if (counts.in_flight_count == 0) return 0;
-  const bool explained = pulled && (counts.expiry_rounds > 0 || counts.timeouts_since_finish <= counts.in_flight_count);
-  return explained ? 0 : counts.timeouts_since_finish;
-}
-
 }  // namespace
 
 Flow::Flow(std::span<const Share> shares, std::uint64_t grace_seconds) : grace_(std::max<std::uint64_t>(grace_seconds, 1)) {
   std::uint64_t clients = 0, http_clients = 0;
   for (const Share& share : shares) {
     const wire::ChannelCounts& counts = *share.counts;
-    clients += counts.client_count.value_or(0);
+    clients += counts.client_count;
     http_clients += counts.http_clients;
     if (counts.http_clients > 0) asked_seconds_ = std::min(asked_seconds_, counts.last_receive_seconds.value_or(0));
     flows_ = flows_ || finishes(counts);
     busy_ = busy_ || (counts.in_flight_count > 0 && counts.timeouts_since_finish == 0 && counts.requeuing_seconds < grace_);
-    keeps_rdy_ = keeps_rdy_ || (counts.client_count > 0u && !counts.unready_seconds && !has_passing_rdy(counts));
+    keeps_rdy_ = keeps_rdy_ || (counts.client_count > 0 && !counts.unready_seconds && !has_passing_rdy(counts));
     lost_consumer_ = lost_consumer_ || (counts.lost_consumers > 0 && counts.last_lost_seconds < grace_);
     add_leases(counts);
   }
@@ -57,9 +49,7 @@ Flow::Flow(std::span<const Share> shares, std::uint64_t grace_seconds) : grace_(
 void Flow::add_leases(const wire::ChannelCounts& counts) {
   const std::uint64_t finished = counts.last_finish_seconds.value_or(UINT64_MAX);
   finished_seconds_ = std::min(finished_seconds_, finished);
-  const bool moves = counts.in_flight_count > 0 || (!counts.last_lease_seconds && counts.rates && counts.rates->requeued > 0);
-  unheld_seconds_ = std::min(unheld_seconds_, moves ? 0 : counts.last_lease_seconds.value_or(finished));
-  knows_leases_ = knows_leases_ || counts.oldest_lease_seconds;
+  unheld_seconds_ = std::min(unheld_seconds_, counts.in_flight_count > 0 ? 0 : counts.last_lease_seconds.value_or(finished));
   lease_seconds_ = std::max(lease_seconds_, counts.oldest_lease_seconds.value_or(0));
   expiry_rounds_ = std::max(expiry_rounds_, counts.expiry_rounds);
   if (counts.expiry_rounds > 0) expired_seconds_ = std::min(expired_seconds_, counts.last_expiry_seconds);
@@ -67,11 +57,7 @@ void Flow::add_leases(const wire::ChannelCounts& counts) {
 
 bool Flow::holds_nothing() const { return pulled_ && unheld_seconds_ >= kBetweenJobsSecondsMax; }
 
-// An older Broker has only its rates, in which a timeout that makes a dead letter looks like a finish.
-bool Flow::finishes(const wire::ChannelCounts& counts) const {
-  if (counts.last_finish_seconds) return *counts.last_finish_seconds < grace_;
-  return counts.rates && counts.rates->finished > (counts.timeouts_since_finish > 0 ? counts.rates->timed_out : 0);
-}
+bool Flow::finishes(const wire::ChannelCounts& counts) const { return counts.last_finish_seconds.value_or(UINT64_MAX) < grace_; }
 
 // One restart of all workers is over within the grace period. A series is over once its next two disconnects have not come.
 bool Flow::keeps_losing(const wire::ChannelCounts& counts) const {
@@ -86,10 +72,10 @@ std::uint64_t Flow::limiting_rate(std::span<const Share> shares) const {
   bool measured = true;
   for (const Share& share : shares) {
     const wire::ChannelCounts& counts = *share.counts;
-    if (counts.client_count == 0u) continue;
+    if (counts.client_count == 0) continue;
     if (counts.rate_per_hour == 0) return 0;
     per_hour = std::max(per_hour, counts.rate_per_hour);
-    workers = std::max(workers, counts.client_count.value_or(1));
+    workers = std::max(workers, counts.client_count);
     idle_seconds = std::min(idle_seconds, counts.last_finish_seconds.value_or(UINT64_MAX));
     measured = measured && counts.rates;
     if (counts.rates) runs_per_second += counts.rates->finished + counts.rates->requeued;
@@ -126,17 +112,16 @@ Flow::Verdict Flow::judge(std::span<const Share> shares) const {
     // Several owners may lose the same worker, so their counts do not add up.
     if (keeps_losing(counts) && counts.lost_consumers > dying.count)
       dying = {Fault::dying, counts.lost_consumers, counts.first_lost_seconds};
-    const std::uint64_t timeouts = unexplained_timeouts(counts, pulled_);
+    const std::uint64_t timeouts = counts.in_flight_count > 0 ? counts.timeouts_since_finish : 0;
     timing_out.count += timeouts;
     hung_on_an_owner = hung_on_an_owner || (share.serves && timeouts > 1 && !finishes(counts));
     unanswered.seconds = std::max(unanswered.seconds, counts.unanswered_seconds);
     requeuing.count += counts.requeues_since_finish;
     requeuing.seconds = std::max(requeuing.seconds, counts.requeuing_seconds);
-    any_consumer = any_consumer || counts.client_count > 0u;
+    any_consumer = any_consumer || counts.client_count > 0;
   }
   if (dying.count > 0) return dying;
   if (const Verdict expiring = judge_expiries(shares, true); expiring.count > 0 && !has_connections_) return expiring;
-  if (pulled_ && timing_out.count > 0 && !flows_) return {Fault::expiring, timing_out.count};
   if (!pulled_ && (hung_on_an_owner || (timing_out.count > 0 && !flows_))) return timing_out;
   if (unanswered.seconds / (flows_ ? kLongGraces : 1) >= grace_) return unanswered;
   if (!flows_ && any_consumer && requeuing.count >= kRequeuesMin && requeuing.seconds >= grace_) return requeuing;
@@ -146,7 +131,7 @@ Flow::Verdict Flow::judge(std::span<const Share> shares) const {
 std::uint64_t Flow::unready_seconds_min() const { return std::max<std::uint64_t>(1, grace_ / kUnreadyPerGrace); }
 
 bool Flow::is_left_out(const Share& share) const {
-  if (share.counts->client_count != 0u) return false;
+  if (share.counts->client_count != 0) return false;
   return !pulled_ || share.counts->last_receive_seconds.value_or(UINT64_MAX) >= asked_seconds_ + kAskedSecondsMax;
 }
 

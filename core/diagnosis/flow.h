@@ -54,9 +54,9 @@ class Flow {
   // Leases keep expiring, although other jobs are finished. The count is 0 if they do not.
   const Verdict& some_expire() const { return some_expire_; }
   bool expired_once() const { return expiry_rounds_ == 1; }  // which explains some timeouts
-  // For so long, one lease has been held and no owner has finished anything. It is 0 for Brokers before 0.16.0.
+  // For so long, one lease has been held and no owner has finished anything.
   std::uint64_t held_seconds() const { return std::min(lease_seconds_, finished_seconds_); }
-  bool holds_long() const { return pulled_ && busy_ && !flows_ && (held_seconds() >= grace_ || !knows_leases_); }
+  bool holds_long() const { return pulled_ && busy_ && !flows_ && held_seconds() >= grace_; }
   bool holds_nothing() const;  // Its workers pull, and have had no job for longer than the pause between two.
 
   bool rate_limited() const { return rate_per_hour_ > 0; }
@@ -80,7 +80,7 @@ class Flow {
   const std::uint64_t grace_;
   bool flows_ = false, busy_ = false, keeps_rdy_ = false, lost_consumer_ = false, pulled_ = false;
   std::uint64_t asked_seconds_ = UINT32_MAX;  // since the latest receive on any owner
-  bool has_connections_ = false, knows_leases_ = false;
+  bool has_connections_ = false;
   std::uint64_t finished_seconds_ = UINT64_MAX, unheld_seconds_ = UINT64_MAX, expired_seconds_ = UINT64_MAX;  // likewise
   std::uint64_t lease_seconds_ = 0, expiry_rounds_ = 0;  // the most on any owner
   std::uint64_t rate_per_hour_ = 0;

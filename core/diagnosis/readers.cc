@@ -48,7 +48,7 @@ bool Diagnoser::judge_readers(const Topic& topic, const Channel& channel, std::s
   bool any_consumer = false;
   for (const Share& share : shares) {
     const wire::ChannelCounts& counts = *share.counts;
-    any_consumer = any_consumer || counts.client_count > 0u;
+    any_consumer = any_consumer || counts.client_count > 0;
     if (share.paused || !share.serves || counts.waiting() == 0) continue;
     if (flow.is_unread(share)) unread.add(share);
     if (flow.lacks_rdy(share) && share.waited_seconds >= flow.unready_seconds_min()) unready.add(share);
@@ -60,9 +60,9 @@ bool Diagnoser::judge_readers(const Topic& topic, const Channel& channel, std::s
     report(
         "owner_unread", topic.name, channel.name, unread.waiting,
         say("{}, and its HTTP workers do not ask there; point them at the proxy, check that the proxy reaches that Broker, and "
-            "that the Broker is 0.15.0 or later, has queue.http_consumers and accepts their token",
+            "that the Broker has queue.http_consumers and accepts their token",
             "{}，但 HTTP 消费者没有向那里请求消息；请让它们连接代理，并确认代理能连接该 Broker，"
-            "且该 Broker 不低于 0.15.0、已开启 queue.http_consumers 并接受它们的令牌",
+            "且该 Broker 已开启 queue.http_consumers 并接受它们的令牌",
             unread.backlog()),
         {show_consumers, {}, unread.seconds});
   else if (some_unread)

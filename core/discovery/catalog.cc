@@ -63,7 +63,6 @@ bool Catalog::observe(std::string_view endpoint, const wire::RegistryHead& head,
   if (broker == nullptr || head.format != wire::kFormat || head.revision != broker->head.revision ||
       head.node_id != broker->head.node_id || head.start_id != broker->head.start_id)
     return false;
-  if (head.start_id.empty() && broker->silent) return false;  // An older Broker does not say whether it has started again.
   broker->seen_at = now;
   set_head(*broker, head);
   return true;
@@ -205,7 +204,7 @@ void Catalog::set_topics(Broker& broker, const wire::Registry& registry) {
       ++channel.second.known;
       channel.second.live += live;
       channels.push_back(&channel);
-      channel.second.pauses.add(pauses.emplace_back(channel_pause_of(registry, topic, name)));
+      channel.second.pauses.add(pauses.emplace_back(channel_pause_of(topic, name)));
     }
     held.push_back({&entry, static_cast<std::uint32_t>(channels.size()), OwnerSetting::of(topic)});
     entry.second.settings.add(held.back().setting);

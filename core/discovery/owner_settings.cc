@@ -9,8 +9,8 @@ namespace rq::discovery {
 OwnerSetting OwnerSetting::of(const wire::RegistryTopic& topic) {
   constexpr std::uint64_t kTtlMask = (std::uint64_t{1} << 40) - 1;
   static_assert(DeliveryPolicy::kTtlSecondsMax <= kTtlMask);
-  return {topic.policy.value_or(DeliveryPolicy{}).ttl_seconds & kTtlMask, topic.policy.has_value(), topic.paused,
-          topic.policy_pending, topic.pause_pending};
+  return {topic.policy.value_or(DeliveryPolicy{}).ttl_seconds & kTtlMask, topic.paused, topic.policy_pending,
+          topic.pause_pending};
 }
 
 void OwnerSettings::add(OwnerSetting setting) {
@@ -31,10 +31,8 @@ void OwnerSettings::remove(OwnerSetting setting) {
 
 OwnerSettings::Summary OwnerSettings::summary() const {
   Summary summary;
-  bool unknown = false, policies_differ = false, pauses_differ = false;
+  bool policies_differ = false, pauses_differ = false;
   for (const auto& [setting, count] : counts_) {
-    unknown = unknown || setting.policy_known == 0;
-    if (setting.policy_known == 0) continue;
     const DeliveryPolicy policy = DeliveryPolicy::of_ttl(setting.ttl_seconds);
     const bool paused = setting.paused != 0;
     if (setting.policy_pending == 0) {
@@ -46,15 +44,14 @@ OwnerSettings::Summary OwnerSettings::summary() const {
       summary.paused = paused;
     }
   }
-  summary.pause_pending = !unknown && !summary.paused;
-  if (unknown || policies_differ) summary.policy.reset();
-  if (unknown || pauses_differ) summary.paused.reset();
+  summary.pause_pending = !summary.paused;
+  if (policies_differ) summary.policy.reset();
+  if (pauses_differ) summary.paused.reset();
   summary.differ = policies_differ || pauses_differ;
   return summary;
 }
 
-ChannelPause channel_pause_of(const wire::Registry& registry, const wire::RegistryTopic& topic, const std::string& channel) {
-  if (!registry.channel_pauses) return ChannelPause::unreported;
+ChannelPause channel_pause_of(const wire::RegistryTopic& topic, const std::string& channel) {
   if (std::ranges::binary_search(topic.pause_pending_channels, channel)) return ChannelPause::pending;
   return std::ranges::binary_search(topic.paused_channels, channel) ? ChannelPause::paused : ChannelPause::unpaused;
 }

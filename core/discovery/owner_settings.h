@@ -18,7 +18,6 @@ struct OwnerSetting {
   bool operator==(const OwnerSetting&) const = default;
 
   std::uint64_t ttl_seconds : 40;  // as DeliveryPolicy::of_ttl() takes it
-  std::uint64_t policy_known : 1;  // an older Broker does not report it, nor a change of its pause
   std::uint64_t paused : 1;
   std::uint64_t policy_pending : 1;  // it waits to inherit the setting, so its own does not count
   std::uint64_t pause_pending : 1;
@@ -30,7 +29,7 @@ class OwnerSettings {
   void remove(OwnerSetting setting);
 
   struct Summary {
-    // Present if at least one owner counts, all that count agree, and every owner can report it.
+    // Present if at least one owner counts, and all that count agree.
     std::optional<DeliveryPolicy> policy;
     std::optional<bool> paused;
     bool differ = false;         // two owners that count have different settings
@@ -42,24 +41,23 @@ class OwnerSettings {
   std::vector<std::pair<OwnerSetting, std::uint32_t>> counts_;  // usually one
 };
 
-enum class ChannelPause : std::uint8_t { unpaused, paused, pending, unreported };
-ChannelPause channel_pause_of(const wire::Registry& registry, const wire::RegistryTopic& topic, const std::string& channel);
+enum class ChannelPause : std::uint8_t { unpaused, paused, pending };
+ChannelPause channel_pause_of(const wire::RegistryTopic& topic, const std::string& channel);
 
-// An owner whose pause is pending does not count, and one that cannot report it prevents agreement.
+// An owner whose pause is pending does not count.
 class ChannelPauses {
  public:
   void add(ChannelPause pause) { ++counts_[static_cast<std::size_t>(pause)]; }
   void remove(ChannelPause pause) { --counts_[static_cast<std::size_t>(pause)]; }
 
-  bool paused() const { return any(ChannelPause::paused) && !may_deliver(); }
-  bool pending() const { return !any(ChannelPause::paused) && !may_deliver(); }
+  bool paused() const { return any(ChannelPause::paused) && !any(ChannelPause::unpaused); }
+  bool pending() const { return !any(ChannelPause::paused) && !any(ChannelPause::unpaused); }
   bool differ() const { return any(ChannelPause::paused) && any(ChannelPause::unpaused); }
 
  private:
   bool any(ChannelPause pause) const { return counts_[static_cast<std::size_t>(pause)] > 0; }
-  bool may_deliver() const { return any(ChannelPause::unpaused) || any(ChannelPause::unreported); }
 
-  std::array<std::uint32_t, 4> counts_{};
+  std::array<std::uint32_t, 3> counts_{};
 };
 
 }  // namespace rq::discovery

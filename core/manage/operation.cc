@@ -8,7 +8,6 @@
 #include "core/base/json_reader.h"
 #include "core/base/json_writer.h"
 #include "core/nsq/quote.h"
-#include "core/wire/tail.h"
 
 namespace rq::manage {
 namespace {
@@ -66,9 +65,9 @@ std::string manage_body(const Resource& resource, const SeenBroker& broker, std:
   json.begin_object().key("operation_id").value(operation.id).key("topic").value(resource.target.topic);
   if (resource.target.is_channel()) json.key("channel").value(resource.target.channel);
   json.key("expected_revision").value(registry_revision);
-  if (!broker.start_id.empty()) json.key("expected_start_id").value(broker.start_id);
+  json.key("expected_start_id").value(broker.start_id);
   if (const auto tail = operation.tails.find(broker.name); tail != operation.tails.end() && !tail->second.empty())
-    json.key("tail").value(wire::tail_for(broker.tail, tail->second));
+    json.key("tail").value(tail->second);
   if (operation.act == Act::remove) json.key("tombstone_until_ms").value(resource.tombstone_ms.value_or(0));
   if (!resource.target.is_channel() && (operation.act == Act::create || operation.act == Act::configure))
     resource.policy.put(json, DeliveryPolicy::NoTtl::omitted);

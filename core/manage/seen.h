@@ -37,11 +37,11 @@ using SeenTopics = std::vector<SeenTopic>;  // in the order of their names
 struct SeenBroker {
   std::string name, address;
   std::uint64_t revision = 0;  // of its registry
-  std::string tail{};          // as in core/wire/tail.h; empty from a Broker that predates tails
+  std::string tail{};          // as in core/wire/tail.h
   std::string trouble{};       // why nothing can be changed there; empty: it can
   bool has_room = false;       // for a new Topic: it neither drains nor is short of disk space
   std::uint64_t available_bytes = 0, topics = 0, connections = 0;
-  std::string start_id{};  // that the revision belongs to; empty from an older Broker
+  std::string start_id{};  // that the revision belongs to
 };
 
 struct Seen {

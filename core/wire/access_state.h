@@ -25,10 +25,10 @@ struct FailingRequests {
 struct AccessState {
   static constexpr std::int64_t kExpiresSoonSeconds = 14 * 86'400;
 
-  std::optional<std::int64_t> users_crc32c{};                  // of the users file in force
-  std::string users_error{};                                   // why the current content of that file is ignored
-  std::optional<std::int64_t> certificate_expires_at{};        // Unix seconds
-  std::optional<std::int64_t> certificate_lifetime_seconds{};  // An older program does not report it.
+  std::optional<std::int64_t> users_crc32c{};            // of the users file in force
+  std::string users_error{};                             // why the current content of that file is ignored
+  std::optional<std::int64_t> certificate_expires_at{};  // Unix seconds
+  std::optional<std::int64_t> certificate_lifetime_seconds{};
   std::string certificate_lacks{};  // a Broker's broadcast address, if its certificate is not valid for it
   // At most one of the two counts is above 0.
   std::uint64_t refused_in_a_row = 0;  // clients, if it seems to admit nobody

@@ -34,7 +34,6 @@ Backlog backlog_of(const Holding& item) {
   if (item.channels > 0u) return {" (consumed, and kept until the bootstrap window or a history ends)", false};
   if (item.channels && item.messages == 0) return {" (emptied or redriven; its files go within a few minutes)", false};
   if (item.channels) return {" (no Channel)", true};
-  if (!item.consumers) return {"", true};  // An older Broker does not say who consumes.
   if (item.paused.value_or(false)) return {" (paused)", true};
   if (item.consumers == 0u) return {" (no consumer)", true};
   return {item.deferred.value_or(0) == item.messages ? " (deferred)" : "", false};

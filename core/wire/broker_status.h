@@ -68,7 +68,7 @@ struct DrainState {
 // A drain's state in words.
 struct Drain {
   bool draining = false, drained = false;
-  std::optional<bool> quiesced, frozen, empty;  // An old Broker does not report them.
+  std::optional<bool> quiesced, frozen, empty;  // The Broker that a migration for Kodo replaces may lack them.
   std::string holding;                          // for people: Topics and Channels that still have messages
   std::string holders{};                        // for people: clients that have messages in flight
   bool unattended = false;  // Some of the messages stay until a person acts, because nobody consumes them.
@@ -129,8 +129,8 @@ struct Health {
   Volume volume{};
   std::optional<std::uint64_t> bootstrap_retention_seconds{};
   std::string dead_letter_suffix = ".DLQ";
-  std::string tail{};      // its newest message id, up to which an empty removes; empty from a Broker that predates it
-  std::string start_id{};  // counters and revisions compare only within one start; likewise
+  std::string tail{};      // its newest message id, up to which an empty removes
+  std::string start_id{};  // counters and revisions compare only within one start
   Vitals vitals{};
   AccessState access{};
 };

@@ -15,9 +15,8 @@ inline constexpr std::string_view kCancelPath = "/topic/cancel";
 inline constexpr std::string_view kNoneKnown = "E_MESSAGE_NOT_FOUND";  // The status is 404, and every result is `unknown`.
 
 struct CancelResult {
-  // A Broker gives the first of these that applies to some Channel, so what may still be delivered comes first. Only Brokers
-  // before 0.15.0 give `redriven`.
-  static constexpr std::string_view kRedriven = "redriven", kDeadLetter = "dead_letter", kFinishedOrLetter = "finished_or_letter",
+  // A Broker gives the first of these that applies to some Channel, so what may still be delivered comes first.
+  static constexpr std::string_view kDeadLetter = "dead_letter", kFinishedOrLetter = "finished_or_letter",
                                     kCancelled = "cancelled", kFinished = "finished", kUnknown = "unknown";
   // Whoever asks several Brokers adds these. An unresolved message may be cancelled or not, and a refused one is not.
   static constexpr std::string_view kUnresolved = "unresolved", kRefused = "refused";

@@ -20,8 +20,8 @@ namespace rq::wire {
 
 enum Presence : std::uint8_t {
   kRequired,  // A document without it is invalid.
-  kStandard,  // Every release writes it, and a reader can do without it.
-  kAdded,     // Some release lacks it.
+  kStandard,  // A reader can do without it.
+  kDetail,    // Likewise, and the Console leaves it out of its snapshot, which repeats every Broker's Channels.
   kIfSet,     // It is omitted while it is false, zero or empty.
 };
 

@@ -4,11 +4,8 @@
 
 namespace rq::wire {
 
-// An older Broker knows only its oldest unfinished message.
 OldestWait::OldestWait(const ChannelCounts& channel) {
-  if (channel.waiting() == 0) return;
-  seconds_ = channel.waiting_seconds;
-  if (!seconds_) since_ms_ = channel.oldest_unfinished_ms;
+  if (channel.waiting() > 0) seconds_ = channel.waiting_seconds;
 }
 
 OldestWait::OldestWait(const MergedChannel& channel) {

@@ -28,7 +28,7 @@ struct RegistryHead {
   std::uint64_t revision = 0;  // another one: the registry has changed
   std::uint64_t node_id = 0;
   bool ready = false, publish_ready = false, consume_ready = false;
-  std::string start_id{};  // revisions compare only within one start; empty from an older Broker
+  std::string start_id{};  // revisions compare only within one start
   bool stalled = false;    // as in Vitals
   bool new_data = false;   // This start has created its data directory.
   bool drained = false;    // It accepts no publishes and stores no message.
@@ -42,7 +42,7 @@ struct RegistryTopic {
   bool paused = false;
   std::vector<std::string> channels;
   std::uint64_t stored_messages = 0;
-  std::optional<DeliveryPolicy> policy = {};           // empty if it is not reported
+  std::optional<DeliveryPolicy> policy = {};           // empty if the owners disagree, or the mode is unknown
   bool policy_pending = false, pause_pending = false;  // the Broker may still inherit them from the other owners
   // Some of `channels`: those that are paused, and those that may still inherit a pause.
   std::vector<std::string> paused_channels{}, pause_pending_channels{};
@@ -53,9 +53,9 @@ struct Registry {
   std::string broadcast_address;
   std::uint16_t tcp_port = 0, http_port = 0;
   std::uint64_t stored_messages = 0, depth = 0, in_flight = 0;
-  std::optional<std::string> tail = {};  // its newest message id, 16 hexadecimal digits; a released Broker sends none
+  std::optional<std::string> tail = {};  // its newest message id, 16 hexadecimal digits
   std::vector<RegistryTopic> topics;
-  bool channel_pauses = false;  // it reports them; an older Broker does not
+  bool channel_pauses = true;  // Without it, the discovery of 0.16.0 ignores the pauses of Channels.
   std::optional<BrokerCapabilities> compatibility{};
 };
 
@@ -66,7 +66,6 @@ struct Owners {
   bool complete = false;
   std::uint64_t age_ms = 0;                          // of its oldest poll
   std::optional<std::vector<RegistryTopic>> topics;  // absent if the request named this revision
-  bool channel_pauses = false;                       // the Topics report them and pending pauses; not those of an older discovery
 };
 
 // The failure says what is wrong with the document.

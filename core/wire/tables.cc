@@ -19,7 +19,7 @@ constexpr Field<ChannelCounts> kChannelCountsFields[] = {
     field<&ChannelCounts::gap_percent>("gap_percent", kIfSet),
     field<&ChannelCounts::delay_gaps>("delay_gaps", kIfSet),
     field<&ChannelCounts::requeue_gaps>("requeue_gaps", kIfSet),
-    field<&ChannelCounts::client_count>("client_count", kAdded),
+    field<&ChannelCounts::client_count>("client_count", kDetail),
     field<&ChannelCounts::proxied_clients>("proxied_clients", kIfSet),
     field<&ChannelCounts::http_clients>("http_clients", kIfSet),
     field<&ChannelCounts::last_receive_seconds>("last_receive_seconds", kIfSet),
@@ -36,15 +36,15 @@ constexpr Field<ChannelCounts> kChannelCountsFields[] = {
     field<&ChannelCounts::first_expiry_seconds>("first_expiry_seconds", kIfSet),
     field<&ChannelCounts::last_expiry_seconds>("last_expiry_seconds", kIfSet),
     field<&ChannelCounts::fsync_wait_ms>("fsync_wait_ms", kIfSet),
-    field<&ChannelCounts::waiting_seconds>("waiting_seconds", kAdded),
-    field<&ChannelCounts::timeouts_since_finish>("timeouts_since_finish", kAdded),
+    field<&ChannelCounts::waiting_seconds>("waiting_seconds", kDetail),
+    field<&ChannelCounts::timeouts_since_finish>("timeouts_since_finish", kDetail),
     field<&ChannelCounts::unanswered_seconds>("unanswered_seconds", kIfSet),
     field<&ChannelCounts::requeues_since_finish>("requeues_since_finish", kIfSet),
     field<&ChannelCounts::requeuing_seconds>("requeuing_seconds", kIfSet),
-    field<&ChannelCounts::blocked_by_ack_window>("blocked_by_ack_window", kAdded),
+    field<&ChannelCounts::blocked_by_ack_window>("blocked_by_ack_window", kDetail),
     field<&ChannelCounts::dead_letters_refused>("dead_letters_refused", kIfSet),
     field<&ChannelCounts::dead_letters_pending>("dead_letters_pending", kIfSet),
-    field<&ChannelCounts::oldest_unfinished_ms>("oldest_unfinished_at_ms", kAdded),
+    field<&ChannelCounts::oldest_unfinished_ms>("oldest_unfinished_at_ms", kIfSet),
     field<&ChannelCounts::declared>("declared", kIfSet),
     field<&ChannelCounts::max_deliveries>("max_deliveries", kIfSet),
 };
@@ -99,8 +99,8 @@ constexpr Field<TopicFigures> kTopicFiguresFields[] = {
     field<&TopicFigures::unsynced_messages>("unsynced_messages"),
     field<&TopicFigures::unsynced_bytes>("unsynced_bytes"),
     field<&TopicFigures::sync_lag_ms>("sync_lag_ms"),
-    field<&TopicFigures::unrouted_depth>("unrouted_depth", kAdded),
-    field<&TopicFigures::oldest_unrouted_ms>("oldest_unrouted_at_ms", kAdded),
+    field<&TopicFigures::unrouted_depth>("unrouted_depth", kDetail),
+    field<&TopicFigures::oldest_unrouted_ms>("oldest_unrouted_at_ms", kIfSet),
     field<&TopicFigures::declared>("declared", kIfSet),
     field<&TopicFigures::history_shortens_at_ms>("history_shortens_at_ms", kIfSet),
     field<&TopicFigures::history_released_through_ms>("history_released_through_ms", kIfSet),
@@ -119,12 +119,12 @@ constexpr Field<Statistics> kStatisticsFields[] = {
     field<&Statistics::complete>("complete"),
     field<&Statistics::node_id>("node_id"),
     field<&Statistics::collected_at_ms>("collected_at_ms"),
-    field<&Statistics::tail>("tail", kAdded),
-    field<&Statistics::start_id>("start_id", kAdded),
+    field<&Statistics::tail>("tail"),
+    field<&Statistics::start_id>("start_id"),
     field<&Statistics::topics>("topics", kRequired),
-    field<&Statistics::disk_total_bytes>("disk_total_bytes", kAdded),
-    field<&Statistics::disk_available_bytes>("disk_available_bytes", kAdded),
-    field<&Statistics::dead_letter_suffix>("dead_letter_suffix", kAdded),
+    field<&Statistics::disk_total_bytes>("disk_total_bytes"),
+    field<&Statistics::disk_available_bytes>("disk_available_bytes"),
+    field<&Statistics::dead_letter_suffix>("dead_letter_suffix"),
 };
 Fields<Statistics> fields_of(const Statistics&) { return kStatisticsFields; }
 
@@ -138,7 +138,7 @@ Fields<BacklogTotals> fields_of(const BacklogTotals&) { return kBacklogTotalsFie
 
 constexpr Field<RegistryHead> kRegistryHeadFields[] = {
     field<&RegistryHead::format>("format", kRequired),    field<&RegistryHead::revision>("revision", kRequired),
-    field<&RegistryHead::start_id>("start_id", kAdded),   field<&RegistryHead::node_id>("node_id", kRequired),
+    field<&RegistryHead::start_id>("start_id", kIfSet),   field<&RegistryHead::node_id>("node_id", kRequired),
     field<&RegistryHead::ready>("ready", kRequired),      field<&RegistryHead::publish_ready>("publish_ready"),
     field<&RegistryHead::consume_ready>("consume_ready"), field<&RegistryHead::stalled>("stalled", kIfSet),
     field<&RegistryHead::new_data>("new_data", kIfSet),   field<&RegistryHead::drained>("drained", kIfSet),
@@ -166,8 +166,8 @@ constexpr Field<Registry> kRegistryFields[] = {
     field<&Registry::stored_messages>("stored_messages"),
     field<&Registry::depth>("depth"),
     field<&Registry::in_flight>("in_flight"),
-    field<&Registry::tail>("tail", kAdded),
-    field<&Registry::channel_pauses>("channel_pauses", kAdded),
+    field<&Registry::tail>("tail"),
+    field<&Registry::channel_pauses>("channel_pauses"),
     field<&Registry::topics>("topics", kRequired),
     field<&Registry::compatibility>("compatibility"),
 };
@@ -177,7 +177,6 @@ constexpr Field<Owners> kOwnersFields[] = {
     field<&Owners::revision>("revision", kRequired),
     field<&Owners::complete>("complete", kRequired),
     field<&Owners::age_ms>("age_ms", kRequired),
-    field<&Owners::channel_pauses>("channel_pauses", kAdded),
     field<&Owners::topics>("topics"),
 };
 Fields<Owners> fields_of(const Owners&) { return kOwnersFields; }
@@ -188,10 +187,10 @@ constexpr Field<Capabilities> kCapabilitiesFields[] = {
     field<&Capabilities::least_reader>("minimum_reader_feature_level"),
     field<&Capabilities::most_reader>("maximum_reader_feature_level"),
     field<&Capabilities::most_writer>("maximum_writer_feature_level"),
-    field<&Capabilities::message_bytes>("maximum_message_bytes", kAdded),
-    field<&Capabilities::batch_bytes>("maximum_batch_bytes", kAdded),
-    field<&Capabilities::live_feed>("websocket_ttl_live_v1", kAdded),
-    field<&Capabilities::kodo_gateway>("kodo_gateway_v1", kAdded),
+    field<&Capabilities::message_bytes>("maximum_message_bytes"),
+    field<&Capabilities::batch_bytes>("maximum_batch_bytes"),
+    field<&Capabilities::live_feed>("websocket_ttl_live_v1"),
+    field<&Capabilities::kodo_gateway>("kodo_gateway_v1"),
     field<&Capabilities::users_file>("users_file_v1", kIfSet),
 };
 Fields<Capabilities> fields_of(const Capabilities&) { return kCapabilitiesFields; }
@@ -205,8 +204,8 @@ constexpr Field<StoredLevels> kStoredLevelsFields[] = {
 Fields<StoredLevels> fields_of(const StoredLevels&) { return kStoredLevelsFields; }
 
 constexpr Field<ProcessState> kProcessStateFields[] = {
-    field<&ProcessState::previous_token_in_use>("previous_registry_token_in_use", kAdded),
-    field<&ProcessState::config_crc32c>("config_crc32c", kAdded),
+    field<&ProcessState::previous_token_in_use>("previous_registry_token_in_use"),
+    field<&ProcessState::config_crc32c>("config_crc32c"),
     field<&ProcessState::topics_crc32c>("topics_crc32c", kIfSet),
     field<&ProcessState::topics_error>("topics_error", kIfSet),
     field<&ProcessState::users_crc32c>("users_crc32c", kIfSet),
@@ -218,7 +217,7 @@ Fields<ProcessState> fields_of(const ProcessState&) { return kProcessStateFields
 constexpr Field<BrokerCapabilities> kBrokerCapabilitiesFields[] = {
     field<&BrokerCapabilities::binary>("binary", kRequired),
     field<&BrokerCapabilities::storage>("storage", kRequired),
-    field<&BrokerCapabilities::process>("process", kAdded),
+    field<&BrokerCapabilities::process>("process"),
 };
 Fields<BrokerCapabilities> fields_of(const BrokerCapabilities&) { return kBrokerCapabilitiesFields; }
 
@@ -253,12 +252,12 @@ constexpr Field<Holding> kHoldingFields[] = {
     field<&Holding::topic>("topic"),
     field<&Holding::channel>("channel", kIfSet),
     field<&Holding::messages>("messages"),
-    field<&Holding::channels>("channels", kAdded),
-    field<&Holding::deferred>("deferred", kAdded),
-    field<&Holding::consumers>("consumers", kAdded),
-    field<&Holding::paused>("paused", kAdded),
-    field<&Holding::client_id>("client_id", kAdded),
-    field<&Holding::remote_address>("remote_address", kAdded),
+    field<&Holding::channels>("channels"),
+    field<&Holding::deferred>("deferred"),
+    field<&Holding::consumers>("consumers"),
+    field<&Holding::paused>("paused"),
+    field<&Holding::client_id>("client_id"),
+    field<&Holding::remote_address>("remote_address"),
 };
 Fields<Holding> fields_of(const Holding&) { return kHoldingFields; }
 
@@ -273,9 +272,9 @@ constexpr Field<DrainState> kDrainStateFields[] = {
     field<&DrainState::in_flight>("in_flight"),
     field<&DrainState::publish_inflight_bytes>("publish_inflight_bytes"),
     field<&DrainState::delivery_inflight_bytes>("delivery_inflight_bytes"),
-    field<&DrainState::holding>("holding", kAdded),
-    field<&DrainState::in_flight_at>("in_flight_at", kAdded),
-    field<&DrainState::last_due_at_ms>("last_due_at_ms", kAdded),
+    field<&DrainState::holding>("holding"),
+    field<&DrainState::in_flight_at>("in_flight_at"),
+    field<&DrainState::last_due_at_ms>("last_due_at_ms"),
     field<&DrainState::stalled_seconds>("stalled_seconds", kIfSet),
 };
 Fields<DrainState> fields_of(const DrainState&) { return kDrainStateFields; }

@@ -13,13 +13,6 @@ std::optional<Tail> parse_tail(std::string_view text) {
   return start ? std::optional(Tail{*id, start}) : std::nullopt;
 }
 
-std::string tail_text(std::string_view id, std::string_view start_id) {
-  return id.empty() || start_id.empty() ? std::string(id) : std::string(id) + '-' + std::string(start_id);
-}
-
-std::string tail_for(std::string_view current, std::string_view earlier) {
-  const bool lacks_start = !current.empty() && current.find('-') == current.npos;
-  return std::string(lacks_start ? earlier.substr(0, earlier.find('-')) : earlier);
-}
+std::string tail_text(std::string_view id, std::string_view start_id) { return std::string(id) + '-' + std::string(start_id); }
 
 }  // namespace rq::wire

@@ -16,9 +16,6 @@ struct Tail {
 std::optional<Tail> parse_tail(std::string_view text);
 inline constexpr std::string_view kTailSyntax = "16 lowercase hexadecimal digits, optionally followed by - and the start_id";
 
-// From the members of a Broker's document. Each is empty if its version does not report it.
-std::string tail_text(std::string_view id, std::string_view start_id);
-// An earlier tail in the form that a Broker understands whose tail is `current`: it may have been rolled back.
-std::string tail_for(std::string_view current, std::string_view earlier);
+std::string tail_text(std::string_view id, std::string_view start_id);  // from the members of a Broker's document
 
 }  // namespace rq::wire

@@ -41,15 +41,9 @@ void add_channel(MergedChannel& to, const ChannelCounts& from, const Part& part)
     add_up(to.missing.deferred, from.deferred_count);
     return;
   }
-  const bool first = to.owners.empty();
-  add_rates(to, from, first);
-  if (first) {
-    to.clients = from.client_count;
-  } else if (to.clients && from.client_count) {
-    add_up(*to.clients, *from.client_count);
-  } else {
-    to.clients.reset();
-  }
+  add_rates(to, from, to.owners.empty());
+  to.clients = to.clients.value_or(0);
+  add_up(*to.clients, from.client_count);
   to.owners.push_back(part.broker);
   to.shares.push_back(&from);
   add_up(to.depth, from.depth);

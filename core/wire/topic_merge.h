@@ -33,9 +33,10 @@ struct MergedChannel {
   std::vector<const ChannelCounts*> shares;  // one for each owner
   std::uint64_t depth = 0, waiting = 0, in_flight = 0, deferred = 0, ack_gap = 0, requeued = 0, timed_out = 0;
   bool paused = false, ephemeral = false;  // on at least one owner
-  std::optional<std::uint64_t> oldest_ms{}, clients{};
-  std::optional<ChannelRates> rates{};  // if every owner has them
-  bool declared = false;                // on at least one owner
+  std::optional<std::uint64_t> oldest_ms{};
+  std::optional<std::uint64_t> clients{};  // if an owner responds
+  std::optional<ChannelRates> rates{};     // if every owner has them
+  bool declared = false;                   // on at least one owner
   std::optional<std::uint64_t> max_deliveries{};
   Missing missing;
 };

@@ -48,12 +48,10 @@ void sort_rows(std::vector<Row>& rows) {
 
 }  // namespace
 
-// A released Broker reports only how many messages it stores, which may include finished ones.
 std::uint64_t TopicCounts::unrouted() const {
-  if (!unrouted_depth) return channels.empty() ? message_count : 0;
   // A paused Topic counts what it holds back from its Channels as unrouted.
   const bool routes = paused ? !channels.empty() : !std::ranges::all_of(channels, &ChannelCounts::ephemeral);
-  return routes ? 0 : *unrouted_depth;
+  return routes ? 0 : unrouted_depth;
 }
 
 tl::expected<std::vector<TopicCounts>, std::string> read_topic_stats(ConstBuf json) {

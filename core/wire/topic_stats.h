@@ -1,7 +1,7 @@
 // One Broker's statistics by Topic and Channel, as GET /v1/stats and GET /v1/observe list them.
 //
 //  I1 Topics, and the Channels of each, are sorted by name, and no name appears twice.
-//  I2 Unknown members are ignored. A figure that released Brokers do not report is optional, or zero.
+//  I2 Unknown members are ignored.
 #pragma once
 
 #include <algorithm>
@@ -46,8 +46,8 @@ struct ChannelCounts {
   std::uint64_t dead_letters_pending = 0;  // They wait for their move, and count as deferred.
   std::uint64_t ack_cursor = 0, ack_gap = 0;
   std::optional<std::uint64_t> oldest_unfinished_ms{};  // the wall time since which there is an unfinished message, at least
-  std::optional<std::uint64_t> waiting_seconds{};       // for so long, at least, a message that is not in flight has been due
-  std::optional<std::uint64_t> client_count{};
+  std::uint64_t waiting_seconds = 0;                    // for so long, at least, a message that is not in flight has been due
+  std::uint64_t client_count = 0;
   std::uint64_t proxied_clients = 0;  // A proxy cannot mark those that use TLS or compression, or send no IDENTIFY.
   std::uint64_t http_clients = 0;     // The part of `client_count` that stands for workers which pull over HTTP.
   // If the Broker admits such workers: the time since one last asked for a message, or else since the Channel was loaded.
@@ -105,7 +105,8 @@ struct TopicFigures {
   std::uint64_t message_count = 0;    // stored
   std::uint64_t ttl_discarded_messages = 0, segment_count = 0, segment_bytes = 0, last_durable_position = 0;
   std::uint64_t unsynced_messages = 0, unsynced_bytes = 0, sync_lag_ms = 0;
-  std::optional<std::uint64_t> unrouted_depth{}, oldest_unrouted_ms{};  // of the messages that no Channel holds
+  std::uint64_t unrouted_depth = 0;  // the messages that no Channel holds
+  std::optional<std::uint64_t> oldest_unrouted_ms{};
   std::optional<DeclaredFigures> declared{};
   std::optional<std::uint64_t> history_shortens_at_ms{};       // Until then it keeps more history than the topics file declares.
   std::optional<std::uint64_t> history_released_through_ms{};  // A lack of space has taken the history up to that time.

@@ -1093,7 +1093,7 @@ components:
           type: string
           description: >-
             One of `cancelled`, `finished`, `dead_letter`, `finished_or_letter` and `unknown`, or from the proxy `unresolved` and
-            `refused`. Brokers before 0.15.0 also give `redriven`.
+            `refused`.
         detail: {type: string}
         channels: {type: array, description: The states before the cancellation., items: {$ref: "#/components/schemas/Fate"}}
     Fate:

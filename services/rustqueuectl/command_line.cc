@@ -185,7 +185,7 @@ std::string take_ids(const std::vector<std::string>& values, CtlLine& out) {
     if (value != "-") list.add(value + " ");
   auto ids = std::move(list).finish();
   if (!ids) return ids.error();
-  // One letter is asked for as Brokers of every release understand it.
+  // A single letter is looked up first, and gets a report of its own.
   if (ids->size() == 1 && !out.ids_from_input && out.command.action != ctl::Action::cancel)
     out.command.id = hex16(ids->front());
   else

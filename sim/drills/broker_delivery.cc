@@ -165,7 +165,7 @@ void waiting_messages_are_reported(BrokerScene& s) {
   s.pass(4'200);
   if (s.coin()) s.restart();
   const wire::ChannelCounts row = s.channel();
-  s.counts(row.waiting_seconds.value_or(0), 2 * count + 4 - delay, "waiting_seconds");
+  s.counts(row.waiting_seconds, 2 * count + 4 - delay, "waiting_seconds");
   const Number stored = WorldOptions().wall_start_ns / kMillisecond + began + 2'000 * finished;
   s.between(static_cast<Number>(row.oldest_unfinished_ms.value_or(0)) - stored, 0, kAtOnce,
             "an error of the oldest message's time");

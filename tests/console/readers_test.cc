@@ -224,7 +224,8 @@ TEST_F(Harm, ALossIsCriticalForAnHour) {
   figures.drop_oldest = true;
   EXPECT_EQ(said(), "warning topic_filling;");
   figures.dropped_messages = 180;
-  EXPECT_EQ(said(), "critical topic_dropping;") << "without a time, as from a released Broker";
+  figures.dropped_at_ms = kNowMs;
+  EXPECT_EQ(said(), "critical topic_dropping;");
   EXPECT_EQ(found[0].count, 180u);
   figures.backlog_bytes = 0;
   figures.dropped_at_ms = health[1].evicted_at_ms = kNowMs - 3'599'000;
@@ -233,32 +234,20 @@ TEST_F(Harm, ALossIsCriticalForAnHour) {
   EXPECT_EQ(said(), "");
 }
 
-TEST_F(Harm, AReleasedBrokerThatReportsNoRdyIsNamedByItsRate) {
+TEST_F(Harm, AnOwnerOnWhichNothingIsFinishedIsNamedUnlessItIsFrozen) {
   topics[0] = topics[1] = {
       {{.name = "t"}, {{.name = "c", .depth = 9, .waiting_seconds = 90, .client_count = 1, .rates = wire::ChannelRates{}}}}};
-  topics[0][0].channels[0].rates->finished = 1'000;
+  topics[0][0].channels[0].last_finish_seconds = 0;
   EXPECT_EQ(said(), "warning backlog_stalled;");
   EXPECT_TRUE(found[0].detail.starts_with("it has 9 waiting messages on b,")) << found[0].detail;
   health[1].frozen = true;
   EXPECT_EQ(said(), "critical broker_frozen;");
 }
 
-TEST_F(Harm, AReleasedBrokerThatReportsNoLeasesIsJudgedByItsTimeouts) {
-  topics[0] = {{{.name = "t"}, {{.name = "c", .depth = 9, .waiting_seconds = 900, .client_count = 2, .http_clients = 2}}}};
-  wire::ChannelCounts& pulled = topics[0][0].channels[0];
-  pulled.rates.emplace();
-  EXPECT_EQ(said(), "warning backlog_stalled;");
-  pulled.in_flight_count = pulled.timeouts_since_finish = 1;
-  EXPECT_EQ(said(), "") << "the job of a killed worker is redone";
-  pulled.timeouts_since_finish = 2;
-  ASSERT_EQ(said(), "warning consumers_hung;");
-  EXPECT_NE(found[0].detail.find("/v1/extend"), std::string::npos) << found[0].detail;
-}
-
 TEST_F(Harm, AnOwnerWhoseConsumersFailIsNotHiddenByTheOthers) {
   topics[0] = topics[1] = {
       {{.name = "t"}, {{.name = "c", .depth = 9, .waiting_seconds = 90, .client_count = 1, .rates = wire::ChannelRates{}}}}};
-  topics[0][0].channels[0].rates->finished = 1'000;
+  topics[0][0].channels[0].last_finish_seconds = 0;
   wire::ChannelCounts& failing = topics[1][0].channels[0];
   failing.in_flight_count = 1;
   EXPECT_EQ(said(), "");

@@ -216,12 +216,14 @@ TEST_F(Snapshots, AChannelSaysHowFastItShrinksAndWhenItIsEmpty) {
 
 TEST_F(Snapshots, AChannelThatNobodyConsumesIsReportedAfterTwoMinutes) {
   Told told;
-  told.topics = {{.stored = 5, .channels = {{.depth = 5, .more = R"(,"client_count":0,"oldest_unfinished_at_ms":1000000)"}}}};
+  told.topics = {{.stored = 5, .channels = {{.depth = 5}}}};
   take({&told});
   told.at_ms += 119'000;
+  told.topics[0].channels[0].more = R"(,"waiting_seconds":119)";
   take({&told}, 119'000);
   EXPECT_TRUE(kube::list_at(seen(), {"anomalies"}).empty());
   told.at_ms += 1'000;
+  told.topics[0].channels[0].more = R"(,"waiting_seconds":120)";
   take({&told}, 1'000);
   const kube::Json now = seen();
   ASSERT_EQ(kube::list_at(now, {"anomalies"}).size(), 1u);

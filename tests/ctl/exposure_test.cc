@@ -12,15 +12,13 @@ using Warnings = std::vector<std::string>;
 Warnings warnings_for(std::initializer_list<const char*> access, const std::string& spec = "") {
   boost::json::object flags, observation;
   for (const char* name : access) flags[name] = true;
-  if (!flags.empty()) observation["access"] = flags;
+  observation["access"] = flags;
   Exposure exposure;
   exposure.add("b", observation);
   return exposure.warnings(spec.empty() ? kube::Json() : boost::json::parse(R"({"spec":)" + spec + "}"));
 }
 
-TEST(Exposures, NothingIsSaidOfAClusterThatIsClosedOrTooOldToSay) {
-  EXPECT_EQ(warnings_for({}), Warnings{});
-  EXPECT_EQ(warnings_for({}, "{}"), Warnings{});
+TEST(Exposures, NothingIsSaidOfAClusterThatIsClosed) {
   EXPECT_EQ(warnings_for({"tls", "tls_required", "verifies_certificates", "publish_token", "admin_token"}), Warnings{});
   EXPECT_EQ(warnings_for({"tls", "tls_required", "auth", "live_feed", "publish_token", "admin_token"},
                          R"({"requireCredentials":true,"consoleManagementEnabled":true})"),
@@ -39,13 +37,13 @@ TEST(Exposures, EachOpenWayIsNamedWithItsSetting) {
             Warnings{"NSQ clients can send their AUTH secret in clear text on 1 of 1 Brokers; set queue.requireCredentials"});
   EXPECT_EQ(warnings_for({"tls", "tls_required", "publish_token", "admin_token"}, "{}"),
             Warnings{"NSQ clients can publish and consume without credentials on 1 of 1 Brokers; set queue.requireCredentials"});
-  EXPECT_TRUE(warnings_for({}, R"({"consoleManagementEnabled":true})").at(0).ends_with("unless console.allowedFrom is set"));
-  EXPECT_TRUE(warnings_for({}, R"({"consoleDeadLetters":true})").at(0).starts_with("every Pod can discard dead letters"));
+  EXPECT_TRUE(warnings_for({}, R"({"consoleManagementEnabled":true})").back().ends_with("unless console.allowedFrom is set"));
+  EXPECT_TRUE(warnings_for({}, R"({"consoleDeadLetters":true})").back().starts_with("every Pod can discard dead letters"));
 }
 
 TEST(Exposures, ASwitchThatHasNotReachedABrokerIsNoProtection) {
   const std::string spec = R"({"requireCredentials":true})";
-  EXPECT_TRUE(warnings_for({}, spec).at(0).starts_with("1 of 1 Brokers do not confirm"));
+  EXPECT_TRUE(warnings_for({}, spec).at(0).ends_with("when the rollout has replaced them"));
   EXPECT_TRUE(warnings_for({"tls", "auth", "admin_token"}, spec).at(0).ends_with("when the rollout has replaced them"));
 }
 
@@ -56,9 +54,10 @@ TEST(Exposures, AWhollyOpenBrokerGetsOneSentence) {
 
 TEST(Exposures, BrokersThatFollowNobodyAreNamedUnlessThatIsAllTheyCanDo) {
   Exposure exposure;
-  exposure.add("a", boost::json::parse(R"({"follows_nobody":true})"));
+  const kube::Json closed = boost::json::parse(R"({"auth":true,"tls_required":true,"publish_token":true,"admin_token":true})");
+  exposure.add("a", boost::json::object{{"access", closed}, {"follows_nobody", true}});
   EXPECT_EQ(exposure.warnings({}), Warnings{});
-  exposure.add("b", boost::json::object{});
+  exposure.add("b", boost::json::object{{"access", closed}});
   EXPECT_TRUE(exposure.warnings({}).at(0).starts_with("no discovery is followed by a, so"));
   EXPECT_TRUE(exposure.warnings(boost::json::parse(R"({"spec":{}})")).at(0).ends_with("set queue.followOwners"));
   EXPECT_EQ(exposure.warnings(boost::json::parse(R"({"spec":{"kodoCompatibility":{"enabled":true}}})")), Warnings{});
@@ -66,7 +65,6 @@ TEST(Exposures, BrokersThatFollowNobodyAreNamedUnlessThatIsAllTheyCanDo) {
 
 TEST(Exposures, WhatStaysInClearTextIsListedOnceABrokerHasACertificate) {
   Exposure exposure;
-  exposure.add("old", boost::json::object{});
   exposure.add("plain", boost::json::parse(R"({"access":{"auth":true}})"));
   EXPECT_EQ(exposure.clear_text(), "");
   exposure.add("b", boost::json::parse(R"({"access":{"tls":true}})"));

@@ -170,18 +170,6 @@ TEST_F(OtherOwners, ARestoredBrokerThatReachesTheSameRevisionIsReadAgain) {
   EXPECT_EQ(of_discovery("/topics"), R"({"topics":["new#ephemeral"]})");
 }
 
-TEST(OwnerSettings, AnOwnerThatCannotReportItsPolicyPreventsAgreement) {
-  discovery::OwnerSettings settings;
-  wire::RegistryTopic topic;
-  const discovery::OwnerSetting released = discovery::OwnerSetting::of(topic);
-  topic.policy = DeliveryPolicy{true, 5};
-  settings.add(discovery::OwnerSetting::of(topic));
-  settings.add(released);
-  EXPECT_FALSE(settings.summary().policy || settings.summary().differ);
-  settings.remove(released);
-  EXPECT_EQ(settings.summary().policy, (DeliveryPolicy{true, 5}));
-}
-
 TEST(Owners, WithoutTheExpectedNumberOfBrokersAnAnswerIsIncomplete) {
   const auto slices = [](const char* labels) {
     return std::vector<kube::Json>{boost::json::parse(std::string(R"({"metadata":{"labels":{)") + labels + "}}}")};

@@ -163,7 +163,7 @@ TEST_F(OtherOwners, APausedProvisionalChannelGetsNoFilesAndIsPausedOnceItIsOrdin
   EXPECT_TRUE(consumer.messages().empty());
 }
 
-TEST(OwnersOfAChannel, AnOlderBrokerThatHasItPreventsThePause) {
+TEST(OwnersOfAChannel, AnOwnerThatDeliversPreventsThePauseAndOneThatIsDecidingDoesNot) {
   discovery::Catalog catalog;
   const auto observe = [&](std::uint64_t node, const std::string& members) {
     const std::string id = std::to_string(node);
@@ -171,15 +171,16 @@ TEST(OwnersOfAChannel, AnOlderBrokerThatHasItPreventsThePause) {
         R"({"format":7,"revision":1,"ready":true,"broadcast_address":"b","tcp_port":1,"http_port":1,"node_id":)" + id + members));
     catalog.observe("b:" + id, registry.value(), {});
   };
-  observe(1, R"(,"channel_pauses":true,"topics":[{"name":"t","channels":["a","b"],"paused_channels":["a","b","absent"]}]})");
-  observe(2, R"(,"channel_pauses":true,"topics":[{"name":"t","channels":["a","new"],"pause_pending_channels":["a","new"]}]})");
+  observe(1, R"(,"topics":[{"name":"t","channels":["a","b"],"paused_channels":["a","b","absent"]}]})");
+  observe(2, R"(,"topics":[{"name":"t","channels":["a","new"],"pause_pending_channels":["a","new"]}]})");
   observe(3, R"(,"topics":[{"name":"t","channels":["b"]}]})");
   discovery::Owners owners;
   owners.refresh(catalog, {3, 3, true}, {});
   const wire::RegistryTopic topic = wire::read_owners(bytes_of(owners.json({}, {}).whole())).value().topics.value().at(0);
   EXPECT_EQ(topic.paused_channels, std::vector<std::string>{"a"});
   EXPECT_EQ(topic.pause_pending_channels, std::vector<std::string>{"new"});
-  EXPECT_EQ(owners.topics_that_differ(), 0u);
+  EXPECT_EQ(owners.topics_that_differ(), 1u);
+  EXPECT_TRUE(owners.json({}, {}).whole().find(R"("channel_pauses":true)") != std::string::npos) << "a Broker of 0.16.0 needs it";
 }
 
 TEST(PausesElsewhere, AnOlderAnswerEndsNoPause) {

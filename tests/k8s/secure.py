@@ -156,7 +156,7 @@ def administered(test):
     need(ctl(test, "pub", TOPIC, "from-ctl")[0] == 0, "it cannot publish")
     need("from-ctl" in ctl(test, "peek", TOPIC, CHANNEL, "--limit", "1000")[1], "it cannot read")
     said = ctl(test, "doctor")[1]
-    need(not re.search("requireCredentials|allowedFrom|do not confirm", said), said)
+    need(not re.search("requireCredentials|allowedFrom", said), said)
     need("note: these stay in clear text" in said, said)
 
 

@@ -32,7 +32,7 @@ std::uint64_t messages_of(EngineWorld& w, std::string_view topic) {
 
 std::uint64_t depth_of(EngineWorld& w, std::string_view topic) {
   for (const TopicStats& stats : w.stats())
-    if (stats.name == topic) return stats.channels.empty() ? *stats.unrouted_depth : stats.channels[0].depth;
+    if (stats.name == topic) return stats.channels.empty() ? stats.unrouted_depth : stats.channels[0].depth;
   return 0;
 }
 

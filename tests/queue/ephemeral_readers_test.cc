@@ -27,7 +27,7 @@ class LikeNsqd : public testing::Test {
     w.finish_all();
     return bodies;
   }
-  std::uint64_t unrouted() { return w.stats().at(0).unrouted_depth.value(); }
+  std::uint64_t unrouted() { return w.stats().at(0).unrouted_depth; }
   std::uint64_t stored() { return w.stats().at(0).message_count; }
   void fill_segments(int count) {
     for (int i = 0; i < count; ++i) w.publish_and_wait("t", {std::string(900, 'm')});

@@ -55,7 +55,7 @@ class Provisional : public testing::Test {
     const TopicStats stats = topic_row(topic);
     for (const ChannelStats& row : stats.channels)
       text += row.name + (row.provisional ? "?=" : "=") + std::to_string(row.depth) + " ";
-    if (stats.unrouted_depth > 0) text += "unrouted=" + std::to_string(*stats.unrouted_depth) + " ";
+    if (stats.unrouted_depth > 0) text += "unrouted=" + std::to_string(stats.unrouted_depth) + " ";
     return text.substr(0, text.size() - 1);
   }
 

@@ -17,7 +17,7 @@ struct Waits {
   }
   std::uint64_t seconds_after(std::int64_t seconds) {
     w.world.run_for(seconds * kSecond + 100 * kMillisecond);
-    return w.stats().at(0).channels.at(0).waiting_seconds.value();
+    return w.stats().at(0).channels.at(0).waiting_seconds;
   }
   // A consumer takes the next message, requeues it if a delay is given, and leaves.
   void take(std::optional<std::int64_t> requeue_ms) {

@@ -17,7 +17,7 @@ std::string wrong(std::string_view json) {
   return read ? "" : read.error();
 }
 
-TEST(Registry, WhatAnOlderBrokerLeavesOutIsEmpty) {
+TEST(Registry, WhatADocumentLeavesOutIsEmpty) {
   const auto read = read_registry(bytes_of(document(R"(,"topics":[{"name":"t"}])")));
   ASSERT_TRUE(read) << read.error();
   EXPECT_EQ(read->head, (RegistryHead{7, 12, 3, true, false, false}));

@@ -27,7 +27,7 @@ class Documents {
     }
     objects_.push_back(fmt::format("{}", fmt::join(members, ",")));
     const std::string document = "{" + objects_.back() + "}";
-    const auto row = read_object<Row>(bytes_of(document), kAdded);
+    const auto row = read_object<Row>(bytes_of(document), kDetail);
     ASSERT_TRUE(row) << row.error() << " in " << document;
     EXPECT_EQ(json_of(*row), document);
     const auto empty = read_object<Row>(bytes_of(json_of(Row{})));

@@ -32,8 +32,7 @@ std::vector<Holding> holding_of(const std::vector<queue::TopicStats>& topics, st
       if (last_due_ms && one.last_due_ms == last_due_ms) last = all.back();
     }
     if (all.size() == before && topic.message_count > 0)
-      all.push_back(
-          {topic.name, {}, topic.channels.empty() ? *topic.unrouted_depth : topic.message_count, topic.channels.size()});
+      all.push_back({topic.name, {}, topic.channels.empty() ? topic.unrouted_depth : topic.message_count, topic.channels.size()});
   }
   all = largest_of(std::move(all));
   const auto is_last = [&](const Holding& one) { return one.topic == last->topic && one.channel == last->channel; };

@@ -69,7 +69,6 @@ class Registry final : public StatsWalk {
                  .in_flight = sums.in_flight,
                  .tail = hex16(tail_),
                  .topics = {},
-                 .channel_pauses = true,
                  .compatibility = capabilities_of(node_.engine.identity())};
     wire::open_list(json_, registry_, "topics");
   }

@@ -51,9 +51,9 @@ void VitalsWatch::look_at_timestamps(WallTime now) {
   timestamps_ = {.topics_ahead = ahead.topics, .ahead_seconds = seconds, .ahead_topic = std::string(ahead.topic)};
 }
 
-// An older discovery sends no header. Its polls count once a newer one has shown that this Broker is meant to be polled.
+// Only discovery sends the header, so a request by hand is no poll.
 void VitalsWatch::on_poll(std::string_view discovery_header) {
-  if (polled_at_ || !discovery_header.empty()) polled_at_ = now_;
+  if (!discovery_header.empty()) polled_at_ = now_;
   if (returned_empty_at_ || discovery_header != hex16(engine_.start_id())) return;
   returned_empty_at_ = now_;
   log_.log(io::Level::error, "returned_empty",

@@ -65,7 +65,7 @@ void OwnerFollower::ask(Now now) {
 
 void OwnerFollower::on_response(int status, Slice body) {
   failures_ = 0;
-  if (status == 404) return report("it has no route /v1/owners (HTTP 404): it is not rustqueue-discovery, or an older one");
+  if (status == 404) return report("it has no route /v1/owners (HTTP 404): it is not rustqueue-discovery");
   if (status == 507) return report("its list of Topics and Channels is longer than 16 MiB (HTTP 507)");
   if (status != 200) return report(fmt::format("HTTP {}", status));
   reading_.emplace(Reading{}).text = std::move(body);
@@ -91,11 +91,8 @@ void OwnerFollower::read(void* job) noexcept {
   reading.topics.emplace();
   for (wire::RegistryTopic& topic : *owners->topics) {
     const queue::AgreedSettings settings{topic.policy, topic.paused};
-    // An older discovery does not tell owners that deliver from owners that are deciding.
-    if (!owners->channel_pauses) topic.pause_pending_channels = topic.channels;
-    reading.topics->push_back({std::move(topic.name), std::move(topic.channels), settings,
-                               topic.pause_pending || !owners->channel_pauses, std::move(topic.paused_channels),
-                               std::move(topic.pause_pending_channels)});
+    reading.topics->push_back({std::move(topic.name), std::move(topic.channels), settings, topic.pause_pending,
+                               std::move(topic.paused_channels), std::move(topic.pause_pending_channels)});
   }
 }
 

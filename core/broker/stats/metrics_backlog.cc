@@ -52,7 +52,7 @@ std::vector<NamedChannel> longest_waiting(const std::vector<queue::TopicStats>& 
   WorstChannels oldest;
   for (const queue::TopicStats& topic : topics)
     for (const queue::ChannelStats& channel : topic.channels)
-      if (*channel.waiting_seconds >= kNamedFromSeconds) oldest.offer(topic, channel, *channel.waiting_seconds);
+      if (channel.waiting_seconds >= kNamedFromSeconds) oldest.offer(topic, channel, channel.waiting_seconds);
   return oldest.list();
 }
 
@@ -62,7 +62,7 @@ void put_backlog_metrics(MetricsText& out, const std::vector<queue::TopicStats>&
   for (const queue::TopicStats& topic : topics) {
     delayed_bytes += topic.delayed_retained_bytes;
     for (const queue::ChannelStats& channel : topic.channels) {
-      waiting_seconds = std::max(waiting_seconds, *channel.waiting_seconds);
+      waiting_seconds = std::max(waiting_seconds, channel.waiting_seconds);
       if (channel.blocked_by_ack_window) {
         ++blocked_count;
         blocked.offer(topic, channel, 1);

@@ -92,7 +92,7 @@ DetailedSeries::DetailedSeries(MetricsText& out, const std::vector<Topic>& topic
 bool DetailedSeries::step(MetricsText& out) {
   if (next_aged_ < aged_.size()) {
     const NamedChannel& named = aged_[next_aged_++];
-    out.sample(kAgeFamily, labels_of(named), std::to_string(*named.second->waiting_seconds));
+    out.sample(kAgeFamily, labels_of(named), std::to_string(named.second->waiting_seconds));
     return true;
   }
   const bool of_topics = family_ < kTopicSeries;

@@ -96,7 +96,7 @@ class StatsJson final : public StatsWalk {
   }
   void end_topic(const queue::TopicStats& topic) override {
     json_.end_array();
-    json_.key("depth").value(*topic.unrouted_depth).key("backend_depth").value(*topic.unrouted_depth);
+    json_.key("depth").value(topic.unrouted_depth).key("backend_depth").value(topic.unrouted_depth);
     json_.key("message_count").value(topic.published_count).key("message_bytes").value(topic.published_bytes);
     json_.key("paused").value(topic.paused);
     put_latency(topic_quantiles(view_, topic), topic.latency);

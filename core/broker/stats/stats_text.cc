@@ -56,7 +56,7 @@ class StatsText final : public StatsWalk {
   }
   void begin_topic(const queue::TopicStats& topic) override {
     fmt::format_to(out_, "\n{}[{:<15}] depth: {:<5} be-depth: {:<5} msgs: {:<8} e2e%: {}\n", topic.paused ? "*P " : "   ",
-                   topic.name, *topic.unrouted_depth, *topic.unrouted_depth, topic.published_count,
+                   topic.name, topic.unrouted_depth, topic.unrouted_depth, topic.published_count,
                    latency_column(topic_quantiles(view_, topic), topic.latency));
   }
   void begin_channel(const queue::TopicStats& topic, const queue::ChannelStats& channel) override {

@@ -5,7 +5,7 @@
 namespace rq::broker {
 
 std::uint64_t waiting_depth(const queue::TopicStats& topic, const queue::ChannelStats& channel) {
-  const std::uint64_t held_back = topic.paused ? *topic.unrouted_depth : 0;
+  const std::uint64_t held_back = topic.paused ? topic.unrouted_depth : 0;
   const std::uint64_t taken = channel.in_flight_count + channel.deferred_count - channel.held_deferred + held_back;
   return channel.depth > taken ? channel.depth - taken : 0;
 }
@@ -13,7 +13,7 @@ std::uint64_t waiting_depth(const queue::TopicStats& topic, const queue::Channel
 std::uint64_t routed_count(const queue::TopicStats& topic, const queue::ChannelStats& channel) {
   if (!topic.paused) return channel.message_count;
   // What is not durable yet is in no count.
-  const std::uint64_t held_back = *topic.unrouted_depth - std::min(*topic.unrouted_depth, topic.visible_unsynced);
+  const std::uint64_t held_back = topic.unrouted_depth - std::min(topic.unrouted_depth, topic.visible_unsynced);
   return channel.message_count - std::min(channel.message_count, held_back);
 }
 

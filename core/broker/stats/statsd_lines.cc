@@ -91,8 +91,8 @@ void StatsdLines::add_topic(const queue::TopicStats& topic) {
   const Counted counted = rise(topic.name, {topic.published_count, topic.published_count, topic.published_bytes, 0, 0});
   add(name, "message_count", counted.messages, 'c');
   add(name, "message_bytes", counted.bytes, 'c');
-  add(name, "depth", *topic.unrouted_depth, 'g');
-  add(name, "backend_depth", *topic.unrouted_depth, 'g');
+  add(name, "depth", topic.unrouted_depth, 'g');
+  add(name, "backend_depth", topic.unrouted_depth, 'g');
   if (!topic.channels.empty()) add_latency(name, topic.latency);
 }
 

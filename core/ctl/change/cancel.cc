@@ -22,7 +22,6 @@ std::string remark_on(const wire::Fate& fate) {
   if (fate.state == "in_flight") return "a consumer has it, and its work goes on";
   if (fate.letter_ids.size() > 1) return fmt::format("it stays as the letters {}", fmt::join(fate.letter_ids, ", "));
   if (!fate.letter_id.empty()) return "it stays as the letter " + fate.letter_id;
-  if (fate.state == CancelResult::kRedriven) return "it goes on as the message " + fate.redriven_id;
   if (!fate.redriven_id.empty()) return "it was redriven as the message " + fate.redriven_id;
   return fate.attempts > 0 && fate.state != "finished" ? "it was delivered " + count_of(fate.attempts, "time") : "";
 }
@@ -183,7 +182,6 @@ void Cancel::finish() {
   if (has(CancelResult::kFinishedOrLetter))
     left.emplace_back(
         "a message may be one of the letters whose original IDs are unknown, so look for it with `find --contains`");
-  if (has(CancelResult::kRedriven)) left.emplace_back("a redriven message has a new id, so cancel that one too");
   if (brokers_lack_)
     left.emplace_back("an id of another Broker is not cancelled, so name all Brokers of the cluster");
   else if (has(CancelResult::kUnknown))

@@ -11,7 +11,6 @@
 #include "core/ctl/change/rewind.h"
 #include "core/ctl/common/table.h"
 #include "core/wire/message_ids.h"
-#include "core/wire/tail.h"
 
 namespace rq::ctl {
 namespace {
@@ -265,17 +264,11 @@ tl::expected<Plan, std::string> plan_of(const Command& command, std::int64_t sin
   for (const Holding& each : holdings) {
     Plan::Part& part = plan.parts.emplace_back(Plan::Part{each});
     Holding& holding = part.holding;
-    const bool reports_tail = !holding.tail.empty();
-    if (const auto earlier = command.up_to.find(holding.broker); earlier != command.up_to.end())
-      holding.tail = wire::tail_for(holding.tail, earlier->second);
+    if (const auto earlier = command.up_to.find(holding.broker); earlier != command.up_to.end()) holding.tail = earlier->second;
     if (holding.failure.empty() && redrives_some(command))
       part.requests = limited_redrive(command, holding, letters_left);
     else if (holding.failure.empty())
       part.requests = holding.rewound ? std::vector{rewinding(command, since_ms, false)} : requests_for(command, holding, owners);
-    if (needs_tail(command) && !part.requests.empty() && !reports_tail) {
-      holding.failure = "this Broker's version would discard newer messages too; upgrade it, or use its HTTP API";
-      part.requests.clear();
-    }
   }
   return plan;
 }

@@ -46,7 +46,7 @@ class Publish final : public Task {
   std::string partial_;                  // the input behind the last line end
   std::size_t in_flight_ = 0, refusals_ = 0;
   std::uint64_t published_ = 0;
-  std::string first_id_, last_id_;  // empty if the Broker is too old to report them
+  std::string first_id_, last_id_;  // empty until a message is published
   bool sending_ = false;
   Instant retry_at_ = Instant::never(), give_up_at_ = Instant::never();
 };

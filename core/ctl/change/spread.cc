@@ -35,7 +35,7 @@ bool Spread::settle(Now now) {
     return false;
   }
   warn(behind_, "no complete answer from discovery");
-  warn(deaf_, "not following discovery, or older than 0.11.0");
+  warn(deaf_, "not following discovery");
   return true;
 }
 

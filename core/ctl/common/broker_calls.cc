@@ -162,11 +162,9 @@ void BrokerCalls::check_identity(Link& link, Answer answer, Now now) {
   const auto port = static_cast<std::uint16_t>(kube::number_at(answer.document, {"tcp_port"}).value_or(0));
   const std::string_view host = host_of(link.broker.address);
   link.nsq_port = {join_host_port(host, port)};
-  if (!on_kubernetes(command_) && !command_.https.contains(link.broker.address)) {
-    link.nsq_port.version = kube::text_at(answer.document, {"version"});
+  if (!on_kubernetes(command_) && !command_.https.contains(link.broker.address))
     link.nsq_port.mapped =
         kube::number_at(answer.document, {"http_port"}) != split_host_port(link.broker.address).value_or(HostPort{}).port;
-  }
   // A Pod is reached by its IP address, but its certificate has the name that identity_mismatch() has just accepted.
   if (command_.credentials.want_tls() || command_.https.contains(link.broker.address))
     link.nsq_port.tls = tls_of(command_, on_kubernetes(command_) ? kube::text_at(answer.document, {"broadcast_address"}) : host);

@@ -33,8 +33,8 @@ struct Broker {
 struct NsqPort {
   std::string address{};
   std::optional<io::TlsClientOptions> tls{};
-  // Of the Broker that advertises this port. They are empty where its word is enough, as for a Pod, or if it was not asked.
-  std::string start_id{}, version{};
+  // Of the Broker that advertises this port. It is empty where its word is enough, as for a Pod, or if it was not asked.
+  std::string start_id{};
   bool mapped = false;  // That Broker was not reached at the HTTP port that it advertises, so this one may be another's.
 };
 io::TlsClientOptions tls_of(const Command& command, std::string_view server_name);

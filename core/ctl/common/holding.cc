@@ -25,6 +25,7 @@ Holding holding_of(const Command& command, std::string broker, const kube::Json&
               .node_id = count_at(stats, "node_id")};
   const auto topics = wire::read_topic_stats(bytes_of(compact(stats)));
   if (!topics) return {.broker = out.broker, .failure = "invalid statistics: " + topics.error()};
+  if (!wire::parse_tail(out.tail)) return {.broker = out.broker, .failure = "invalid statistics: no tail or start_id"};
   const auto topic = std::ranges::find(*topics, command.argument, &wire::TopicCounts::name);
   if (topic == topics->end()) return out;
   out.has_topic = true;
@@ -43,7 +44,7 @@ Holding holding_of(const Command& command, std::string broker, const kube::Json&
     if (!command.channel.empty() && channel.name != command.channel) continue;
     out.channels.push_back(channel.name);
     out.messages += channel.depth;
-    out.consumers += channel.client_count.value_or(0);
+    out.consumers += channel.client_count;
     if (command.channel.empty()) continue;
     out.provisional = channel.provisional;
     out.declared = channel.declared;

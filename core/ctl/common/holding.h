@@ -14,7 +14,7 @@ namespace rq::ctl {
 struct Holding {
   std::string broker{};
   std::string failure{};  // why nothing else is known
-  std::string tail{};     // as in core/wire/tail.h; empty if its version does not report one
+  std::string tail{};     // as in core/wire/tail.h; empty if the Broker has failed
   std::uint64_t node_id = 0;
   bool has_topic = false;
   bool has_target = false;  // the Channel if the command names one, and otherwise the Topic

@@ -148,31 +148,17 @@ void Subscription::take_settings(std::string_view json) {
   constexpr std::int64_t kYearMs = 366 * 86'400'000LL;
   boost::system::error_code error;
   const kube::Json settings = boost::json::parse(json, error);
-  if (!check_identity(settings)) return;
+  if (!port_.start_id.empty() && kube::text_at(settings, {"start_id"}) != port_.start_id)
+    return fail("another Broker answers there, unless this one has just restarted");
   const auto number = [&](std::string_view name) { return kube::number_at(settings, {name}).value_or(0); };
   ready_max_ = static_cast<std::uint64_t>(std::max<std::int64_t>(number("max_rdy_count"), 1));
   lease_ns_ = std::clamp<std::int64_t>(number("msg_timeout"), 30, kYearMs) * kMillisecond;
   hold_ns_max_ = std::max(lease_ns_, std::clamp<std::int64_t>(number("max_msg_timeout"), 0, kYearMs) * kMillisecond);
-  can_reject_ = kube::flag_at(settings, {"reject"});
-  delay_ms_max_ = kube::number_at(settings, {"max_req_timeout"});
+  delay_ms_max_ = kube::number_at(settings, {"max_req_timeout"}).value_or(kYearMs);  // Only a worker is told.
   auth_required_ = kube::flag_at(settings, {"auth_required"});
   if (!port_.tls) return authenticate();
   if (!kube::flag_at(settings, {"tls_v1"})) return give_up("the Broker offers no TLS; it needs the section [security.tls]");
   step_ = Step::quiet_for_tls;
-}
-
-// An older Broker does not name its run, so only its version can tell it from the wanted one.
-bool Subscription::check_identity(const kube::Json& settings) {
-  const std::string_view start_id = kube::text_at(settings, {"start_id"});
-  const bool named = !start_id.empty() && !port_.start_id.empty();
-  if (named ? start_id != port_.start_id : port_.mapped && kube::text_at(settings, {"version"}) != port_.version) {
-    fail("another Broker answers there, unless this one has just restarted");
-    return false;
-  }
-  if (!named && port_.mapped)
-    warning_ = fmt::format("Warning: the Broker's HTTP port is mapped, and its version cannot confirm that {} is its NSQ port.",
-                           port_.address);
-  return true;
 }
 
 void Subscription::authenticate() {

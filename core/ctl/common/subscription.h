@@ -36,8 +36,6 @@ class Subscription {
   Instant next_deadline() const { return failure_.empty() ? silent_at_ : Instant::never(); }
   std::vector<Message> take_messages() { return std::exchange(messages_, {}); }
 
-  std::string take_warning() { return std::exchange(warning_, {}); }
-
   bool subscribed() const { return step_ == Step::subscribed; }
   const std::string& failure() const { return failure_; }
   bool at_rest() const { return !write_.in_flight && !read_.in_flight && !disk_.in_flight; }
@@ -51,9 +49,7 @@ class Subscription {
   bool awaits_receipt() const { return receipts_ > 0; }
   bool stalled(Now now) const { return awaits_receipt() && now.mono >= receipt_due_; }
   std::uint64_t ready_max() const { return ready_max_; }
-  // Brokers before 0.13.0 neither know REJ nor name their longest delay.
-  bool can_reject() const { return can_reject_; }
-  std::optional<std::int64_t> delay_ms_max() const { return delay_ms_max_; }
+  std::int64_t delay_ms_max() const { return delay_ms_max_; }
   std::int64_t lease_ns() const { return lease_ns_; }
   std::int64_t hold_ns_max() const { return hold_ns_max_; }  // No TOUCH keeps a message for longer after its delivery.
 
@@ -75,7 +71,6 @@ class Subscription {
   void take_frame(nsq::FrameType type, std::string_view payload);
   void take_response(std::string_view text);
   void take_settings(std::string_view json);
-  bool check_identity(const kube::Json& settings);
   void authenticate();
   void read_secret();
   void subscribe();
@@ -97,11 +92,11 @@ class Subscription {
   io::TokenFile secret_;
   io::StreamId stream_ = io::StreamId::none;
   nsq::FrameReader frames_;
-  std::string output_, writing_, failure_, warning_;
+  std::string output_, writing_, failure_;
   std::vector<Message> messages_;
   Instant silent_at_, receipt_due_{};
-  bool auth_required_ = false, hopeless_ = false, can_reject_ = false;
-  std::optional<std::int64_t> delay_ms_max_;
+  bool auth_required_ = false, hopeless_ = false;
+  std::int64_t delay_ms_max_ = 0;
   std::vector<std::string> lost_, refusals_;
   std::uint64_t ready_ = 0, ready_max_ = 1, receipts_ = 0;
   std::int64_t lease_ns_ = kSecond, hold_ns_max_ = kSecond;

@@ -28,7 +28,7 @@ class Consumers final : public Task {
     std::string topic, channel, broker, client_id, hostname, address, user_agent, protocol;
     std::uint64_t in_flight, ready, finished, requeued, unanswered_seconds, rate_per_hour;
     std::int64_t connected_s;
-    std::optional<std::int64_t> finished_s;  // nothing if it has finished none, or its Broker is too old to say
+    std::optional<std::int64_t> finished_s;  // nothing if it has finished none
 
     bool is_http() const { return protocol == wire::kHttpProtocol; }
     bool is_lease() const { return is_http() && in_flight > 0; }  // It ends with its messages.

@@ -87,7 +87,6 @@ void Doctor::read_proxies(Now now) {
   if (unanswered_ == 0) finish();
 }
 
-// An older proxy passes the request on to a Broker, which does not know the route.
 void Doctor::on_proxy(const Answer& answer) {
   const auto is_ready_pod = [&](const Broker& pod) { return pod.name == answer.broker && pod.ready; };
   if (auto status = wire::read_proxy_status(bytes_of(compact(answer.document))); status && answer.failure.empty()) {

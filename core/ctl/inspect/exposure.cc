@@ -107,7 +107,6 @@ void Exposure::warn_of_access(const kube::Json& queue, std::vector<std::string>&
   std::set<std::string> wholly_open;
   std::vector<Access> guarded;
   for (const auto& [broker, access] : access_) {
-    if (!access.is_object()) continue;
     if (access_of(access).wholly_open()) {
       wholly_open.insert(broker);
     } else {
@@ -120,12 +119,6 @@ void Exposure::warn_of_access(const kube::Json& queue, std::vector<std::string>&
   for (const Opening& opening : kOpenings)
     if (const auto open = std::ranges::count_if(guarded, opening.applies); open > 0)
       out.push_back(fmt::format("{} on {} of {} Brokers; {}", opening.what, open, access_.size(), remedy(opening.setting)));
-  const std::size_t silent = access_.size() - wholly_open.size() - guarded.size();
-  if (is_switched_on && silent > 0)
-    out.push_back(
-        fmt::format("{} of {} Brokers do not confirm that they require credentials: they have an older image, or the "
-                    "rollout has not replaced them yet",
-                    silent, access_.size()));
   if ((manages || kube::flag_at(queue, {"spec", "consoleDeadLetters"})) && !is_switched_on)
     out.push_back(fmt::format("every Pod can {} through the Console, which has no login, unless console.allowedFrom is set",
                               manages ? "delete Topics" : "discard dead letters"));

@@ -27,7 +27,7 @@ class Exposure {
   void note_expiry(const std::string& name, const wire::AccessState& access, std::int64_t now_ms);
   void warn_of_access(const kube::Json& queue, std::vector<std::string>& out) const;
 
-  std::map<std::string, kube::Json> access_;  // by Broker; null: it is too old to say
+  std::map<std::string, kube::Json> access_;  // by Broker
   std::set<std::string> following_nobody_;
   std::map<std::string, std::set<std::string>> doubts_;  // the programs of each sentence
 };

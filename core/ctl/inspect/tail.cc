@@ -156,7 +156,6 @@ void Tail::tend_subscription(const std::string& broker, Feed& feed, Now now) {
   }
   Subscription& subscription = *feed.subscription;
   subscription.settle(now);
-  if (const std::string warning = subscription.take_warning(); !warning.empty()) session_.terminal.complain(warning);
   for (Message& message : subscription.take_messages()) {
     message.broker = broker;
     print(message);

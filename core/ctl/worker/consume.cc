@@ -155,8 +155,6 @@ void Consume::tend(Owner& owner, Now now) {
     return ask_for_stats(owner, now);
   }
   Subscription& link = *owner.link;
-  if (const std::string warning = link.take_warning(); !warning.empty())
-    session_.terminal.log(io::Level::warn, "configuration_doubtful", warning, "broker=" + owner.name);
   for (const std::string& id : link.take_lost()) take_loss(owner, id, now);
   for (const std::string& refusal : link.take_refusals()) {
     taken_back_ = true;
@@ -187,10 +185,9 @@ void Consume::take_limits(const Owner& owner) {
                   duration_text(link.hold_ns_max()));
   if (command_.timeout_ns > link.hold_ns_max()) warn("--timeout", too_long);
   if (command_.post && command_.post->hold_ns > link.hold_ns_max()) warn("--hold", too_long);
-  if (const auto most_ms = link.delay_ms_max(); most_ms && command_.backoff_ms > *most_ms)
+  if (const std::int64_t most_ms = link.delay_ms_max(); command_.backoff_ms > most_ms)
     warn("--backoff",
-         fmt::format("it limits a delay to {}; raise its queue.max_defer_ms", duration_text(*most_ms * kMillisecond)));
-  if (!command_.reject.empty() && !link.can_reject()) warn("--reject", "it is older than 0.13.0, so such messages are requeued");
+         fmt::format("it limits a delay to {}; raise its queue.max_defer_ms", duration_text(most_ms * kMillisecond)));
 }
 
 void Consume::disconnect(Owner& owner, Now now) {

@@ -132,10 +132,9 @@ std::string Consume::next_attempt_text(const Job& job, bool rejects, std::int64_
     return fmt::format("it is rejected, and becomes a dead letter{}", limit ? "" : " if its Channel has them, as by default");
   if (limit > 0u && job.message.attempts >= limit)
     return "that was its last attempt (max_deliveries), so it becomes a dead letter";
-  return fmt::format("{}any next attempt comes after {}{}{}",
+  return fmt::format("{}any next attempt comes after {}{}",
                      rejects ? "it is rejected, but its Channel has no dead letters; " : "",
-                     job.owner->link->delay_ms_max() ? "" : "at most ", duration_text(delay_ms * kMillisecond),
-                     limit ? "" : ", unless this was the last that the Broker allows");
+                     duration_text(delay_ms * kMillisecond), limit ? "" : ", unless this was the last that the Broker allows");
 }
 
 void Consume::requeue(const Job& job, const Handler::Outcome& outcome, Now now) {
@@ -143,15 +142,15 @@ void Consume::requeue(const Job& job, const Handler::Outcome& outcome, Now now) 
   const Message& message = job.message;
   const std::int64_t wanted_ms =
       std::max(backoff_ms(command_, message.attempts), (outcome.least_delay_ns + kMillisecond - 1) / kMillisecond);
-  const std::int64_t delay_ms = std::min(wanted_ms, link.delay_ms_max().value_or(wanted_ms));
-  const bool rejects = command_.reject.contains(outcome.status) && link.can_reject();
+  const std::int64_t delay_ms = std::min(wanted_ms, link.delay_ms_max());
+  const bool rejects = command_.reject.contains(outcome.status);
   session_.terminal.log(io::Level::warn, "attempt_failed",
                         fmt::format("message {}, attempt {}: {}; {}", message.id, message.attempts, outcome.failure,
                                     next_attempt_text(job, rejects, delay_ms)),
                         fields_about(message));
   if (job.owner->listed && now.mono >= job.owner->stats_until) ask_for_stats(*job.owner, now);
-  const std::string error = link.can_reject() ? " " + nsq::last_error_text(outcome.failure) : "";
-  answer(*job.owner, fmt::format("{} {} {}{}", rejects ? "REJ" : "REQ", message.id, delay_ms, error), now);
+  const std::string error = nsq::last_error_text(outcome.failure);
+  answer(*job.owner, fmt::format("{} {} {} {}", rejects ? "REJ" : "REQ", message.id, delay_ms, error), now);
 }
 
 // A RDY that falls goes first, or the answer would make room for another message.

@@ -22,10 +22,8 @@ struct Outcomes {
   std::uint64_t dead_letters = 0;  // messages that have left it for its dead-letter Topic
 };
 
-// What /v1/stats reports, and what only the Broker itself needs. The Engine always sets `unrouted_depth`, `waiting_seconds` and
-// `client_count`.
+// What /v1/stats reports, and what only the Broker itself needs.
 struct ChannelStats : wire::ChannelCounts {
-  ChannelStats() { waiting_seconds = client_count = 0; }
   std::uint64_t held_deferred = 0;           // of the deferred messages, what a paused Topic holds back and counts as its own
   std::uint64_t retained_bytes = 0;          // of the sealed segments from the oldest unfinished message on
   std::uint64_t delayed_retained_bytes = 0;  // of those of them that come before every message in flight or waiting
@@ -36,7 +34,6 @@ struct ChannelStats : wire::ChannelCounts {
   Outcomes outcomes;
 };
 struct TopicStats : wire::TopicFigures {
-  TopicStats() { unrouted_depth = 0; }
   std::uint64_t published_bytes = 0;         // since start
   std::uint64_t delayed_retained_bytes = 0;  // what collection could remove if no message were delayed
   std::uint64_t visible_unsynced = 0;        // deliverable and not durable yet (nsq_relaxed); unrouted_depth holds them, too

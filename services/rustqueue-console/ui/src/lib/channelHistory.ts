@@ -24,7 +24,7 @@ export function watch(now: Clients, before: Watched | null, missing: Missing | n
   return { ...now, backlog: add(before.backlog, backlog), rates: add(before.rates, ratesOf(now, before)) };
 }
 
-/** Each Broker counts since its own start, so only its own two counts compare. An older Broker has none. */
+/** Each Broker counts since its own start, so only its own two counts compare. One that does not respond has none. */
 function ratesOf(now: Clients, before: Clients): Moment & Outcomes {
   const seconds = (now.collected_at_ms - before.collected_at_ms) / 1000;
   const pairs = now.owners.flatMap(({ broker, outcomes }) => {

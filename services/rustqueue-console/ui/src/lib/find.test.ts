@@ -19,10 +19,9 @@ test("every chip must hold", () => {
   expect([orders, topic("t", [channel("c", { managed_phase: "FAILED" })])].map((t) => matching("", ["failed"], [])(t))).toEqual([false, true]);
 });
 
-test("a Channel without a client has no consumer; where nobody counts clients, standing still tells it", () => {
+test("a Channel without a client has no consumer, unless its Brokers do not respond", () => {
   expect([channel("c", { client_count: 0 }), channel("c", { client_count: 1, waiting: 9 })].map(unread)).toEqual([true, false]);
-  const uncounted = { client_count: null, finished_per_second: 0 };
-  expect([channel("c", { ...uncounted, waiting: 9 }), channel("c", uncounted), channel("c", { ...uncounted, waiting: 9, in_flight: 1 })].map(unread)).toEqual([true, false, false]);
+  expect(unread(channel("c", { client_count: null }))).toBe(false);
   expect([connections(orders), connections(topic("t", [])), connections(topic("t", [channel("c"), channel("d", { client_count: null })]))]).toEqual([1, 0, null]);
   expect(connections(topic("t", [channel("c", { client_count: 13, http_clients: 11 })]))).toBe(2);
 });

@@ -10,13 +10,10 @@ export const chips = (text = ""): Chip[] => CHIPS.filter((chip) => text.split(",
 
 export const toggled = (on: readonly Chip[], chip: Chip) => CHIPS.filter((c) => (c === chip) !== on.includes(c)).join(",");
 
-/** No client is there. Where a Broker does not count them, messages that wait while none is finished tell it. */
-export function unread(channel: Channel): boolean {
-  if (channel.client_count !== null) return channel.client_count === 0;
-  return channel.finished_per_second === 0 && channel.waiting > 0 && channel.in_flight === 0;
-}
+/** No client is there. That is unknown while none of its Brokers responds. */
+export const unread = (channel: Channel): boolean => channel.client_count === 0;
 
-/** The connections of all its Channels; null where a Broker does not count them. HTTP workers have none. */
+/** The connections of all its Channels; null if no Broker of one of them responds. HTTP workers have none. */
 export function connections(topic: Pick<Topic, "channels">): number | null {
   return topic.channels.reduce<number | null>((sum, c) => (sum === null || c.client_count === null ? null : sum + c.client_count - (c.http_clients ?? 0)), 0);
 }

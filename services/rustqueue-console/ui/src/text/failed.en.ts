@@ -28,7 +28,7 @@ export const failed = {
   failedStuck: "{count} more {count?job has|jobs have} failed, but cannot be moved to this list. `rustqueuectl doctor` says why.",
   failedMissing_unreachable: "{broker} is not responding, so its failed jobs are left out.",
   failedMissing_no_pod: "A Broker has no Pod at the moment, so its failed jobs are left out.",
-  failedMissing_disabled: "{broker} is too old or lacks `security.console_dead_letters`, so its failed jobs are left out.",
+  failedMissing_disabled: "{broker} lacks `security.console_dead_letters`, so its failed jobs are left out.",
   failedMissing_forbidden: "{broker} does not accept the Console's token, so its failed jobs are left out.",
   failedMissing_consumed: "On {broker}, the dead letters belong to a consumer of their own. Use `rustqueuectl dead-letters` with `--via`.",
   failedMissing_ambiguous: "On {broker}, another Channel has the same dead-letter Topic, so their failed jobs cannot be told apart.",

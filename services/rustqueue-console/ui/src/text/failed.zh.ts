@@ -29,7 +29,7 @@ export const failed: Record<keyof typeof en, string> = {
   failedStuck: "另有 {count} 个任务已失败，但无法移入此列表。运行 `rustqueuectl doctor` 可查看原因。",
   failedMissing_unreachable: "{broker} 没有响应，因此不包含它的失败任务。",
   failedMissing_no_pod: "有 Broker 目前没有 Pod，因此不包含它的失败任务。",
-  failedMissing_disabled: "{broker} 的版本过旧，或未设置 `security.console_dead_letters`，因此不包含它的失败任务。",
+  failedMissing_disabled: "{broker} 未设置 `security.console_dead_letters`，因此不包含它的失败任务。",
   failedMissing_forbidden: "{broker} 不接受 Console 的令牌，因此不包含它的失败任务。",
   failedMissing_consumed: "在 {broker} 上，死信由专门的消费者处理。请使用 `rustqueuectl dead-letters` 并指定 `--via`。",
   failedMissing_ambiguous: "在 {broker} 上，另一个 Channel 使用同一个死信 Topic，因此无法区分它们的失败任务。",
