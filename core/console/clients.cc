@@ -7,7 +7,8 @@
 
 #include "core/base/json_reader.h"
 #include "core/base/json_writer.h"
-#include "core/diagnosis/flow.h"
+#include "core/diagnosis/http_flow.h"
+#include "core/diagnosis/nsq_flow.h"
 #include "core/wire/http_workers.h"
 
 namespace rq::console {
@@ -124,6 +125,25 @@ wire::ChannelCounts counts_of(const Holding& channel) {
   return out;
 }
 
+// These two say why messages wait on a Broker that is not paused.
+std::string_view reason_with_nsq(const Owner& owner, const diagnosis::NsqFlow& flow) {
+  if (flow.is_left_out(owner.share())) return "no_clients";
+  if (flow.rate_limited() && !owner.counts.blocked_by_ack_window) return "rate_limited";
+  if (flow.lacks_rdy(owner.share()) || (owner.counts.unready_seconds && owner.in_flight == 0 && !flow.works()))
+    return "ready_zero";
+  if (owner.counts.blocked_by_ack_window) return "ack_window";
+  return owner.any_room ? "flowing" : "clients_busy";
+}
+
+std::string_view reason_with_http(const Owner& owner, const diagnosis::HttpFlow& flow) {
+  // Workers whose slots are all stuck ask no Broker, so their address is not the cause.
+  if (flow.is_left_out(owner.share()) && !flow.holds_long()) return "no_clients";
+  if (owner.counts.blocked_by_ack_window) return "ack_window";
+  if (flow.holds_nothing()) return "workers_idle";
+  if (flow.holds_long()) return "leases_held";
+  return owner.any_room ? "flowing" : "clients_busy";
+}
+
 // Why messages wait on this Broker.
 std::string_view reason_of(const Owner& owner, const diagnosis::Flow& flow) {
   if (!owner.error.empty()) return "unknown";
@@ -133,15 +153,7 @@ std::string_view reason_of(const Owner& owner, const diagnosis::Flow& flow) {
   if (owner.waiting + owner.in_flight + owner.deferred == 0) return "empty";
   if (owner.waiting == 0) return owner.in_flight > 0 || flow.flows() ? "flowing" : "only_deferred";
   if (owner.paused) return owner.topic_paused ? "topic_paused" : "channel_paused";
-  // Workers whose slots are all stuck ask no Broker, so their address is not the cause.
-  if (flow.is_left_out(owner.share()) && !flow.holds_long()) return "no_clients";
-  if (flow.rate_limited() && !owner.counts.blocked_by_ack_window) return "rate_limited";
-  if (flow.lacks_rdy(owner.share()) || (owner.counts.unready_seconds && owner.in_flight == 0 && !flow.works()))
-    return "ready_zero";
-  if (owner.counts.blocked_by_ack_window) return "ack_window";
-  if (flow.holds_nothing()) return "workers_idle";
-  if (flow.holds_long()) return "leases_held";
-  return owner.any_room ? "flowing" : "clients_busy";
+  return flow.http() ? reason_with_http(owner, *flow.http()) : reason_with_nsq(owner, *flow.nsq());
 }
 
 std::optional<Owner> read_owner(const StatsAnswer& answer, std::string_view topic_name, std::string_view channel_name,
@@ -206,7 +218,7 @@ std::string_view reason_of_all(const std::vector<Owner>& owners, const diagnosis
   }
   if (const std::uint64_t paused = paused_of(owners); paused > 0 && paused < owners.size()) return "partly_paused";
   if (some("no_clients") && std::ranges::max(owners, {}, &Owner::clients).clients > 0) return "owner_unread";
-  const auto left_out = [&](const Owner& owner) { return owner.why == "ready_zero" && flow.lacks_rdy(owner.share()); };
+  const auto left_out = [&](const Owner& owner) { return owner.why == "ready_zero" && flow.nsq()->lacks_rdy(owner.share()); };
   if (std::ranges::any_of(owners, left_out)) return "owner_unready";
   const auto backlog_of = [](const Owner& owner) { return std::tuple(owner.waiting, owner.in_flight, owner.deferred); };
   return std::ranges::max_element(owners, {}, backlog_of)->why;
@@ -295,9 +307,9 @@ ClientsText clients_json(std::string_view topic, std::string_view channel, std::
   }
   std::vector<diagnosis::Share> shares;
   for (const Owner& owner : owners) shares.push_back(owner.share());
-  const diagnosis::Flow flow(shares, grace_seconds);
+  const auto flow = diagnosis::Flow::of(shares, grace_seconds);
   for (Owner& owner : owners) {
-    owner.why = reason_of(owner, flow);
+    owner.why = reason_of(owner, *flow);
     all.waiting += owner.waiting;
     all.in_flight += owner.in_flight;
     all.deferred += owner.deferred;
@@ -314,7 +326,7 @@ ClientsText clients_json(std::string_view topic, std::string_view channel, std::
     if (!owner.error.empty()) json.value(std::string(owner.broker) + ": " + owner.error);
   json.end_array()
       .key("why")
-      .value(reason_of_all(owners, flow))
+      .value(reason_of_all(owners, *flow))
       .key("paused_owners")
       .value(paused_of(owners))
       .key("waiting")

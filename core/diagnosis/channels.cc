@@ -4,6 +4,8 @@
 #include <algorithm>
 
 #include "core/diagnosis/diagnoser.h"
+#include "core/diagnosis/http_flow.h"
+#include "core/diagnosis/nsq_flow.h"
 #include "core/diagnosis/words.h"
 
 namespace rq::diagnosis {
@@ -103,7 +105,8 @@ void Diagnoser::judge_delivery(const Topic& topic, const Channel& channel) {
     return tell("paused", channel.waiting, say("{} is paused, with {}", "{}已暂停，有 {}", who, waiting_text(channel)),
                 {topic.paused ? fmt::format("topic unpause {}", topic.name) : "channel unpause " + names, {}, is.paused_seconds});
   }
-  const Flow flow(shares, grace);
+  const auto owned = Flow::of(shares, grace);
+  const Flow& flow = *owned;
   const bool owners_left_out = judge_readers(topic, channel, shares, flow);
   if (judge_consumers(topic, channel, flow)) return;
   if (is.blocked_by_gaps) return;  // judge_gaps() names the cause.
@@ -118,7 +121,7 @@ void Diagnoser::judge_delivery(const Topic& topic, const Channel& channel) {
 }
 
 bool Diagnoser::judge_consumers(const Topic& topic, const Channel& channel, const Flow& flow) {
-  const Flow::Verdict& verdict = flow.verdict();
+  const Flow::Verdict verdict = flow.verdict();
   const std::string show_holders = fmt::format("peek {} {} --state in-flight", topic.name, channel.name);
   const std::string show_consumers = fmt::format("clients {} {}", topic.name, channel.name);
   const auto tell = [&](std::string_view code, std::uint64_t count, const Text& detail, const std::string& fix) {
@@ -160,9 +163,8 @@ bool Diagnoser::judge_consumers(const Topic& topic, const Channel& channel, cons
     case Flow::Fault::none:
       break;
   }
-  // Workers that keep crashing may be listed nowhere at this moment.
-  if (!flow.has_connections() && judge_expiries(topic, channel, flow)) return true;
-  if (flow.pulled()) return false;
+  if (judge_expiries(topic, channel, flow)) return true;
+  if (flow.http()) return false;
   const wire::ChannelRates rates = channel.rates.value_or(wire::ChannelRates{});
   if (rates.timed_out <= rates.finished / kFinishesPerTimeoutMin || channel.in_flight == 0 || flow.lost_consumer()) return false;
   return tell(
@@ -204,14 +206,16 @@ void Diagnoser::judge_backlog(const Topic& topic, const Channel& channel, std::s
                 "peek " + names, (channel.declared ? "channel empty " : "channel delete ") + names);
   }
   if (judge_held_leases(topic, channel, flow) || judge_pace(topic, channel, shares, flow) || !grows) return;
-  if (flow.rate_limited()) {
+  const NsqFlow* nsq = flow.nsq();
+  const HttpFlow* http = flow.http();
+  if (nsq && nsq->rate_limited()) {
     tell("backlog_growing",
          say("its workers are rate limited to {} in all, which is slower than its producers; raise their --rate",
-             "消费者被限速为总共 {}，比生产者慢；请提高其 --rate", rate_text(flow.rate_per_hour())),
+             "消费者被限速为总共 {}，比生产者慢；请提高其 --rate", rate_text(nsq->rate_per_hour())),
          fmt::format("topics {}", topic.name));
-  } else if (flow.holds_nothing()) {
+  } else if (http && http->holds_nothing()) {
     tell("backlog_growing", idle_workers_text(topic, channel), "clients " + names);
-  } else if (flow.holds_long()) {
+  } else if (http && http->holds_long()) {
     tell("backlog_growing",
          say("its HTTP workers hold leases but have finished nothing for {} or more; add workers if their jobs take that long, "
              "and otherwise look for a handler that hangs",

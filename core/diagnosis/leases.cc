@@ -4,6 +4,8 @@
 #include <algorithm>
 
 #include "core/diagnosis/diagnoser.h"
+#include "core/diagnosis/expiries.h"
+#include "core/diagnosis/http_flow.h"
 
 namespace rq::diagnosis {
 namespace {
@@ -33,17 +35,17 @@ bool Diagnoser::judge_expiries(const Topic& topic, const Channel& channel, const
            {fmt::format("peek {} {} --state in-flight", topic.name, channel.name), {}, seconds});
     return true;
   };
-  if (flow.verdict().fault == Flow::Fault::expiring)
+  if (const Flow::Verdict all = all_expire(flow))
     return tell("consumers_hung",
                 say("the leases of its HTTP workers keep expiring, so their jobs run again and none is finished",
                     "HTTP 消费者的租约不断过期，任务反复运行，却没有一个完成"),
-                flow.verdict().seconds);
-  if (const Flow::Verdict& some = flow.some_expire(); some.count > 0)
+                all.seconds);
+  if (const Flow::Verdict some = some_expire(flow))
     return tell("messages_time_out",
                 say("leases of its HTTP workers have expired at least {0} times in {1}, so those jobs run again",
                     "HTTP 消费者的租约在 {1}内至少过期了 {0} 次，这些任务会再次运行", some.count, period(some.seconds)),
                 some.seconds);
-  if (!flow.pulled() || !many_expire(channel) || flow.expired_once() || flow.lost_consumer()) return false;
+  if (!flow.http() || !many_expire(channel) || expired_once(flow) || flow.lost_consumer()) return false;
   return tell("messages_time_out",
               say("more than one lease in ten expires, so those jobs run again", "超过十分之一的租约过期，这些任务会再次运行"),
               0);
@@ -51,7 +53,7 @@ bool Diagnoser::judge_expiries(const Topic& topic, const Channel& channel, const
 
 // The caller has found an old backlog.
 bool Diagnoser::judge_held_leases(const Topic& topic, const Channel& channel, const Flow& flow) {
-  const std::uint64_t seconds = flow.held_seconds();
+  const std::uint64_t seconds = held_seconds(flow);
   const std::uint64_t declared = topic.declared ? topic.declared->max_lease_seconds.value_or(0) : 0;
   if (seconds / kGracesWithHeldLeases < std::max<std::uint64_t>(options_.grace_seconds, 1) || seconds < declared) return false;
   report("consumers_hung", topic.name, channel.name, channel.in_flight,

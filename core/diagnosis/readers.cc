@@ -2,6 +2,8 @@
 #include <algorithm>
 
 #include "core/diagnosis/diagnoser.h"
+#include "core/diagnosis/http_flow.h"
+#include "core/diagnosis/nsq_flow.h"
 
 namespace rq::diagnosis {
 namespace {
@@ -44,6 +46,7 @@ void Diagnoser::judge_proxied(const Topic& topic, const Channel& channel) {
 }
 
 bool Diagnoser::judge_readers(const Topic& topic, const Channel& channel, std::span<const Share> shares, const Flow& flow) {
+  const NsqFlow* nsq = flow.nsq();
   Affected unread, unready;
   bool any_consumer = false;
   for (const Share& share : shares) {
@@ -51,12 +54,12 @@ bool Diagnoser::judge_readers(const Topic& topic, const Channel& channel, std::s
     any_consumer = any_consumer || counts.client_count > 0;
     if (share.paused || !share.serves || counts.waiting() == 0) continue;
     if (flow.is_unread(share)) unread.add(share);
-    if (flow.lacks_rdy(share) && share.waited_seconds >= flow.unready_seconds_min()) unready.add(share);
+    if (nsq && nsq->lacks_rdy(share) && share.waited_seconds >= nsq->unready_seconds_min()) unready.add(share);
   }
   const bool some_unread = any_consumer && !unread.owners.empty(), some_unready = !unready.owners.empty();
   if (!some_unread && !some_unready) return false;
   const std::string show_consumers = fmt::format("clients {} {}", topic.name, channel.name);
-  if (some_unread && flow.pulled())
+  if (some_unread && flow.http())
     report(
         "owner_unread", topic.name, channel.name, unread.waiting,
         say("{}, and its HTTP workers do not ask there; point them at the proxy, check that the proxy reaches that Broker, and "
@@ -93,15 +96,16 @@ bool Diagnoser::judge_pace(const Topic& topic, const Channel& channel, std::span
     if (counts.waiting() == 0 || share.waited_seconds < options_.grace_seconds) continue;
     if (flow.stands_still(share)) {
       stalled.add(share);
-    } else if (!flow.pulled() && counts.rates->finished > 0 && counts.rates->fsync_wait_percent >= kFsyncWaitPercentMin) {
+    } else if (flow.nsq() && counts.rates->finished > 0 && counts.rates->fsync_wait_percent >= kFsyncWaitPercentMin) {
       syncing.add(share);
       percent = std::max(percent, counts.rates->fsync_wait_percent);
     }
   }
   const std::string show_consumers = fmt::format("clients {} {}", topic.name, channel.name);
   if (!stalled.owners.empty()) {
-    const Text cause = flow.holds_nothing() ? idle_workers_text(topic, channel)
-                                            : say("its consumers finish nothing there", "消费者在那里没有完成任何消息");
+    const bool idle = flow.http() && flow.http()->holds_nothing();
+    const Text cause =
+        idle ? idle_workers_text(topic, channel) : say("its consumers finish nothing there", "消费者在那里没有完成任何消息");
     report("backlog_stalled", topic.name, channel.name, stalled.waiting, say("{}, and {}", "{}，{}", stalled.backlog(), cause),
            {show_consumers, {}, stalled.seconds});
   } else if (!syncing.owners.empty()) {
