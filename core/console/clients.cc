@@ -5,103 +5,20 @@
 #include <tuple>
 #include <utility>
 
-#include "core/base/json_reader.h"
 #include "core/base/json_writer.h"
 #include "core/diagnosis/http_flow.h"
 #include "core/diagnosis/nsq_flow.h"
 #include "core/wire/http_workers.h"
+#include "core/wire/tables.h"
 
 namespace rq::console {
 namespace {
 
 using Fault = diagnosis::Flow::Fault;
 
-constexpr auto kOptional = JsonObject::Need::optional;
-
-struct Client {
-  std::string client_id, hostname, remote_address, user_agent, protocol;
-  std::uint64_t in_flight = 0, ready = 0, messages = 0, finished = 0, requeued = 0, connected_s = 0;
-  std::uint64_t finished_s = 0, unanswered_seconds = 0;
+struct Client : wire::StatsClient {
   std::string_view broker;
 };
-
-void add_members(JsonObject& object, Client& out) {
-  object.add("client_id", out.client_id, kOptional);
-  object.add("hostname", out.hostname, kOptional);
-  object.add("remote_address", out.remote_address, kOptional);
-  object.add("user_agent", out.user_agent, kOptional);
-  object.add("version", out.protocol, kOptional);
-  object.add("in_flight_count", out.in_flight, kOptional);
-  object.add("ready_count", out.ready, kOptional);
-  object.add("message_count", out.messages, kOptional);
-  object.add("finish_count", out.finished, kOptional);
-  object.add("requeue_count", out.requeued, kOptional);
-  object.add("connect_ts", out.connected_s, kOptional);
-  object.add("last_finish_ts", out.finished_s, kOptional);
-  object.add("unanswered_seconds", out.unanswered_seconds, kOptional);
-}
-
-// Of a Channel, since its Broker started.
-struct Outcomes {
-  std::uint64_t finished = 0, requeued = 0, timed_out = 0, dead_letters = 0;
-};
-
-void add_members(JsonObject& object, Outcomes& out) {
-  object.add("finished", out.finished, kOptional);
-  object.add("requeued", out.requeued, kOptional);
-  object.add("timed_out", out.timed_out, kOptional);
-  object.add("dead_letters", out.dead_letters, kOptional);
-}
-
-struct Holding {
-  std::string name;
-  std::uint64_t depth = 0;  // without the messages that are in flight or deferred
-  wire::ChannelCounts counts;
-  Outcomes outcomes;
-  std::vector<Client> clients;
-};
-
-void add_members(JsonObject& object, Holding& out) {
-  object.add("channel_name", out.name);
-  object.add("depth", out.depth, kOptional);
-  object.add("in_flight_count", out.counts.in_flight_count, kOptional);
-  object.add("deferred_count", out.counts.deferred_count, kOptional);
-  object.add("timeouts_since_finish", out.counts.timeouts_since_finish, kOptional);
-  object.add("requeues_since_finish", out.counts.requeues_since_finish, kOptional);
-  object.add("requeuing_seconds", out.counts.requeuing_seconds, kOptional);
-  object.add("unready_seconds", out.counts.unready_seconds, kOptional);
-  object.add("http_clients", out.counts.http_clients, kOptional);
-  object.add("last_receive_seconds", out.counts.last_receive_seconds, kOptional);
-  object.add("rate_per_hour", out.counts.rate_per_hour, kOptional);
-  object.add("ready_seconds", out.counts.ready_seconds, kOptional);
-  object.add("last_finish_seconds", out.counts.last_finish_seconds, kOptional);
-  object.add("lost_consumers", out.counts.lost_consumers, kOptional);
-  object.add("first_lost_seconds", out.counts.first_lost_seconds, kOptional);
-  object.add("last_lost_seconds", out.counts.last_lost_seconds, kOptional);
-  object.add("oldest_lease_seconds", out.counts.oldest_lease_seconds, kOptional);
-  object.add("last_lease_seconds", out.counts.last_lease_seconds, kOptional);
-  object.add("expiry_rounds", out.counts.expiry_rounds, kOptional);
-  object.add("first_expiry_seconds", out.counts.first_expiry_seconds, kOptional);
-  object.add("last_expiry_seconds", out.counts.last_expiry_seconds, kOptional);
-  object.add("paused", out.counts.paused, kOptional);
-  object.add("blocked_by_ack_window", out.counts.blocked_by_ack_window, kOptional);
-  object.add("outcomes", out.outcomes, kOptional);
-  object.add("clients", out.clients, kOptional);
-}
-
-struct Stored {
-  std::string name;
-  std::uint64_t depth = 0;  // what no Channel holds, as while the Topic is paused
-  bool paused = false;
-  std::vector<Holding> channels;
-};
-
-void add_members(JsonObject& object, Stored& out) {
-  object.add("topic_name", out.name);
-  object.add("depth", out.depth, kOptional);
-  object.add("paused", out.paused, kOptional);
-  object.add("channels", out.channels);
-}
 
 struct Owner {
   std::string_view broker;
@@ -111,16 +28,16 @@ struct Owner {
   wire::ChannelCounts counts;
   bool paused = false, topic_paused = false, any_room = false;
   std::string_view why = "unknown";
-  std::optional<Outcomes> outcomes;
+  std::optional<wire::Outcomes> outcomes;
 
   diagnosis::Share share() const { return {broker, &counts, paused}; }
 };
 
 // Adds what only the clients' rows say.
-wire::ChannelCounts counts_of(const Holding& channel) {
-  wire::ChannelCounts out = channel.counts;
+wire::ChannelCounts counts_of(const wire::StatsChannel& channel) {
+  wire::ChannelCounts out = channel;
   out.client_count = channel.clients.size();
-  for (const Client& client : channel.clients)
+  for (const wire::StatsClient& client : channel.clients)
     out.unanswered_seconds = std::max(out.unanswered_seconds, client.unanswered_seconds);
   return out;
 }
@@ -162,29 +79,26 @@ std::optional<Owner> read_owner(const StatsAnswer& answer, std::string_view topi
   owner.broker = answer.broker;
   owner.error = answer.error;
   if (!owner.error.empty()) return owner;
-  std::vector<Stored> topics;
-  JsonObject document;
-  document.add("topics", topics);
-  if (const JsonDefect defect = read_json(answer.body.bytes(), document)) {
-    owner.error = "its answer to /stats is no such document: " + *defect;
+  auto stats = wire::read_nsq_stats(answer.body.bytes());
+  if (!stats) {
+    owner.error = "its answer to /stats is no such document: " + stats.error();
     return owner;
   }
-  for (Stored& topic : topics) {
-    for (Holding& channel : topic.channels) {
+  for (wire::StatsTopic& topic : stats->topics) {
+    for (wire::StatsChannel& channel : topic.channels) {
       if (topic.name != topic_name || channel.name != channel_name) continue;
-      owner.waiting = channel.depth + (topic.paused ? topic.depth : 0);
-      owner.in_flight = channel.counts.in_flight_count;
-      owner.deferred = channel.counts.deferred_count;
+      owner.waiting = channel.waiting_depth + (topic.paused ? topic.depth : 0);
+      owner.in_flight = channel.in_flight_count;
+      owner.deferred = channel.deferred_count;
       owner.clients = channel.clients.size();
       owner.outcomes = channel.outcomes;
-      owner.paused = channel.counts.paused || topic.paused;
+      owner.paused = channel.paused || topic.paused;
       owner.topic_paused = topic.paused;
       owner.counts = counts_of(channel);
-      for (Client& client : channel.clients) {
-        client.broker = answer.broker;
-        if (client.protocol != wire::kHttpProtocol) ++owner.connections;
-        owner.any_room = owner.any_room || client.ready > client.in_flight;
-        clients.push_back(std::move(client));
+      for (wire::StatsClient& client : channel.clients) {
+        if (!client.is_http()) ++owner.connections;
+        owner.any_room = owner.any_room || client.ready_count > client.in_flight_count;
+        clients.push_back({std::move(client), answer.broker});
       }
       return owner;
     }
@@ -226,31 +140,29 @@ std::string_view reason_of_all(const std::vector<Owner>& owners, const diagnosis
 
 // Moves the rows of HTTP workers out of `clients`, which leaves the connections.
 void take_http_rows(std::vector<Client>& clients, wire::HttpWorkers& workers) {
-  const auto is_http = [](const Client& client) { return client.protocol == wire::kHttpProtocol; };
-  for (const Client& row : clients) {
-    if (!is_http(row)) continue;
-    workers.add({row.broker, row.remote_address, row.user_agent, row.in_flight, row.finished, row.requeued, row.connected_s,
-                 row.finished_s});
-  }
-  std::erase_if(clients, is_http);
+  for (const Client& row : clients)
+    if (row.is_http()) workers.add(row.broker, row);
+  std::erase_if(clients, [](const Client& row) { return row.is_http(); });
 }
 
 void keep_busiest(std::vector<Client>& clients) {
   std::stable_sort(clients.begin(), clients.end(), [](const Client& a, const Client& b) {
-    return std::tie(a.unanswered_seconds, a.in_flight) > std::tie(b.unanswered_seconds, b.in_flight);
+    return std::tie(a.unanswered_seconds, a.in_flight_count) > std::tie(b.unanswered_seconds, b.in_flight_count);
   });
   if (clients.size() > kRowsMax) clients.erase(clients.begin() + kRowsMax, clients.end());
 }
 
+std::uint64_t ms_of(std::int64_t unix_seconds) { return static_cast<std::uint64_t>(unix_seconds) * 1'000; }
+
 void put_client(JsonWriter& json, const Client& client) {
   json.begin_object().key("broker").value(client.broker).key("client_id").value(client.client_id);
   json.key("hostname").value(client.hostname).key("remote_address").value(client.remote_address);
-  json.key("user_agent").value(client.user_agent).key("in_flight").value(client.in_flight);
-  json.key("ready_count").value(client.ready).key("message_count").value(client.messages);
-  json.key("finish_count").value(client.finished).key("requeue_count").value(client.requeued);
+  json.key("user_agent").value(client.user_agent).key("in_flight").value(client.in_flight_count);
+  json.key("ready_count").value(client.ready_count).key("message_count").value(client.message_count);
+  json.key("finish_count").value(client.finish_count).key("requeue_count").value(client.requeue_count);
   json.key("unanswered_seconds").value(client.unanswered_seconds);
-  json.key("last_finish_at_ms").or_null(client.finished_s == 0 ? std::nullopt : std::optional(client.finished_s * 1'000));
-  json.key("connected_at_ms").value(client.connected_s * 1'000).end_object();
+  json.key("last_finish_at_ms").or_null(client.last_finish_ts ? std::optional(ms_of(*client.last_finish_ts)) : std::nullopt);
+  json.key("connected_at_ms").value(ms_of(client.connect_ts)).end_object();
 }
 
 void put_http_workers(JsonWriter& json, const wire::HttpWorkers& workers) {
@@ -284,10 +196,7 @@ void put_owner(JsonWriter& json, const Owner& owner, const wire::HttpWorkers& wo
       .value(owner.connections)
       .key("http_workers")
       .value(std::uint64_t{workers.count_on(std::string(owner.broker))});
-  if (const std::optional<Outcomes>& ended = owner.outcomes) {
-    json.key("outcomes").begin_object().key("finished").value(ended->finished).key("requeued").value(ended->requeued);
-    json.key("timed_out").value(ended->timed_out).key("dead_letters").value(ended->dead_letters).end_object();
-  }
+  if (owner.outcomes) wire::put_value(json.key("outcomes"), *owner.outcomes);
   json.end_object();
 }
 

@@ -98,51 +98,8 @@ std::string drain_body(bool enabled, bool freeze_deliveries) {
 }
 
 std::optional<Health> read_health(ConstBuf json) {
-  Health out;
-  JsonObject document, readiness, disk, runtime, limits, access;
-  readiness.add("process_ready", out.process_ready);
-  readiness.add("storage_healthy", out.storage_healthy);
-  readiness.add("publish_ready", out.publish_ready);
-  readiness.add("consume_ready", out.consume_ready);
-  readiness.add("draining", out.draining);
-  readiness.add("delivery_frozen", out.frozen, JsonObject::Need::optional);
-  readiness.add("management_fences_ready", out.fences_ready, JsonObject::Need::optional);
-  disk.add("pressure", out.disk_pressure);
-  disk.add("total_bytes", out.volume.total_bytes, JsonObject::Need::optional);
-  disk.add("available_bytes", out.volume.available_bytes, JsonObject::Need::optional);
-  disk.add("high_watermark_percent", out.volume.high_watermark_percent, JsonObject::Need::optional);
-  disk.add("low_watermark_percent", out.volume.low_watermark_percent, JsonObject::Need::optional);
-  disk.add("min_free_bytes", out.volume.min_free_bytes, JsonObject::Need::optional);
-  disk.add("awaited_bytes", out.volume.awaited_bytes, JsonObject::Need::optional);
-  disk.add("starved", out.volume.starved, JsonObject::Need::optional);
-  disk.add("volume_id", out.volume.id, JsonObject::Need::optional);
-  limits.add("bootstrap_retention_seconds", out.bootstrap_retention_seconds, JsonObject::Need::optional);
-  runtime.add("finished_messages", out.finished_messages);
-  runtime.add("protective_evicted_messages", out.evicted_messages, JsonObject::Need::optional);
-  limits.add("dead_letter_suffix", out.dead_letter_suffix, JsonObject::Need::optional);
-  document.add("collected_at_ms", out.collected_at_ms);
-  document.add("readiness", readiness);
-  document.add("disk", disk);
-  document.add("runtime", runtime);
-  document.add("limits", limits);
-  add_members(access, out.access);
-  document.add("access", access, JsonObject::Need::optional);
-  document.add("bootstrap_extension_ended", out.bootstrap_extension_ended, JsonObject::Need::optional);
-  document.add("discovery_unreachable", out.discovery_unreachable, JsonObject::Need::optional);
-  document.add("journal_without_room", out.journal_without_room, JsonObject::Need::optional);
-  document.add("needs_journal", out.needs_journal, JsonObject::Need::optional);
-  document.add("needs_compaction", out.needs_compaction, JsonObject::Need::optional);
-  document.add("topics_crc32c", out.topics_crc32c, JsonObject::Need::optional);
-  document.add("topics_doubt", out.topics_doubt, JsonObject::Need::optional);
-  document.add("topics_error", out.topics_error, JsonObject::Need::optional);
-  document.add("declared_over_limit", out.declared_over_limit, JsonObject::Need::optional);
-  document.add("declared_lost", out.declared_lost, JsonObject::Need::optional);
-  document.add("evicted_at_ms", out.evicted_at_ms, JsonObject::Need::optional);
-  document.add("tail", out.tail, JsonObject::Need::optional);
-  document.add("start_id", out.start_id, JsonObject::Need::optional);
-  add_members(document, out.vitals);
-  if (read_json(json, document)) return std::nullopt;
-  return out;
+  auto health = read_object<Health>(json);
+  return health ? std::optional(std::move(*health)) : std::nullopt;
 }
 
 }  // namespace rq::wire

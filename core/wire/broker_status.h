@@ -95,6 +95,8 @@ struct Volume {
   std::string id{};                 // Brokers on one file system report the same one. It is empty if it is unknown.
   std::uint64_t awaited_bytes = 0;  // Writes wait for so much space, because the reserve is used up.
   bool starved = false;             // A write has waited for seconds, although the free bytes are within the limits.
+  std::uint64_t used_percent = 0;
+  bool evicts = false;  // storage.protective_eviction_enabled
 };
 
 // The faults of a Broker that make no call fail.
@@ -115,7 +117,8 @@ struct Vitals {
 struct Health {
   std::uint64_t collected_at_ms = 0;  // by the Broker's clock
   std::uint64_t finished_messages = 0;
-  bool process_ready = true, storage_healthy = true, disk_pressure = false, publish_ready = true, consume_ready = true;
+  bool process_ready = true, storage_healthy = true, disk_pressure = false, disk_ready = true, publish_ready = true,
+       consume_ready = true;
   bool draining = false, frozen = false, fences_ready = true;
   bool bootstrap_extension_ended = false, discovery_unreachable = false;
   bool needs_journal = false, needs_compaction = false;  // Feature level 3 would cure slow commits, or space held by delays.

@@ -68,6 +68,10 @@ void add_members(JsonObject& object, Row& row, Presence needed = kRequired) {
 template <class Row, class Value>
 Row row_of(Value Row::*);
 
+constexpr JsonObject::Need need_of(Presence presence, Presence needed) {
+  return presence <= needed ? JsonObject::Need::required : JsonObject::Need::optional;
+}
+
 template <class Value>
 bool is_omitted(const Value& value, Presence presence) {
   if constexpr (JsonOptional<Value>) return !value.has_value();
@@ -76,15 +80,59 @@ bool is_omitted(const Value& value, Presence presence) {
   return false;
 }
 
-template <auto kMember, class Row = decltype(row_of(kMember))>
-constexpr Field<Row> field(std::string_view name, Presence presence = kStandard) {
+// `kPath` leads from the row to the value: to a member of its own, of a base class, or of one of its members.
+template <class Row, auto... kPath>
+constexpr Field<Row> field_at(std::string_view name, Presence presence = kStandard) {
   return {name, presence,
           [](JsonWriter& json, const Field<Row>& self, const Row& row, Presence up_to) {
-            if (!is_omitted(row.*kMember, self.presence)) put_value(json.key(self.name), row.*kMember, up_to);
+            const auto& value = (row.*....*kPath);
+            if (!is_omitted(value, self.presence)) put_value(json.key(self.name), value, up_to);
           },
           [](JsonObject& object, const Field<Row>& self, Row& row, Presence needed) {
-            object.add(self.name, row.*kMember,
-                       self.presence <= needed ? JsonObject::Need::required : JsonObject::Need::optional);
+            object.add(self.name, (row.*....*kPath), need_of(self.presence, needed));
+          }};
+}
+template <auto kMember, class Row = decltype(row_of(kMember))>
+constexpr Field<Row> field(std::string_view name, Presence presence = kStandard) {
+  return field_at<Row, kMember>(name, presence);
+}
+
+// A key that the reader ignores.
+template <class Row>
+constexpr Field<Row> unread_field(std::string_view name, decltype(Field<Row>::put) put) {
+  return {name, kStandard, put, [](JsonObject&, const Field<Row>&, Row&, Presence) {}};
+}
+// The place of a key that the caller of put_between() writes.
+template <class Row>
+constexpr Field<Row> place_of(std::string_view name) {
+  return unread_field<Row>(name, [](JsonWriter&, const Field<Row>&, const Row&, Presence) {});
+}
+// A second key for a member.
+template <auto kMember, class Row = decltype(row_of(kMember))>
+constexpr Field<Row> echo_field(std::string_view name) {
+  return unread_field<Row>(name, field_at<Row, kMember>(name).put);
+}
+// A key that is always zero or empty.
+template <class Value, class Row>
+constexpr Field<Row> blank_field(std::string_view name) {
+  return unread_field<Row>(
+      name, [](JsonWriter& json, const Field<Row>& self, const Row&, Presence) { put_value(json.key(self.name), Value{}); });
+}
+
+// An object of its own for some members of the same row.
+template <class Row, const auto& kFields>
+constexpr Field<Row> nested_fields(std::string_view name, Presence presence = kStandard) {
+  return {name, presence,
+          [](JsonWriter& json, const Field<Row>& self, const Row& row, Presence up_to) {
+            json.key(self.name).begin_object();
+            for (const Field<Row>& one : kFields)
+              if (one.presence <= up_to) one.put(json, one, row, up_to);
+            json.end_object();
+          },
+          [](JsonObject& object, const Field<Row>& self, Row& row, Presence needed) {
+            auto nested = std::make_unique<JsonObject>();
+            for (const Field<Row>& one : kFields) one.add(*nested, one, row, needed);
+            object.add(self.name, object.own(std::move(nested)), need_of(self.presence, needed));
           }};
 }
 
@@ -160,18 +208,23 @@ tl::expected<Row, std::string> read_object(ConstBuf json, Presence needed = kReq
   return row;
 }
 
+// Writes the members that stand between these two keys. An empty name is the start or the end of the table.
+template <class Row>
+void put_between(JsonWriter& json, const Row& row, std::string_view after, std::string_view before) {
+  const Fields<Row> all = fields_of(row);
+  auto one = after.empty() ? all.begin() : std::ranges::find(all, after, &Field<Row>::name) + 1;
+  for (; one != all.end() && (before.empty() || one->name != before); ++one) one->put(json, *one, row, kIfSet);
+}
+
 // A long list is written element by element, between these two calls. They write the rest of the object.
 template <class Row>
 void open_list(JsonWriter& json, const Row& row, std::string_view list) {
-  json.begin_object();
-  for (auto one = fields_of(row).begin(); one->name != list; ++one) one->put(json, *one, row, kIfSet);
+  put_between(json.begin_object(), row, {}, list);
   json.key(list).begin_array();
 }
 template <class Row>
 void close_list(JsonWriter& json, const Row& row, std::string_view list) {
-  json.end_array();
-  const Fields<Row> all = fields_of(row);
-  for (auto one = std::ranges::find(all, list, &Field<Row>::name); ++one != all.end();) one->put(json, *one, row, kIfSet);
+  put_between(json.end_array(), row, list, {});
   json.end_object();
 }
 

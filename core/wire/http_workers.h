@@ -13,15 +13,9 @@
 #include <utility>
 #include <vector>
 
+#include "core/wire/nsq_stats.h"
+
 namespace rq::wire {
-
-inline constexpr std::string_view kHttpProtocol = "HTTP";  // the `version` of such a row
-
-struct HttpRow {
-  std::string_view broker, address, user_agent;
-  std::uint64_t in_flight = 0, finished = 0, requeued = 0;
-  std::uint64_t began_s = 0, finished_s = 0;  // Unix seconds; 0 for never
-};
 
 struct HttpWorker {
   std::string host{}, user_agent{};
@@ -32,7 +26,7 @@ struct HttpWorker {
 
 class HttpWorkers {
  public:
-  void add(const HttpRow& row);
+  void add(std::string_view broker, const StatsClient& row);
 
   std::size_t size() const { return workers_.size(); }
   std::size_t count_on(const std::string& broker) const;

@@ -294,4 +294,65 @@ constexpr Field<Vitals> kVitalsFields[] = {
 };
 Fields<Vitals> fields_of(const Vitals&) { return kVitalsFields; }
 
+constexpr Field<Health> kHealthReadinessFields[] = {
+    field<&Health::process_ready>("process_ready", kRequired),
+    field<&Health::storage_healthy>("storage_healthy", kRequired),
+    field<&Health::disk_ready>("disk_ready"),
+    field<&Health::publish_ready>("publish_ready", kRequired),
+    field<&Health::consume_ready>("consume_ready", kRequired),
+    field<&Health::draining>("draining", kRequired),
+    field<&Health::fences_ready>("management_fences_ready"),
+    field<&Health::frozen>("delivery_frozen"),
+};
+
+constexpr Field<Health> kHealthDiskFields[] = {
+    field_at<Health, &Health::volume, &Volume::total_bytes>("total_bytes"),
+    field_at<Health, &Health::volume, &Volume::available_bytes>("available_bytes"),
+    field_at<Health, &Health::volume, &Volume::used_percent>("used_percent"),
+    field<&Health::disk_pressure>("pressure", kRequired),
+    field_at<Health, &Health::volume, &Volume::high_watermark_percent>("high_watermark_percent"),
+    field_at<Health, &Health::volume, &Volume::low_watermark_percent>("low_watermark_percent"),
+    field_at<Health, &Health::volume, &Volume::min_free_bytes>("min_free_bytes"),
+    field_at<Health, &Health::volume, &Volume::awaited_bytes>("awaited_bytes", kIfSet),
+    field_at<Health, &Health::volume, &Volume::starved>("starved", kIfSet),
+    field_at<Health, &Health::volume, &Volume::id>("volume_id", kIfSet),
+    field_at<Health, &Health::volume, &Volume::evicts>("protective_eviction_enabled"),
+};
+
+// `runtime`, `limits` and `access` have more keys than Health, so the Broker writes them itself.
+constexpr Field<Health> kHealthRuntimeFields[] = {
+    field<&Health::finished_messages>("finished_messages", kRequired),
+    field<&Health::evicted_messages>("protective_evicted_messages"),
+};
+
+constexpr Field<Health> kHealthLimitsFields[] = {
+    field<&Health::dead_letter_suffix>("dead_letter_suffix"),
+    field<&Health::bootstrap_retention_seconds>("bootstrap_retention_seconds"),
+};
+
+constexpr Field<Health> kHealthFields[] = {
+    field<&Health::collected_at_ms>("collected_at_ms", kRequired),
+    field<&Health::tail>("tail"),
+    field<&Health::start_id>("start_id"),
+    field<&Health::bootstrap_extension_ended>("bootstrap_extension_ended", kIfSet),
+    field<&Health::discovery_unreachable>("discovery_unreachable", kIfSet),
+    field<&Health::topics_crc32c>("topics_crc32c", kIfSet),
+    field<&Health::topics_doubt>("topics_doubt", kIfSet),
+    field<&Health::topics_error>("topics_error", kIfSet),
+    field<&Health::declared_over_limit>("declared_over_limit", kIfSet),
+    field<&Health::declared_lost>("declared_lost", kIfSet),
+    field<&Health::evicted_at_ms>("evicted_at_ms", kIfSet),
+    part_fields<&Health::vitals>(),
+    field<&Health::journal_without_room>("journal_without_room", kIfSet),
+    field<&Health::needs_journal>("needs_journal", kIfSet),
+    field<&Health::needs_compaction>("needs_compaction", kIfSet),
+    place_of<Health>("node"),
+    nested_fields<Health, kHealthReadinessFields>("readiness", kRequired),
+    nested_fields<Health, kHealthDiskFields>("disk", kRequired),
+    nested_fields<Health, kHealthRuntimeFields>("runtime", kRequired),
+    nested_fields<Health, kHealthLimitsFields>("limits", kRequired),
+    field<&Health::access>("access"),
+};
+Fields<Health> fields_of(const Health&) { return kHealthFields; }
+
 }  // namespace rq::wire

@@ -1,8 +1,9 @@
-// The field tables of a Broker's documents: its statistics, registry, capabilities, drain and vitals.
+// The field tables of a Broker's documents: its statistics, registry, capabilities, drain and health.
 #pragma once
 
 #include "core/wire/broker_status.h"
 #include "core/wire/fields.h"
+#include "core/wire/nsq_stats.h"
 #include "core/wire/registry.h"
 #include "core/wire/topic_stats.h"
 
@@ -15,6 +16,13 @@ Fields<TopicFigures> fields_of(const TopicFigures&);
 Fields<TopicCounts> fields_of(const TopicCounts&);
 Fields<Statistics> fields_of(const Statistics&);
 Fields<BacklogTotals> fields_of(const BacklogTotals&);
+
+Fields<PubCount> fields_of(const PubCount&);
+Fields<StatsClient> fields_of(const StatsClient&);
+Fields<Outcomes> fields_of(const Outcomes&);
+Fields<StatsChannel> fields_of(const StatsChannel&);
+Fields<StatsTopic> fields_of(const StatsTopic&);
+Fields<NsqStats> fields_of(const NsqStats&);
 
 Fields<RegistryHead> fields_of(const RegistryHead&);
 Fields<RegistryTopic> fields_of(const RegistryTopic&);
@@ -31,5 +39,6 @@ Fields<AccessState> fields_of(const AccessState&);
 Fields<Holding> fields_of(const Holding&);
 Fields<DrainState> fields_of(const DrainState&);
 Fields<Vitals> fields_of(const Vitals&);
+Fields<Health> fields_of(const Health&);
 
 }  // namespace rq::wire

@@ -77,6 +77,13 @@ struct ChannelCounts {
   std::uint64_t waiting() const { return depth - std::min(depth, in_flight_count + deferred_count); }
 };
 
+// How a Channel's deliveries have ended since its Broker started. They are not stored.
+struct Outcomes {
+  std::uint64_t finished = 0, requeued = 0;  // FINs and REQs that are durable, also of a consumer that has left meanwhile
+  std::uint64_t timed_out = 0;
+  std::uint64_t dead_letters = 0;  // messages that have left it for its dead-letter Topic
+};
+
 // The entry of the topics file that matches a Topic, and what it has done on this Broker since the start.
 struct DeclaredFigures {
   std::string entry;                    // its name, which ends in "*" for a prefix

@@ -35,7 +35,7 @@ StatsView view_of(const std::vector<std::uint8_t>& channels) {
     ClientRow row;
     row.consumer = static_cast<queue::ConsumerId>(id);
     row.client_id = "client" + std::to_string(id);
-    if (id % 3 == 0) row.pub_counts.emplace_back("topic0", id);
+    if (id % 3 == 0) row.pub_counts.push_back({"topic0", id});
     view.clients.push_back(std::move(row));
   }
   return view;

@@ -78,7 +78,7 @@ TEST(Tables, EveryRowIsWrittenAsItWasRead) {
   for (unsigned seed = 0; seed < 50 && !HasFailure(); ++seed)
     check_tables<ChannelCounts, DeclaredFigures, Rewound, TopicFigures, TopicCounts, Statistics, BacklogTotals, Capabilities,
                  StoredLevels, ProcessState, BrokerCapabilities, RegistryHead, RegistryTopic, Registry, Owners, Holding,
-                 DrainState>(seed);
+                 DrainState, PubCount, Outcomes>(seed);
 }
 
 TEST(Tables, AnElementInheritsNothingFromTheOneBefore) {
@@ -100,6 +100,28 @@ TEST(Tables, ADefectNamesItsCause) {
   EXPECT_EQ(defect(R"({"name":"t","stored_messages":-1})"), "stored_messages: value of the wrong type");
   EXPECT_EQ(defect(R"({"name":"t","delivery_mode":"TTL_DISCARD"})"), "a TTL Topic without a valid TTL");
   EXPECT_EQ(read_object<Registry>(bytes_of(std::string_view(R"({"tcp_port":65536})"))).error(), "tcp_port: number out of range");
+}
+
+TEST(Tables, NsqStatisticsRepeatSomeKeysForNsqsToolsAndAreReadAsTheyWereWritten) {
+  StatsChannel channel{{.name = "c", .in_flight_count = 2, .last_finish_seconds = 0}, 5, {.finished = 7}};
+  channel.clients.emplace_back().tls = true;
+  const NsqStats stats{"1.3.0", "OK", 9, {{.name = "t", .depth = 3, .channels = {channel}}}};
+  const std::string text = json_of(stats);
+  for (const char* part : {R"("channel_name":"c","depth":5,"backend_depth":5,"in_flight_count":2,)",
+                           R"("tls_negotiated_protocol":"","tls_negotiated_protocol_is_mutual":true})",
+                           R"("last_finish_seconds":0,"outcomes":{"finished":7,)", R"("name":"t","memory_depth":0})"})
+    EXPECT_NE(text.find(part), std::string::npos) << part << " in " << text;
+  EXPECT_EQ(json_of(read_nsq_stats(bytes_of(text)).value()), text);
+  EXPECT_EQ(read_nsq_stats(bytes_of(std::string_view("{}"))).error(), "missing key topics");
+}
+
+TEST(Tables, HealthIsReadFromItsNestedObjects) {
+  const Health health{.finished_messages = 4, .disk_pressure = true, .frozen = true, .volume = {.total_bytes = 9, .id = "v"}};
+  std::string text = json_of(health);
+  const Health read = read_health(bytes_of(text)).value();
+  EXPECT_TRUE(read.disk_pressure && read.frozen && read.finished_messages == 4 && read.volume.id == "v") << text;
+  EXPECT_EQ(json_of(read), text);
+  EXPECT_FALSE(read_health(bytes_of(text.replace(text.find("pressure"), 1, "x"))));
 }
 
 TEST(Tables, AListThatIsWrittenInPiecesGivesTheSameDocument) {

@@ -411,7 +411,9 @@ ClientRow Session::row() const {
   if (consumer_ != queue::ConsumerId::none) {
     row.ready_count = env_.engine.ready_of(consumer_);
     row.in_flight_count = env_.engine.in_flight_of(consumer_);
-    row.progress = env_.engine.progress_of(consumer_);
+    const queue::ConsumerProgress progress = env_.engine.progress_of(consumer_);
+    if (progress.finished_at) row.last_finish_ts = progress.finished_at->ns / kSecond;
+    row.unanswered_seconds = progress.unanswered_seconds;
   }
   row.message_count = messages_sent_;
   row.finish_count = finished_;
@@ -430,7 +432,7 @@ ClientRow Session::row() const {
   }
   row.sample_rate = static_cast<std::uint32_t>(settings_.sample_rate);
   for (const auto& [topic, count] : published_) {
-    if (count > 0) row.pub_counts.emplace_back(topic, count);
+    if (count > 0) row.pub_counts.push_back({topic, count});
   }
   return row;
 }

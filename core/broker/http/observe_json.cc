@@ -22,28 +22,18 @@ void put_node(JsonWriter& json, const NodeView& node) {
   json.end_object();
 }
 
-void put_readiness(JsonWriter& json, const NodeView& node) {
-  const queue::Engine& engine = node.engine;
-  json.key("readiness").begin_object();
-  json.key("process_ready").value(engine.state() == queue::EngineState::open);
-  json.key("storage_healthy").value(engine.fault() == nullptr).key("disk_ready").value(!node.gates.disk_pressure);
-  json.key("publish_ready").value(publish_ready(node)).key("consume_ready").value(head_consume_ready(node));
-  json.key("draining").value(!node.gates.accepting()).key("management_fences_ready").value(engine.fences_ready());
-  json.key("delivery_frozen").value(node.gates.frozen).end_object();
-}
-
-void put_disk(JsonWriter& json, const NodeView& node) {
+wire::Volume volume_of(const NodeView& node) {
   const Config::Storage& storage = node.config.storage;
-  const io::DiskUsage& usage = node.disk;
-  json.key("disk").begin_object().key("total_bytes").value(usage.total).key("available_bytes").value(usage.available);
-  json.key("used_percent").value(used_percent(usage)).key("pressure").value(node.gates.disk_pressure);
-  json.key("high_watermark_percent").value(storage.disk_high_watermark_percent);
-  json.key("low_watermark_percent").value(storage.disk_low_watermark_percent);
-  json.key("min_free_bytes").value(storage.min_free_bytes);
-  if (const std::uint64_t bytes = node.engine.reserve_awaited(); bytes > 0) json.key("awaited_bytes").value(bytes);
-  if (node.gates.disk_starved) json.key("starved").value(true);
-  if (!storage.volume_id.empty()) json.key("volume_id").value(storage.volume_id);
-  json.key("protective_eviction_enabled").value(storage.protective_eviction_enabled).end_object();
+  return {.total_bytes = node.disk.total,
+          .available_bytes = node.disk.available,
+          .high_watermark_percent = storage.disk_high_watermark_percent,
+          .low_watermark_percent = storage.disk_low_watermark_percent,
+          .min_free_bytes = storage.min_free_bytes,
+          .id = storage.volume_id,
+          .awaited_bytes = node.engine.reserve_awaited(),
+          .starved = node.gates.disk_starved,
+          .used_percent = used_percent(node.disk),
+          .evicts = storage.protective_eviction_enabled};
 }
 
 void put_runtime(JsonWriter& json, const NodeView& node) {
@@ -136,38 +126,55 @@ void put_doubts(JsonWriter& json, const Config& config) {
 
 // What feature level 3 would cure. A slow disk alone stays well below this mean, which takes a queue in front of the device.
 // One hang of the disk raises the mean too, so a tenth of the commits must be slow.
-void put_level_3_remedies(JsonWriter& json, const NodeView& node) {
+void add_level_3_remedies(wire::Health& health, const NodeView& node) {
   constexpr std::uint64_t kCommitsMin = 2'000, kSlowCommitUs = 15'000, kVolumeParts = 10, kFullVolumeParts = 100;
   if (node.engine.identity().journal) return;
-  if (node.config.storage.feature_level == kWriterLevelMax) json.key("journal_without_room").value(true);
+  health.journal_without_room = node.config.storage.feature_level == kWriterLevelMax;
   const EngineMetrics& engine = node.engine.metrics();
   const Histogram& commits = engine.barrier_us;
   std::uint64_t quick = 0;
   for (std::size_t i = 0; Histogram::kBoundsUs[i] <= kSlowCommitUs; ++i) quick += commits.buckets[i];
-  if (commits.count >= kCommitsMin && commits.sum_us / commits.count >= kSlowCommitUs && quick <= commits.count / 10 * 9)
-    json.key("needs_journal").value(true);
-  if (engine.delayed_retained_bytes > node.disk.total / (node.gates.disk_pressure ? kFullVolumeParts : kVolumeParts))
-    json.key("needs_compaction").value(true);
+  health.needs_journal =
+      commits.count >= kCommitsMin && commits.sum_us / commits.count >= kSlowCommitUs && quick <= commits.count / 10 * 9;
+  health.needs_compaction =
+      engine.delayed_retained_bytes > node.disk.total / (node.gates.disk_pressure ? kFullVolumeParts : kVolumeParts);
+}
+
+wire::Health health_of(const NodeView& node, WallTime now) {
+  const queue::Engine& engine = node.engine;
+  const EngineMetrics& metrics = engine.metrics();
+  wire::Health health{.collected_at_ms = static_cast<std::uint64_t>(now.ms()),
+                      .process_ready = engine.state() == queue::EngineState::open,
+                      .storage_healthy = engine.fault() == nullptr,
+                      .disk_pressure = node.gates.disk_pressure,
+                      .disk_ready = !node.gates.disk_pressure,
+                      .publish_ready = publish_ready(node),
+                      .consume_ready = head_consume_ready(node),
+                      .draining = !node.gates.accepting(),
+                      .frozen = node.gates.frozen,
+                      .fences_ready = engine.fences_ready(),
+                      .bootstrap_extension_ended = engine.extension_ended(),
+                      .discovery_unreachable = node.discovery_unreachable,
+                      .topics_crc32c = node.topics_crc32c,
+                      .topics_error = std::string(node.topics_error),
+                      .topics_doubt = std::string(node.topics_doubt),
+                      .declared_over_limit = metrics.declared_over_limit,
+                      .declared_lost = metrics.declared_lost,
+                      .volume = volume_of(node),
+                      .tail = hex16(engine.tail()),
+                      .start_id = hex16(engine.start_id()),
+                      .vitals = node.vitals};
+  if (metrics.evicted_at_ms > 0) health.evicted_at_ms = metrics.evicted_at_ms;
+  add_level_3_remedies(health, node);
+  return health;
 }
 
 void put_head(JsonWriter& json, const NodeView& node, WallTime now) {
+  const wire::Health health = health_of(node, now);
   json.key("schema_version").value(1).key("registry_revision").value(node.engine.registry_revision());
-  json.key("collected_at_ms").value(now.ms());
-  json.key("tail").value(hex16(node.engine.tail())).key("start_id").value(hex16(node.engine.start_id()));
-  if (node.engine.extension_ended()) json.key("bootstrap_extension_ended").value(true);
-  if (node.discovery_unreachable) json.key("discovery_unreachable").value(true);
-  if (node.topics_crc32c) json.key("topics_crc32c").value(*node.topics_crc32c);
-  if (!node.topics_doubt.empty()) json.key("topics_doubt").value(node.topics_doubt);
-  if (!node.topics_error.empty()) json.key("topics_error").value(node.topics_error);
-  const EngineMetrics& engine = node.engine.metrics();
-  if (engine.declared_over_limit > 0) json.key("declared_over_limit").value(engine.declared_over_limit);
-  if (engine.declared_lost > 0) json.key("declared_lost").value(engine.declared_lost);
-  if (engine.evicted_at_ms > 0) json.key("evicted_at_ms").value(engine.evicted_at_ms);
-  wire::put_fields(json, node.vitals);
-  put_level_3_remedies(json, node);
+  wire::put_between(json, health, {}, "node");
   put_node(json, node);
-  put_readiness(json, node);
-  put_disk(json, node);
+  wire::put_between(json, health, "node", "runtime");
   put_runtime(json, node);
   put_delivery_budget(json, node.engine.metrics());
   put_limits(json, node.config);

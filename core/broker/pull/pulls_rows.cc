@@ -12,7 +12,7 @@ ClientRow worker_row(queue::ConsumerId consumer, const Pulls::Worker& worker, st
   constexpr int kSubscribed = 3;
   ClientRow row;
   row.consumer = consumer;
-  row.protocol = "HTTP";
+  row.protocol = wire::kHttpProtocol;
   row.state = kSubscribed;
   row.client_id = fmt::format("http-{}", static_cast<std::uint32_t>(consumer));
   row.hostname = host_of(worker.address);
@@ -38,7 +38,7 @@ void Pulls::clients(std::vector<ClientRow>& out) const {
     row.message_count = channel->delivered;
     row.finish_count = channel->finished;
     row.requeue_count = channel->requeued;
-    row.progress.finished_at = channel->finished_at;
+    if (channel->finished_at) row.last_finish_ts = channel->finished_at->ns / kSecond;
   }
   for (const auto& [consumer, lease] : leases_) out.push_back(*client(consumer));
 }

@@ -23,29 +23,20 @@ void Consumers::start(Now now) {
 }
 
 void Consumers::on_answer(Answer answer, Now now) {
-  if (answer.failure.empty()) {
-    add_rows(answer);
-    http_workers_.add(answer.broker, answer.document);
-  } else {
+  add_rows(answer.broker, take_nsq_stats(answer));
+  if (!answer.failure.empty()) {
     session_.report(answer);
     failed_.push_back(answer.broker);
   }
   if (--unanswered_ == 0) finish(now);
 }
 
-void Consumers::add_rows(const Answer& answer) {
-  const auto text = [](const kube::Json& from, std::string_view key) { return std::string(kube::text_at(from, {key})); };
-  for (const kube::Json& topic : kube::list_at(answer.document, {"topics"})) {
-    found_ = true;
-    for (const kube::Json& channel : kube::list_at(topic, {"channels"}))
-      for (const kube::Json& client : kube::list_at(channel, {"clients"}))
-        rows_.push_back({text(topic, "topic_name"), text(channel, "channel_name"), answer.broker, text(client, "client_id"),
-                         text(client, "hostname"), text(client, "remote_address"), text(client, "user_agent"),
-                         text(client, "version"), count_at(client, "in_flight_count"), count_at(client, "ready_count"),
-                         count_at(client, "finish_count"), count_at(client, "requeue_count"),
-                         count_at(client, "unanswered_seconds"), count_at(client, "rate_per_hour"),
-                         kube::number_at(client, {"connect_ts"}).value_or(0), kube::number_at(client, {"last_finish_ts"})});
-  }
+void Consumers::add_rows(const std::string& broker, wire::NsqStats stats) {
+  http_workers_.add(broker, stats);
+  found_ = found_ || !stats.topics.empty();
+  for (wire::StatsTopic& topic : stats.topics)
+    for (wire::StatsChannel& channel : topic.channels)
+      for (wire::StatsClient& client : channel.clients) rows_.push_back({std::move(client), topic.name, channel.name, broker});
 }
 
 std::string Consumers::table(Now now) const {
@@ -66,18 +57,18 @@ std::string Consumers::table(Now now) const {
     return Table::age(static_cast<std::uint64_t>(now_s - std::clamp<std::int64_t>(since_s, 0, now_s)));
   };
   const auto held_for = [&](const Row& row) {
-    return row.is_lease() ? age(row.connected_s) : row.unanswered_seconds == 0 ? "" : Table::age(row.unanswered_seconds);
+    return row.is_lease() ? age(row.connect_ts) : row.unanswered_seconds == 0 ? "" : Table::age(row.unanswered_seconds);
   };
   const auto last_finish = [&](const Row& row) -> std::string {
-    if (!row.finished_s) return row.finished == 0 && !row.is_lease() ? "never" : "";
-    if (command_.format != Format::table) return rfc3339_seconds(*row.finished_s);
-    return age(*row.finished_s) + " ago";
+    if (!row.last_finish_ts) return row.finish_count == 0 && !row.is_lease() ? "never" : "";
+    if (command_.format != Format::table) return rfc3339_seconds(*row.last_finish_ts);
+    return age(*row.last_finish_ts) + " ago";
   };
   for (const Row& row : rows_) {
     if (row.is_http() && command_.format == Format::table) continue;
     table.add({row.topic, row.channel, row.broker, escaped_controls(row.hostname.empty() ? row.client_id : row.hostname),
-               row.address, table.number(row.in_flight), table.number(row.ready), held_for(row), table.number(row.finished),
-               table.number(row.requeued), last_finish(row),
+               row.remote_address, table.number(row.in_flight_count), table.number(row.ready_count), held_for(row),
+               table.number(row.finish_count), table.number(row.requeue_count), last_finish(row),
                row.rate_per_hour == 0 ? "" : diagnosis::rate_text(row.rate_per_hour)});
   }
   return table.text();
@@ -107,17 +98,17 @@ std::string Consumers::json() const {
                        {"broker", row.broker},
                        {"client_id", row.client_id},
                        {"hostname", row.hostname},
-                       {"remote_address", row.address},
+                       {"remote_address", row.remote_address},
                        {"user_agent", row.user_agent},
                        {"protocol", row.protocol},
-                       {"in_flight", row.in_flight},
-                       {"ready_count", row.ready},
+                       {"in_flight", row.in_flight_count},
+                       {"ready_count", row.ready_count},
                        {"unanswered_seconds", row.unanswered_seconds},
                        {"rate_per_hour", row.rate_per_hour == 0 ? kube::Json() : kube::Json(row.rate_per_hour)},
-                       {"finish_count", row.finished},
-                       {"requeue_count", row.requeued},
-                       {"connect_ts", row.connected_s},
-                       {"last_finish_ts", row.finished_s ? kube::Json(*row.finished_s) : kube::Json()}});
+                       {"finish_count", row.finish_count},
+                       {"requeue_count", row.requeue_count},
+                       {"connect_ts", row.connect_ts},
+                       {"last_finish_ts", row.last_finish_ts ? kube::Json(*row.last_finish_ts) : kube::Json()}});
   boost::json::object out;
   out["clients"] = std::move(clients);
   out["http_workers"] = http_workers_.json();
@@ -130,8 +121,8 @@ void Consumers::finish(Now now) {
   if (!found_ && !command_.argument.empty()) return session_.end(1, missing_target_text(command_, failed_.empty()));
   std::ranges::sort(failed_);
   std::ranges::sort(rows_, [](const Row& a, const Row& b) {
-    return std::tie(b.unanswered_seconds, a.topic, a.channel, a.broker, a.address) <
-           std::tie(a.unanswered_seconds, b.topic, b.channel, b.broker, b.address);
+    return std::tie(b.unanswered_seconds, a.topic, a.channel, a.broker, a.remote_address) <
+           std::tie(a.unanswered_seconds, b.topic, b.channel, b.broker, b.remote_address);
   });
   session_.terminal.print(command_.format == Format::json    ? json()
                           : command_.format == Format::table ? for_people(now)

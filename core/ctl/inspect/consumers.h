@@ -6,7 +6,6 @@
 #pragma once
 
 #include <cstdint>
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -24,17 +23,13 @@ class Consumers final : public Task {
   std::string progress(Now) const override { return "waiting for " + session_.calls.awaited(); }
 
  private:
-  struct Row {
-    std::string topic, channel, broker, client_id, hostname, address, user_agent, protocol;
-    std::uint64_t in_flight, ready, finished, requeued, unanswered_seconds, rate_per_hour;
-    std::int64_t connected_s;
-    std::optional<std::int64_t> finished_s;  // nothing if it has finished none
+  struct Row : wire::StatsClient {
+    std::string topic, channel, broker;
 
-    bool is_http() const { return protocol == wire::kHttpProtocol; }
-    bool is_lease() const { return is_http() && in_flight > 0; }  // It ends with its messages.
+    bool is_lease() const { return is_http() && in_flight_count > 0; }  // It ends with its messages.
   };
 
-  void add_rows(const Answer& answer);
+  void add_rows(const std::string& broker, wire::NsqStats stats);
   void finish(Now now);
   std::string table(Now now) const;
   std::string for_people(Now now) const;

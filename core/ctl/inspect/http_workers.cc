@@ -5,23 +5,24 @@
 #include <algorithm>
 
 #include "core/base/utf8.h"
-#include "core/ctl/common/holding.h"
+#include "core/ctl/common/json_text.h"
 #include "core/ctl/common/table.h"
 
 namespace rq::ctl {
 
-void ChannelWorkers::add(std::string_view broker, const kube::Json& stats) {
-  for (const kube::Json& topic : kube::list_at(stats, {"topics"}))
-    for (const kube::Json& channel : kube::list_at(topic, {"channels"}))
-      for (const kube::Json& row : kube::list_at(channel, {"clients"})) {
-        if (kube::text_at(row, {"version"}) != wire::kHttpProtocol) continue;
-        const std::string topic_name(kube::text_at(topic, {"topic_name"})),
-            channel_name(kube::text_at(channel, {"channel_name"}));
-        by_channel_[{topic_name, channel_name}].add({broker, kube::text_at(row, {"remote_address"}),
-                                                     kube::text_at(row, {"user_agent"}), count_at(row, "in_flight_count"),
-                                                     count_at(row, "finish_count"), count_at(row, "requeue_count"),
-                                                     count_at(row, "connect_ts"), count_at(row, "last_finish_ts")});
-      }
+wire::NsqStats take_nsq_stats(Answer& answer) {
+  if (!answer.failure.empty()) return {};
+  auto stats = wire::read_nsq_stats(bytes_of(compact(answer.document)));
+  if (stats) return std::move(*stats);
+  answer.failure = "invalid statistics: " + stats.error();
+  return {};
+}
+
+void ChannelWorkers::add(std::string_view broker, const wire::NsqStats& stats) {
+  for (const wire::StatsTopic& topic : stats.topics)
+    for (const wire::StatsChannel& channel : topic.channels)
+      for (const wire::StatsClient& row : channel.clients)
+        if (row.is_http()) by_channel_[{topic.name, channel.name}].add(broker, row);
 }
 
 const wire::HttpWorkers* ChannelWorkers::find(std::string_view topic, std::string_view channel) const {

@@ -8,14 +8,17 @@
 #include <string_view>
 #include <utility>
 
-#include "core/kube/json.h"
+#include "core/ctl/common/broker_calls.h"
 #include "core/wire/http_workers.h"
 
 namespace rq::ctl {
 
+// Reads an answer to /stats. One that is invalid gets a failure, and has no Topics.
+wire::NsqStats take_nsq_stats(Answer& answer);
+
 class ChannelWorkers {
  public:
-  void add(std::string_view broker, const kube::Json& stats);
+  void add(std::string_view broker, const wire::NsqStats& stats);
 
   const wire::HttpWorkers* find(std::string_view topic, std::string_view channel) const;  // null if it has none
   std::size_t size() const;                     // A worker counts once for each Channel.

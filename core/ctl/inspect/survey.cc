@@ -43,7 +43,7 @@ void Survey::start(Now now) {
 
 void Survey::on_answer(Answer answer, Now now) {
   if (workers_awaited_ > 0) {
-    if (answer.failure.empty()) http_workers_.add(answer.broker, answer.document);
+    http_workers_.add(answer.broker, take_nsq_stats(answer));
     if (!answer.failure.empty()) session_.report(answer);
     if (--workers_awaited_ == 0) finish(now);
     return;

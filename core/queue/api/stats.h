@@ -15,12 +15,7 @@
 
 namespace rq::queue {
 
-// How the deliveries of one Channel have ended since the Broker started. They are not stored.
-struct Outcomes {
-  std::uint64_t finished = 0, requeued = 0;  // FINs and REQs that are durable, also of a consumer that has left meanwhile
-  std::uint64_t timed_out = 0;
-  std::uint64_t dead_letters = 0;  // messages that have left it for its dead-letter Topic
-};
+using wire::Outcomes;
 
 // What /v1/stats reports, and what only the Broker itself needs.
 struct ChannelStats : wire::ChannelCounts {
