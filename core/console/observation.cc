@@ -168,12 +168,10 @@ tl::expected<Catalog, std::string> read_catalog(ConstBuf json) {
   if (json.size() > kCatalogBytesMax) return tl::unexpected<std::string>("longer than 32 MiB");
   Catalog catalog;
   Json storage, rest;
-  std::uint64_t collected = 0;
   Tree storage_tree(storage);
   Queue queue(catalog.topics, rest);
   JsonObject document;
-  document.add("catalog_collected_at_ms", catalog.collected_at_ms, Need::optional);
-  document.add("collected_at_ms", collected);
+  document.add("collected_at_ms", catalog.collected_at_ms);
   document.add("registry_revision", catalog.revision, Need::optional);
   document.add("storage", storage_tree);
   document.add("queue", queue);
@@ -185,7 +183,6 @@ tl::expected<Catalog, std::string> read_catalog(ConstBuf json) {
   picked = pick(rest, kQueue);
   if (!picked) return tl::unexpected("queue: " + picked.error());
   catalog.queue = std::move(*picked);
-  if (catalog.collected_at_ms == 0) catalog.collected_at_ms = collected;
   wire::sort_by_name(catalog.topics);
   return catalog;
 }
