@@ -71,9 +71,11 @@ inline std::string catalog_json(const Told& told) {
           channels.empty() ? "" : ",", channel.name, channel.depth, channel.in_flight, channel.deferred, channel.paused,
           channel.finished, channel.more);
     }
-    topics += fmt::format(
-        R"({}{{"name":"{}","paused":{},"message_count":{},"published_count":{},"segment_count":1,"segment_bytes":10,"channels":[{}]}})",
-        topics.empty() ? "" : ",", topic.name, topic.paused, topic.stored, topic.published, channels);
+    topics +=
+        fmt::format(R"({}{{"name":"{}","paused":{},"message_count":{},"published_count":{},"segment_count":1,"segment_bytes":10,)"
+                    R"("unrouted_depth":{},"channels":[{}]}})",
+                    topics.empty() ? "" : ",", topic.name, topic.paused, topic.stored, topic.published,
+                    channels.empty() ? topic.stored : 0, channels);
   }
   return fmt::format(
       R"({{{},"storage":{{"segment_count":1,"segment_bytes":10}},"queue":{{"publish_group_commit":{{"commits":0,"requests":0}},)"
