@@ -264,6 +264,18 @@ if(RQ_CRASH_INJECTION)
   target_link_libraries(rustqueued-crash PRIVATE OpenSSL::SSL Threads::Threads)
 endif()
 
+# rustqueued-level-2: a Broker that stops at feature level 2, for the tests of the rollback fence. It is built on request only, from
+# the objects of rustqueued and one of its own.
+set(RQ_LEVEL_LIMIT core/storage/format/level_limit.cc)
+set_source_files_properties(${RQ_LEVEL_LIMIT} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+add_executable(rustqueued-level-2 EXCLUDE_FROM_ALL ${RQ_LEVEL_LIMIT} $<TARGET_OBJECTS:rustqueued>
+               $<FILTER:$<TARGET_OBJECTS:rq_storage>,EXCLUDE,level_limit>)
+target_compile_definitions(rustqueued-level-2 PRIVATE RQ_FEATURE_LEVEL_MAX=2)
+get_target_property(parts rustqueued LINK_LIBRARIES)
+list(REMOVE_ITEM parts rq_storage)
+target_link_libraries(rustqueued-level-2 PRIVATE ${parts})
+add_dependencies(rustqueued-level-2 rustqueued)
+
 # Measures the barrier strategies (docs/contributing/storage.md); built on request only.
 add_executable(barrier_bench EXCLUDE_FROM_ALL tests/bench/barrier_bench.cc)
 rq_link(barrier_bench real)

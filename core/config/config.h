@@ -25,7 +25,6 @@ namespace rq::broker {
 
 inline constexpr std::uint64_t kMessageBytesCeiling = 104'857'600;  // 100 MiB, no configuration goes above
 inline constexpr std::uint64_t kBatchBytesCeiling = 134'217'728;    // 128 MiB
-inline constexpr std::uint64_t kWriterLevelMax = 3;
 inline constexpr std::uint64_t kIoThreadsMax = 64;
 inline constexpr std::uint64_t kStatsdPacketBytesMax = 65'507;  // of a UDP datagram
 inline constexpr std::uint64_t kStatsdIntervalMsMin = 10;

@@ -7,6 +7,7 @@
 #include "core/config/working_bytes.h"
 #include "core/http/cors.h"
 #include "core/storage/format/journal_format.h"
+#include "core/storage/format/level_limit.h"
 #include "core/storage/format/types.h"
 
 namespace rq::broker {
@@ -116,7 +117,7 @@ Failure storage_rules(const Config& c) {
           at_least("storage.message_index_cache_bytes", s.message_index_cache_bytes, kIndexCacheBytesMin),
           suffix_rule(c),
           at_least("storage.max_segment_bytes", s.max_segment_bytes, least_segment_bytes(c)),
-          between("storage.feature_level", s.feature_level, 1, kWriterLevelMax),
+          between("storage.feature_level", s.feature_level, 1, storage::feature_level_max()),
           between("storage.journal_bytes", s.journal_bytes, storage::kJournalBytesMin, storage::kJournalBytesMax),
           at_least("storage.max_reserve_bytes", s.max_reserve_bytes, kReserveBytesMin),
           at_least("storage.scrub_interval_seconds", s.scrub_interval_seconds, 1),

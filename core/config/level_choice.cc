@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/storage/format/format_files.h"
+#include "core/storage/format/level_limit.h"
 
 namespace rq::broker {
 namespace {
@@ -10,7 +11,7 @@ namespace {
 // A damaged file, or a level that this build does not know, is reported when the directory is opened.
 std::uint64_t stored_level(std::string_view compatibility) {
   const auto stored = storage::decode_compatibility(bytes_of(compatibility));
-  return stored ? std::clamp<std::uint64_t>(stored->active_writer_level, 1, kWriterLevelMax) : 1;
+  return stored ? std::clamp<std::uint64_t>(stored->active_writer_level, 1, storage::feature_level_max()) : 1;
 }
 
 // As the operator would have set them: above level 1 the data may hold a message of any size.

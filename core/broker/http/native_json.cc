@@ -9,6 +9,7 @@
 #include "core/broker/http/http_publish.h"
 #include "core/broker/stats/queue_totals.h"
 #include "core/broker/stats/stats_walk.h"
+#include "core/storage/format/level_limit.h"
 #include "core/wire/tables.h"
 
 namespace rq::broker {
@@ -18,8 +19,8 @@ wire::Capabilities binary_capabilities() {
   return {.version = RQ_VERSION,
           .format = storage::kDataFormat,
           .least_reader = storage::kFeatureLevelMin,
-          .most_reader = storage::kFeatureLevelMax,
-          .most_writer = kWriterLevelMax,
+          .most_reader = storage::feature_level_max(),
+          .most_writer = storage::feature_level_max(),
           .message_bytes = kMessageBytesCeiling,
           .batch_bytes = kBatchBytesCeiling,
           .live_feed = true,

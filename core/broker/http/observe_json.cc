@@ -7,6 +7,7 @@
 #include "core/broker/node/disk_guard.h"
 #include "core/broker/stats/queue_totals.h"
 #include "core/config/config_notes.h"
+#include "core/storage/format/format_files.h"
 #include "core/wire/tables.h"
 
 namespace rq::broker {
@@ -129,7 +130,7 @@ void put_doubts(JsonWriter& json, const Config& config) {
 void add_level_3_remedies(wire::Health& health, const NodeView& node) {
   constexpr std::uint64_t kCommitsMin = 2'000, kSlowCommitUs = 15'000, kVolumeParts = 10, kFullVolumeParts = 100;
   if (node.engine.identity().journal) return;
-  health.journal_without_room = node.config.storage.feature_level == kWriterLevelMax;
+  health.journal_without_room = node.config.storage.feature_level >= storage::kJournalLevel;
   const EngineMetrics& engine = node.engine.metrics();
   const Histogram& commits = engine.barrier_us;
   std::uint64_t quick = 0;

@@ -5,6 +5,7 @@
 #include "core/base/json_reader.h"
 #include "core/base/json_writer.h"
 #include "core/base/text.h"
+#include "core/storage/format/level_limit.h"
 
 namespace rq::storage {
 namespace {
@@ -49,14 +50,15 @@ Decoded<Compatibility> decode_compatibility(ConstBuf content) {
 }
 
 std::optional<std::string> check_reader_level(const Compatibility& stored) {
-  if (stored.minimum_reader_level <= kFeatureLevelMax) return std::nullopt;
+  if (stored.minimum_reader_level <= feature_level_max()) return std::nullopt;
   return "rollback fence: readers need feature level " + std::to_string(stored.minimum_reader_level) +
-         ", this program supports up to " + std::to_string(kFeatureLevelMax);
+         ", this program supports up to " + std::to_string(feature_level_max());
 }
 
 Decoded<Compatibility> raise_level(const Compatibility& stored, std::uint32_t configured) {
-  if (configured < kFeatureLevelMin || configured > kFeatureLevelMax)
-    return tl::unexpected("configured feature level " + std::to_string(configured) + " is not supported (1 to 3)");
+  if (configured < kFeatureLevelMin || configured > feature_level_max())
+    return tl::unexpected("configured feature level " + std::to_string(configured) + " is not supported (1 to " +
+                          std::to_string(feature_level_max()) + ")");
   if (configured < stored.active_writer_level)
     return tl::unexpected("active writer feature level " + std::to_string(stored.active_writer_level) +
                           " cannot be lowered to the configured " + std::to_string(configured));

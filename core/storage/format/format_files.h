@@ -17,7 +17,6 @@ using Decoded = tl::expected<T, std::string>;
 
 inline constexpr std::uint64_t kFormatBytesMax = 65'536;  // FORMAT and COMPATIBILITY, on read
 inline constexpr std::uint32_t kFeatureLevelMin = 1;
-inline constexpr std::uint32_t kFeatureLevelMax = 3;
 inline constexpr std::uint32_t kJournalLevel = 3;  // It adds the journal, compaction, and ranges in WALs.
 
 std::string encode_format();                                // {"version":7}, pretty-printed

@@ -1,0 +1,11 @@
+#include "core/storage/format/level_limit.h"
+
+#ifndef RQ_FEATURE_LEVEL_MAX
+#define RQ_FEATURE_LEVEL_MAX 3
+#endif
+
+namespace rq::storage {
+
+std::uint32_t feature_level_max() { return RQ_FEATURE_LEVEL_MAX; }
+
+}  // namespace rq::storage
