@@ -130,6 +130,9 @@ build() (
   ! $strict || [ -z "$(warned_objects "$log")" ] || die "build $preset has warnings, and RQ_WERROR is on (whole output in $log)"
 )
 
+# The commit of the one release that this tree must work beside. The Python tests read the same file.
+previous_release() { cat tests/previous_release.txt; }
+
 # build_released COMMIT [PROGRAM...]: puts optimised programs of a released commit into build/released/COMMIT, by default the Broker,
 # discovery and the proxy. A release never changes, so the user's cache keeps its programs for every clone on the same system.
 build_released() (
