@@ -51,7 +51,7 @@ jobs:
           init-shell: none
       - uses: actions/checkout@v5
         with:
-          fetch-depth: 0  # The upgrade tests build the released commits.
+          fetch-depth: 0  # The upgrade tests build the previous release.
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       # A first run of a pull request gets the cache of the job `suite` on main.
       - uses: actions/cache@v5

@@ -33,6 +33,8 @@ class Stage:
 
 DEV = "build/dev/bin"
 RELEASE = "--programs build/release/bin"
+OLDER = "--older build/released/$(previous_release)"
+BUILD_OLDER = "build_released $(previous_release)"
 API_SERVER = "k8s/cluster/build kubernetes"
 
 
@@ -91,7 +93,8 @@ SUITE = (
           prepare="build dev rustqueued rustqueue-discovery rustqueuectl", needs="prometheus"),
     Stage("openapi", Load.WAITS, pytest_with("tests/openapi", "tests/openapi/requirements.txt"),
           prepare="build dev rustqueued rustqueue-discovery rustqueue-proxy"),
-    Stage("fixtures", Load.WAITS, pytest("tests/fixtures/{open,decode}_test.py"), prepare="build dev rustqueued"),
+    Stage("fixtures", Load.WAITS, pytest("tests/fixtures/{open,decode,releases}_test.py"),
+          prepare="build dev rustqueued rustqueued-level-2"),
     Stage("roundtrip", Load.WAITS, pytest("tests/fixtures/roundtrip_test.py"), prepare="build dev rustqueued"),
     Stage("verify", Load.WAITS, pytest("tests/fixtures/verify_test.py"), prepare="build dev rustqueued"),
     Stage("disks", Load.WAITS, pytest("tests/sim/directories_test.py"), prepare="build dev rustqueue-sim"),
@@ -143,20 +146,19 @@ GATE = (
     # The fuzzers stop by the wall clock, so they must not be left with the CPU that nothing else wants.
     Stage("fuzz", Load.WAITS, ("scripts/fuzz-smoke",), after=("fuzz-build",), needs="llvm"),
     Stage("soak", Load.WAITS, ("scripts/soak --minutes ${SOAK_MINUTES:-10}",)),
-    Stage("gaps-full", Load.WAITS, pytest(f"tests/gaps {RELEASE} --full --older build/released/e37f51d"),
-          prepare="build release rustqueued && build_released e37f51d", needs="debian-12"),
+    Stage("gaps-full", Load.WAITS, pytest(f"tests/gaps {RELEASE} --full {OLDER}"),
+          prepare="build release rustqueued && " + BUILD_OLDER, needs="debian-12"),
     Stage("volume-long", Load.WAITS, pytest(f"tests/volume/throughput_test.py {RELEASE}"),
           prepare="build release rustqueued", needs="volumes"),
     Stage("channel-cuts", Load.WAITS,
           pytest(f"tests/volume/channel_cuts_test.py {RELEASE}",
-                 f"tests/volume/channel_cuts_test.py {RELEASE} --older build/released/bb421387"),
-          prepare="build release rustqueued && build_released bb421387", needs="volumes debian-12"),
+                 f"tests/volume/channel_cuts_test.py {RELEASE} {OLDER}"),
+          prepare="build release rustqueued && " + BUILD_OLDER, needs="volumes debian-12"),
     Stage("producers", Load.WAITS,
           pytest(f"tests/cluster/steady_test.py {RELEASE}",
-                 f"tests/cluster/steady_test.py {RELEASE} --older build/released/e37f51d",
-                 f"tests/cluster/refusals_test.py {RELEASE} --older build/released/7302b03"),
-          prepare="build release rustqueued rustqueue-discovery rustqueue-proxy && build_released e37f51d"
-          " && build_released 7302b03", needs="clients debian-12"),
+                 f"tests/cluster/steady_test.py {RELEASE} {OLDER}",
+                 f"tests/cluster/refusals_test.py {RELEASE} {OLDER}"),
+          prepare="build release rustqueued rustqueue-discovery rustqueue-proxy && " + BUILD_OLDER, needs="clients debian-12"),
     Stage("pull-long", Load.WAITS, pytest(f"tests/pull -m gate {RELEASE}"),
           prepare="build release rustqueued rustqueue-discovery rustqueue-proxy"),
     Stage("as-nsqd", Load.WAITS, ("scripts/compat --as-nsqd",), after=("compat",), needs="clients"),
@@ -165,13 +167,10 @@ GATE = (
           prepare="build release rustqueued", needs="go"),
     Stage("oncall-scale", Load.WAITS, pytest(f"tests/oncall/{{scale,limits,millions,secured_workers}}_test.py {RELEASE}"),
           prepare="build release rustqueued rustqueue-discovery rustqueue-proxy rustqueuectl"),
-    Stage("upgrade", Load.WAITS, ("scripts/upgrade 87843ac", "scripts/upgrade e37f51d", "scripts/upgrade 7302b03",
-                                  "scripts/upgrade 2c634736", "scripts/upgrade 148b17d6", "scripts/upgrade bb421387",
-                                  "scripts/upgrade e4d89bc6", "scripts/upgrade 0957df54", "scripts/upgrade c3b8329c",
-                                  *pytest("tests/upgrade/ctl_output_test.py --older build/released/e37f51d",
-                                          "tests/cluster/sick_broker_test.py --older build/released/148b17d6",
-                                          "tests/cluster/framing_test.py -m gate --older build/released/2c634736")),
-          prepare=API_SERVER, after=("k8s-tools",), needs="api-server namespaces debian-12"),
+    Stage("upgrade", Load.WAITS, ("scripts/upgrade", *pytest(f"tests/upgrade/ctl_output_test.py {OLDER}",
+                                                             f"tests/cluster/sick_broker_test.py {OLDER}",
+                                                             f"tests/cluster/framing_test.py -m gate {OLDER}")),
+          prepare=API_SERVER, after=("k8s-tools",), needs="api-server namespaces go node debian-12"),
     Stage("sanitized-io", Load.WAITS, ("scripts/suite/sanitized tsan io process", "scripts/suite/sanitized asan io process")),
     Stage("sanitized-unit", Load.WAITS, ("scripts/suite/sanitized asan",), after=("sanitized-io",)),
     Stage("screenshots", Load.WAITS, ("scripts/ui screenshots --into build/screenshots",), after=("k8s-tools",),
@@ -193,8 +192,8 @@ GATE = (
     Stage("migration-scale", Load.ALONE, pytest(f"tests/migration/scale_test.py {RELEASE}"),
           prepare="build release rustqueued", needs="go"),
     # It judges the libraries' rates, and how long an urgent job waits.
-    Stage("library-trials", Load.ALONE, pytest(f"tests/clients -m gate {RELEASE} --older build/released/c3b8329c"),
-          prepare="build release rustqueued rustqueue-discovery rustqueue-proxy && build_released c3b8329c",
+    Stage("library-trials", Load.ALONE, pytest(f"tests/clients -m gate {RELEASE}"),
+          prepare="build release rustqueued rustqueue-discovery rustqueue-proxy",
           needs="go node debian-12"),
     # A thousand workers connect at once, and the proxy needs a whole core to finish their handshakes in time.
     Stage("https-storm", Load.ALONE, pytest(f"tests/https -m gate {RELEASE}"),

@@ -30,10 +30,6 @@ LOADS = {"single-broker": Load(False, 0, 64, 60_000), "single-proxy": Load(True,
          "batch-https": Load(True, 100, 16, 300_000, https=True)}
 
 
-class NoBatches(SystemExit):
-    """The programs are older than 0.16.0. This ends every run but a comparison."""
-
-
 @contextlib.contextmanager
 def one_broker(server: Path) -> Iterator[Cluster]:
     with Site() as site:
@@ -92,8 +88,6 @@ def measure(server: Path, load: Load, scale: float, perf: Path | None = None) ->
     jobs = round(load.jobs * scale)
     with one_broker(server) as cluster:
         broker = cluster.brokers[0]
-        if load.batch and broker.post("/v1/receive?topic=t&channel=c&wait=0&max=1", want=None)[0] == 400:
-            raise NoBatches(f"{server} has no batches, which came with 0.16.0")
         servers: dict[str, Server] = {"Broker": broker}
         if load.proxied:
             servers["proxy"] = add_https(cluster) if load.https else cluster.complete().proxy

@@ -156,7 +156,7 @@ def crash(args: Args) -> Iterator[Goal]:
 def stop(args: Args) -> Iterator[Goal]:
     topics = scaled(args, 10_000)
     with Rig() as rig:
-        server = rig.broker(args.server, NO_MAINTENANCE | ({"queue": {"max_publish_workers": 20_000}} if args.more_workers else {}))
+        server = rig.broker(args.server, NO_MAINTENANCE)
         traffic(server, topics, 1, 1024, consumed=True)
         with rig.gp3() as used:
             server.stop()
@@ -369,7 +369,6 @@ def arguments(argv: Sequence[str]) -> Args:
     parser.add_argument("cases", nargs="*", metavar="CASE", help=", ".join(CASES))
     parser.add_argument("--rounds", type=int, default=3, help="of consumers and cpu (%(default)s)")
     parser.add_argument("--scale", type=float, default=1, help="of sizes and times; the goals are meant for 1")
-    parser.add_argument("--more-workers", action="store_true", help="for stop before 0.11.0, where each idle Topic keeps a publish worker")
     args = parser.parse_intermixed_args(argv)
     for case in args.cases:
         if case not in CASES:

@@ -4,7 +4,7 @@ Topic is ephemeral, so that no disk is measured.
     python3 -m tests.bench.proxy [--programs build/release/bin] [--rounds 3] [--messages 400000] [--tunnels 10000] [--older PROGRAM]
 
 Prints, for each kind of publish, messages a second and the CPU that the proxy took for each; then what idle tunnels cost: memory of the proxy's process for each,
-and its CPU over ten seconds. With `--rounds 0` only that. `--older` adds the rustqueue-proxy of an earlier release to the comparison.
+and its CPU over ten seconds. With `--rounds 0` only that. `--older` adds the rustqueue-proxy of the previous release to the comparison.
 """
 import argparse, json, os, pathlib, resource, socket, statistics, subprocess, sys, tempfile, time
 

@@ -184,10 +184,7 @@ def compared_figures(args: argparse.Namespace, case: str, server: Path) -> Figur
 
 def goals_of(args: argparse.Namespace, case: str) -> Iterator[Goal]:
     if args.baseline:
-        try:
-            yield from pull_pairs.compare(partial(compared_figures, args, case), args.server, args.baseline, args.rounds)
-        except backlog.NoBatches as error:
-            print(f"     not compared: {error}")
+        yield from pull_pairs.compare(partial(compared_figures, args, case), args.server, args.baseline, args.rounds)
     elif case in CASES:
         yield from CASES[case](args)
     else:

@@ -1,24 +1,12 @@
 """The libraries under load, straight through the proxy. Each case prints its figures."""
-import collections, re, statistics, subprocess, sys, time
+import collections, re, statistics, time
 
 import pytest
 
 from tests.clients.rig import names, numbered, once_each
-from tests.compat import build
-from tests.support import ROOT
-from tests.support.program import Program
 from tests.support.waiting import until
 
 pytestmark = pytest.mark.gate
-
-RELEASED = "c3b8329c"
-# The examples of that release, and the edits that give them 64 loops and an empty handler.
-OLD_EXAMPLES = {
-    "python": ("python/worker.py", {"CONCURRENCY = 8": "CONCURRENCY = 64", "            handle(body)": "            pass"}),
-    "typescript": ("node/worker.js", {"CONCURRENCY = 8": "CONCURRENCY = 64", "    await handle(body);": ""}),
-    "golang": ("go/worker.go", {"concurrency = 8": "concurrency = 64", "err := handle(message.body)": "err := error(nil)"}),
-}
-OLD_JOBS = {"python": 6000, "typescript": 8000, "golang": 20_000}  # Each keeps its example busy for a few seconds.
 
 
 def worker_on(rig, **options):
@@ -88,41 +76,6 @@ def test_an_urgent_job_overtakes_a_backlog_that_still_moves(start):
     moved = before - rig.total("depth", "bulk")
     print(f"{moved} bulk jobs ran beside {5500 - left} urgent ones")
     assert left > 0 and 100 < moved < 1000
-
-
-def old_example(language, folder):
-    path, edits = OLD_EXAMPLES[language]
-    source = subprocess.check_output(["git", "show", f"{RELEASED}:examples/{path}"], cwd=ROOT, text=True)
-    for old, new in edits.items():
-        assert source.count(old) == 1
-        source = source.replace(old, new)
-    file = folder / path.partition("/")[2]
-    file.write_text(source)
-    if language != "golang":
-        return [sys.executable if language == "python" else "node", file]
-    build.go_build(folder, folder / "old-worker", file.name)
-    return [folder / "old-worker"]
-
-
-def test_a_library_has_twice_the_speed_of_the_example_before_it(start, workspace, language):
-    rig, old = start(3), old_example(language, workspace.folder)
-
-    def rate(count, start_worker):
-        """From the first tenth to the last, which leaves out the start of the process and the uneven end."""
-        rig.put(*["x" * 100] * count)
-        with start_worker():
-            first, began = wait_for_depth(rig, 0.9 * count), time.monotonic()
-            last, ended = wait_for_depth(rig, 0.1 * count), time.monotonic()
-            wait_for_depth(rig, 0)
-        time.sleep(1)  # The proxy notices that the receives are gone.
-        return (first - last) / (ended - began)
-
-    argv = [*build.MEMORY_LIMIT, *old, "jobs", "workers", "http://" + rig.proxy.address]
-    pairs = [(rate(OLD_JOBS[language], lambda: Program(rig.folder, "old", argv, env={"no_proxy": "*"})),
-              rate(5 * OLD_JOBS[language], lambda: worker_on(rig, concurrency=64, handler="empty"))) for _ in range(3)]
-    ratio = statistics.median(new / old for old, new in pairs)
-    print("jobs a second:", ", ".join(f"{old:.0f} -> {new:.0f}" for old, new in pairs), f"({ratio:.1f} times)")
-    assert ratio >= 2
 
 
 def test_memory_does_not_grow_over_a_million_jobs(start):

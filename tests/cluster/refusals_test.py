@@ -1,7 +1,7 @@
 """go-nsq, pynsq, nsqjs and nsq-j publish with several messages in flight, straight to a Broker and through the proxy, and some of
 those messages are refused, for each reason in turn. Every message that a library reported as successful must be stored.
 
-With --older, it runs both mixes with the programs of 7302b03.
+With --older, it runs both mixes with the previous release.
 
 Each library runs as one process that reads orders, a line each: `PRODUCER ADDRESS OPTIONS TOPIC:BODY:SIZE...`. It makes a
 producer for each new name, keeps eight publishes in flight, pads each body with blanks to its size, and prints `BODY ok` or `BODY
@@ -111,18 +111,9 @@ def plan():
                 yield Case(library, queue, route, options, "throttled", "E_THROTTLED")
 
 
-def is_promised(mix, case):
-    """pynsq is safe only if the program that writes its responses is new: the proxy, or the Broker in a tunnel."""
-    if mix == "older-brokers":
-        return case.route == "proxy" and case.options in ("default", "renamed")
-    if mix == "older-proxy":  # It passes on no verdict.
-        return case.route == "proxy" and (case.library != "pynsq" or case.options in ("auth", "renamed,deflate"))
-    return True
-
-
 def pytest_generate_tests(metafunc):
     mixes = ["older-brokers", "older-proxy"] if metafunc.config.option.older else ["current"]
-    metafunc.parametrize("mix, case", [(mix, case) for mix in mixes for case in plan() if is_promised(mix, case)], ids=str)
+    metafunc.parametrize("mix, case", [(mix, case) for mix in mixes for case in plan()], ids=str)
 
 
 def run_together(workspace, cases, brokers_from, proxy_from):

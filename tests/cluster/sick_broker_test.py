@@ -1,6 +1,6 @@
 """What a lasting fault costs producers behind the proxy. With --full, it lasts five minutes, and times and rates are judged.
 
-With --older, the first Broker and the second discovery are those of that release, and its proxy is tested too.
+With --older, the first Broker and the second discovery are those of the previous release, and its proxy is tested too.
 """
 import contextlib, pathlib, signal, socket, subprocess, time
 
@@ -71,13 +71,13 @@ class Ward:
             time.sleep(max(0, self.began + 300 - time.monotonic()))
         self.ended = time.monotonic()
 
-    def audit(self, errors_max, blocked_seconds_max=15):
+    def audit(self, errors_max):
         for producer in self.producers:
             producer.stop()
             assert len(producer.errors) <= errors_max, (producer.name, producer.errors[:5])
             blocks = producer.blocks(self.began, self.ended)
             if self.full:
-                assert len(blocks) <= 1 and sum(blocks) <= blocked_seconds_max, (producer.name, blocks)
+                assert len(blocks) <= 1 and sum(blocks) <= 15, (producer.name, blocks)
                 assert producer.kind == "tls" or producer.rate(self.began + 30, self.ended) >= 0.9 * PER_SECOND, producer.name
         found = [message.body for broker in self.brokers
                  for message in consume(broker.tcp, "t", "audit", broker.channel("t", "audit")["depth"])]
@@ -143,8 +143,8 @@ def test_a_released_proxy_leaves_a_hung_disk(workspace, options):
         pytest.skip("needs --older")
     ward = Ward(workspace, options, proxy_programs=options.older)
     with ward.disks("hung", ward.brokers[2:]):
-        ward.endure("the proxy drops it", lambda: ward.proxy.metric("rustqueue_proxy_publish_backends") == 2)
-    ward.audit(errors_max=1, blocked_seconds_max=35)
+        ward.endure("the proxy avoids it", lambda: ward.avoids_patient("stalled"))
+    ward.audit(errors_max=1)
 
 
 @pytest.mark.parametrize("flags", [(), ("--tcp-opaque",)], ids=["plain", "tunnel"])

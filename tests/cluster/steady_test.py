@@ -2,7 +2,7 @@
 connections rotate and each Broker is drained and restarted. None may see an error or lose its connection, and every message must
 be stored exactly once.
 
-With --older, it runs both mixes with the programs of e37f51d, as they occur in a rollout.
+With --older, it runs both mixes with the previous release, as they occur in a rollout.
 """
 import collections
 
@@ -22,13 +22,12 @@ def pytest_generate_tests(metafunc):
 
 
 def test_producers_see_no_planned_change(workspace, options, mix):
-    """The older proxy does not hide changes. It may show errors, but only once a Broker restarts."""
-    hides_changes, rotations = mix != "older-proxy", options.rotations
+    rotations = options.rotations
     brokers_from, proxy_from = (options.older if mix == older else options.programs for older in ("older-brokers", "older-proxy"))
     libraries = {library: build.client(library, "steady") for library in build.LIBRARIES}
     cluster = Cluster(workspace, {"queue": {"bootstrap_retention_seconds": 600}}, program=brokers_from / "rustqueued")
     cluster.add_discovery(programs=proxy_from).wait_healthy()
-    cluster.add_proxy("--tcp-max-connection-age-seconds", "1" if hides_changes else "0", programs=proxy_from).wait_for_brokers(3)
+    cluster.add_proxy("--tcp-max-connection-age-seconds", "1", programs=proxy_from).wait_for_brokers(3)
     producers = [LibraryProducer(topic, argv, cluster.proxy.tcp) for topic, argv in libraries.items()]
     producers.append(HttpProducer("http", cluster.proxy.http))
     for producer in producers:
@@ -38,12 +37,10 @@ def test_producers_see_no_planned_change(workspace, options, mix):
         assert not producer.errors, "%s: %s" % (producer.topic, producer.errors[:3])
     connections = client_ports(cluster.proxy.tcp)
     restart_each_broker(cluster)
-    if hides_changes:
-        until("%d rotations a connection" % rotations, lambda: metric(cluster, "tcp_connection_rotations_total") >= rotations * len(libraries))
+    until("%d rotations a connection" % rotations, lambda: metric(cluster, "tcp_connection_rotations_total") >= rotations * len(libraries))
     for producer in producers:
-        if hides_changes or producer.topic in ("go-nsq", "http"):    # the others reconnect late or never
-            producer.wait_for_more()
-    assert not hides_changes or client_ports(cluster.proxy.tcp) == connections, "a producer has reconnected"
+        producer.wait_for_more()
+    assert client_ports(cluster.proxy.tcp) == connections, "a producer has reconnected"
     for producer in producers:
         producer.end()
     until("the proxy has no connection", lambda: metric(cluster, "tcp_connections") == 0)
@@ -52,5 +49,5 @@ def test_producers_see_no_planned_change(workspace, options, mix):
         missing, duplicates = sum(body not in copies for body in producer.acknowledged), sum(copies.values()) - len(copies)
         summary = "%s: %d acknowledged, %d errors, %d missing, %d duplicates" % (
             producer.topic, len(producer.acknowledged), len(producer.errors), missing, duplicates)
-        assert missing == 0 and not (hides_changes and (producer.errors or duplicates)), "%s %s" % (summary, producer.errors[:3])
+        assert missing == 0 and not producer.errors and not duplicates, "%s %s" % (summary, producer.errors[:3])
         print(summary)

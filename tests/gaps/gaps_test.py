@@ -1,7 +1,6 @@
 """Delayed messages do not stop a Channel: memory, cost, checkpoint size and rollback.
 
---full takes ten million messages, some minutes and 3 GB of disk, and reaches the checkpoint limit. The rollback needs --older,
-with a release that does not know finished ranges.
+--full takes ten million messages, some minutes and 3 GB of disk, and reaches the checkpoint limit. The rollback needs --older.
 """
 import concurrent.futures, contextlib, dataclasses, functools, statistics, tempfile
 from pathlib import Path
@@ -159,18 +158,11 @@ def round_trip(plan, broker, end):
     end(broker)
     assert "ranges" in broker.offline(plan.program, "--verify"), "the checkpoint has no ranges"
 
-    # The older Broker takes finished messages for unfinished ones. It keeps the delays and uses no position twice.
     broker.reopen(plan.older).fill(third - second)
     assert broker.stats()["t"]["published_count"] == third + 1, "positions were used twice"
-    repeats = Consumer(broker, third)
-    repeats.take_until_paused()
-    repeats.close()
-    end(broker)
-
-    consumer = Consumer(broker.reopen(plan.program), third, 1_000)
-    consumer.take_until_paused()
+    consumer = Consumer(broker, third, 1_000)
+    consumer.take_until(third - second)
     consumer.close()
-    assert not any(repeats.seen[::1_000]) and not any(consumer.seen[:second + 1:1_000]), "a delayed message came early"
-    assert all(consumer.seen[second + 1:]), "messages that the older Broker stored are lost"
-    assert all(a + b <= 1 for a, b in zip(repeats.seen, consumer.seen)), "a message that the older Broker finished came again"
-    only_delayed_are_left(broker, 1 + third // 1_000)
+    assert consumer.seen[:third + 1] == bytes(second + 1) + b"\1" * (third - second), "the rollback repeated a message"
+    end(broker)
+    only_delayed_are_left(broker.reopen(plan.program), 1 + third // 1_000)

@@ -1,5 +1,5 @@
 """One Broker, from `helm install` to `helm uninstall`."""
-import json, pathlib, shlex
+import json, shlex
 
 from tests.k8s import manual
 from tests.k8s.cluster_under_test import HELM_4
@@ -7,9 +7,11 @@ from tests.k8s.images import NEWER, RENAMED
 from tests.k8s.kube import Failed, at, need, until
 from tests.k8s.manager import HEADER, NAME, Manager, forgetful, kill, reached, record, topics_of
 from tests.k8s.rows import row
+from tests.support import PREVIOUS_RELEASE, ROOT
 
-# Charts as they were released, by `helm package helm/rustqueue`.
-RELEASED = pathlib.Path(__file__).resolve().parent / "released"
+# Unlike the gate, this acceptance must run without the git history. After a release, replace the file:
+# git archive --prefix=rustqueue/ --output tests/k8s/released/COMMIT.tgz COMMIT:helm/rustqueue
+RELEASED_CHART = ROOT / "tests/k8s/released" / f"{PREVIOUS_RELEASE}.tgz"
 
 BROKER = "http://rustqueue-0.rustqueue-brokers:4151"
 SMALL = {"storageSize": "1Gi", "minFreeBytes": 0, "diskHighWatermarkPercent": 99, "diskLowWatermarkPercent": 98, "maintenanceStartupDelaySeconds": 0}
@@ -305,17 +307,17 @@ def reinstalled(test):
     test.queue.run_helm("uninstall", "rustqueue", "--wait")
     until("nothing runs", lambda: not test.kube.list("pods", "app.kubernetes.io/instance=rustqueue"), 120)
     need(test.kube.get("pvc", "data-rustqueue-0"), "the claim is gone")
-    test.queue.run_helm("install", "rustqueue", str(sorted(RELEASED.glob("*.tgz"))[0]), "-f", test.queue.values_file(), *["--skip-crds"] * HELM_4)
+    test.queue.run_helm("install", "rustqueue", str(RELEASED_CHART), "-f", test.queue.values_file(), *["--skip-crds"] * HELM_4)
     test.queue.settled(1)
     healthy(test)
     consume(test, "reinstalled", bodies)
 
 
-@row("A14", "what the first chart installed is upgraded to this one, and its Broker goes on")
+@row("A14", "what the previous release's chart installed is upgraded to this one, and its Broker goes on")
 def upgraded(test):
     before = test.queue.uids()
     test.kube.run("apply", "--server-side", "--force-conflicts", "-f", str(test.chart / "crds"))
-    test.queue.helm("upgrade", {"queue": {"followOwners": False}})  # The changelog names this one default that restarts Brokers.
+    test.queue.helm("upgrade", {})
     test.queue.settled(1)
     test.rolled_out()
     need(test.queue.uids() == before, "the Broker was replaced")

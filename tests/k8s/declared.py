@@ -1,9 +1,9 @@
-"""queue.topics: a limit that changes under running Brokers, a Broker that joins and leaves, and a rollback to a release without it."""
+"""queue.topics: a limit that changes under running Brokers, a Broker that joins and leaves, and a rollback to the previous release."""
 import time
 from typing import Any
 
 from tests.k8s.base import SMALL, backlog, consume
-from tests.k8s.images import NEWER, OLDER, OLDER_RELEASE
+from tests.k8s.images import NEWER, RELEASED
 from tests.k8s.kube import at, need, until
 from tests.k8s.multi import BROKERS, ELIGIBLE, node_of, url
 from tests.k8s.rows import row
@@ -118,7 +118,7 @@ def shrinks(test: Any) -> None:
     applied(test)
 
 
-@row("T6", "a rollback to %s loses nothing unfinished, also not what a rewind has brought back" % OLDER_RELEASE)
+@row("T6", "a rollback to the previous release loses nothing unfinished, also not what a rewind has brought back")
 def rollback(test: Any) -> None:
     finished = backlog(test, "orders", 200)
     consume(test, "orders", finished)
@@ -126,17 +126,17 @@ def rollback(test: Any) -> None:
     need(rewound == len(finished), "%d messages were rewound" % rewound)
     for broker in BROKERS[:2]:
         need(test.clients.ask(url(broker, "/pub?topic=orders"), "POST", body=broker)[0] == 200, broker + " takes no message")
-    test.queue.helm("upgrade", {"queue": {"image": OLDER}})
+    test.queue.helm("upgrade", {"queue": {"image": RELEASED}})
     test.queue.settled(2)
-    need(test.queue.images_in_use() == {OLDER}, str(test.queue.images_in_use()))
-    test.note(applied(test, "BrokerTooOld"))
+    need(test.queue.images_in_use() == {RELEASED}, str(test.queue.images_in_use()))
+    applied(test)
     test.rolled_out()
     need(sum(depths(test, broker)["audit"] for broker in BROKERS[:2]) == len(finished) + 2, "the Channel audit has lost or gained messages")
     need(sum(figures(test, broker, "logs.web")["channels"][0]["depth"] for broker in BROKERS[:2]) == 20, "logs.web has lost messages")
     consume(test, "orders", finished + list(BROKERS[:2]))
 
 
-@row("T7", "the declarations are in force again after the next upgrade")
+@row("T7", "the declarations are in force after the next upgrade")
 def forward(test: Any) -> None:
     test.queue.helm("upgrade", {"queue": {"image": NEWER, **topics("8MiB")}})
     test.queue.settled(2)

@@ -1,15 +1,15 @@
-"""The images of the tests: the product's two, those of earlier releases, and one with clients."""
+"""The images of the tests: the product's two, those of the previous release, a Broker for a lower feature level, and one with clients."""
 import pathlib, platform, struct, subprocess, tempfile
 
 from tests.k8s.kube import need
-from tests.support import ROOT
+from tests.support import PREVIOUS_PROGRAMS, PREVIOUS_RELEASE, ROOT
 
 ARCHIVE = ROOT / "k8s" / "images" / "archive.py"
 NEWER, CLIENTS = "rustqueue:newer", "localhost/clients:test"
 RENAMED = "rustqueue:renamed"   # the programs of NEWER
 MIRROR = "mirror.example/"      # in front of the name of an image
-RELEASE, RELEASED = "e37f51d", "rustqueue:released"
-OLDER_RELEASE, OLDER = "7302b03", "rustqueue:older"     # It writes storage level 2 at most.
+RELEASED = "rustqueue:released"
+LEVEL_2 = "rustqueue:level-2"   # NEWER with a Broker that stops at feature level 2
 
 
 def run(*command):
@@ -46,16 +46,23 @@ class Images:
         run(ARCHIVE, other, RENAMED, "%s=/usr/local/bin/rustqueued" % program)
         run(ARCHIVE, "--join", out, other, own)
 
-    def released(self, commit=RELEASE, image=RELEASED):
-        """Archives with the programs of a release, which build_released of scripts/lib.sh makes."""
-        folder, built = self.folder / commit, ROOT / "build" / "released" / commit
+    def for_level_2(self):
+        """The archive of LEVEL_2. make() comes first."""
+        out, broker = self.folder / "level-2.tar", self.programs / "rustqueued-level-2"
+        need(broker.exists(), "%s is missing; scripts/k8s-multi-acceptance builds it" % broker)
+        run(ARCHIVE, out, LEVEL_2, "--base", self.folder / "rustqueue.tar", "%s=/usr/local/bin/rustqueued" % broker)
+        return out
+
+    def released(self):
+        """The archives of RELEASED, with the programs of the previous release."""
+        folder, built = self.folder / PREVIOUS_RELEASE, PREVIOUS_PROGRAMS
         archives = [folder / "rustqueue.tar", folder / "rustqueue-operator.tar"]
         if not all(archive.exists() for archive in archives):
-            need((built / "rustqueue-operator").exists(), "%s has no programs; scripts/k8s-multi-acceptance builds them" % built)
+            need((built / "rustqueue-operator").exists(), "%s has no programs; scripts/k8s-acceptance builds them" % built)
             # An image also has tools that no Pod runs. Those are of this tree.
             with tempfile.TemporaryDirectory() as programs:
                 for program in (*self.programs.glob("rustqueue*"), *built.glob("rustqueue*")):
                     (pathlib.Path(programs) / program.name).unlink(missing_ok=True)
                     (pathlib.Path(programs) / program.name).symlink_to(program)
-                run(ROOT / "k8s" / "images" / "build", "--programs", programs, "--into", folder, "--tag", image.partition(":")[2])
+                run(ROOT / "k8s" / "images" / "build", "--programs", programs, "--into", folder, "--tag", "released")
         return archives

@@ -3,12 +3,12 @@ import contextlib, io, subprocess, tarfile, time
 
 from tests.k8s import webhook
 from tests.k8s.base import SMALL, backlog, consume
-from tests.k8s.images import MIRROR, NEWER, RELEASE, RELEASED
+from tests.k8s.images import MIRROR, NEWER, RELEASED
 from tests.k8s.kube import at, need, ready, until
 from tests.k8s.multi import BROKERS, ELIGIBLE, node_of, url
 from tests.k8s.pods import Ledger
 from tests.k8s.rows import row
-from tests.support import ROOT, alert_rules
+from tests.support import PREVIOUS_RELEASE, ROOT, alert_rules
 
 OWN = {"queue": {"image": NEWER}, "operator": {"image": {"tag": "newer"}}}
 # A Broker is empty only when its bootstrap window has passed.
@@ -31,8 +31,8 @@ def apply_definitions(test, chart):
     test.kube.run("apply", "--server-side", "--force-conflicts", "-f", str(chart / "crds"))
 
 
-def chart_of(commit, folder):
-    archive = subprocess.run(["git", "-C", ROOT, "archive", commit, "helm/rustqueue"], check=True, capture_output=True).stdout
+def released_chart(folder):
+    archive = subprocess.run(["git", "-C", ROOT, "archive", PREVIOUS_RELEASE, "helm/rustqueue"], check=True, capture_output=True).stdout
     with tarfile.open(fileobj=io.BytesIO(archive)) as files:
         files.extractall(folder / "released")
     return folder / "released" / "helm" / "rustqueue"
@@ -228,9 +228,9 @@ def surge(test):
             test.kube.run("wait", "--for=condition=Ready", "node/" + old, "--timeout=120s")
 
 
-@row("N8", "helm upgrade from the chart and images of %s keeps a backlog" % RELEASE, machine=True)
+@row("N8", "helm upgrade from the chart and images of the previous release keeps a backlog", machine=True)
 def from_release(test):
-    chart = chart_of(RELEASE, test.folder)
+    chart = released_chart(test.folder)
     for node in test.nodes:
         test.machine.load(node, *test.images.released())
     test.machine.disks(clear(test, test.nodes[:3]))

@@ -1,4 +1,4 @@
-"""A cluster of the last release at storage feature level 1 is upgraded, scaled up and rolled back. No volume leaves that level."""
+"""A cluster of the previous release at storage feature level 1 is upgraded, scaled up and rolled back. No volume leaves that level."""
 import json, subprocess
 from typing import Any
 
@@ -30,7 +30,7 @@ def leave_a_volume(test: Any) -> None:
     test.queue.wait("Ready", orphanedPvcs=["data-rustqueue-2"])
 
 
-@row("V1", "the last release runs two Brokers at its default level", machine=True)
+@row("V1", "the previous release runs two Brokers at its default level", machine=True)
 def install(test: Any) -> None:
     # Short connections take the ledger's publishes to a new Broker soon.
     install_release(test, 2, {"proxyTcpMaxConnectionAgeSeconds": 5})

@@ -3,7 +3,7 @@ import base64, json, pathlib, subprocess, time
 
 from tests.k8s import producers
 from tests.k8s.base import SMALL, backlog, consume, healthy
-from tests.k8s.images import NEWER, OLDER, OLDER_RELEASE
+from tests.k8s.images import LEVEL_2, NEWER
 from tests.k8s.kube import Failed, at, need, ready, until
 from tests.k8s.manager import Manager, forgetful, kill, reached, record, topics_of
 from tests.k8s.rows import Skipped, row
@@ -41,7 +41,7 @@ def resize(test, brokers, nodes, label):
 def grows(test):
     test.kube.run("apply", "--server-side", "-f", str(test.chart / "crds"))
     test.label(test.nodes[0], ELIGIBLE + "=true")
-    test.queue.values = {"queue": {**SMALL, "image": OLDER, "maxBrokers": 3}, "operator": {"image": {"tag": "newer"}}}
+    test.queue.values = {"queue": {**SMALL, "image": LEVEL_2, "maxBrokers": 3}, "operator": {"image": {"tag": "newer"}}}
     test.queue.helm("install", SHARED_NODE if shares_nodes(test) else {}, "--skip-crds")
     test.queue.settled(1)
     resize(test, 3, test.nodes[1:3], "=true")
@@ -165,7 +165,7 @@ def rotation(test):
     test.queue.set(proxyTcpMaxConnectionAgeSeconds=300)
 
 
-@row("M10", "a storage level that %s cannot write is refused, and nobody is touched" % OLDER_RELEASE)
+@row("M10", "a storage level that the Brokers cannot write is refused, and nobody is touched")
 def level_refused(test):
     before = test.queue.uids()
     test.queue.set(storageFeatureLevel=3)
@@ -175,13 +175,13 @@ def level_refused(test):
     test.queue.settled(3)
 
 
-@row("M11", "this tree reaches one Broker beside two of %s, and waits there for approval" % OLDER_RELEASE)
+@row("M11", "a new image reaches one Broker, and waits there for approval")
 def canary(test):
     bodies = backlog(test, "canary")
     test.queue.helm("upgrade", {"queue": {"image": NEWER, "rollout": {"requireCanaryApproval": True}}})
     test.queue.wait("RolloutAwaitingApproval")
     images = sorted(pod["spec"]["containers"][0]["image"] for pod in test.queue.brokers())
-    need(images == [NEWER, OLDER, OLDER], str(images))
+    need(images == [LEVEL_2, LEVEL_2, NEWER], str(images))
     token = test.queue.token("registry-token")
     levels = [test.clients.ask(url(broker, "/v1/capabilities"), token=token)[1]["binary"]["maximum_writer_feature_level"] for broker in BROKERS]
     need(levels == [2, 2, 3], "the programs do not differ: they write up to the levels %s" % levels)
@@ -219,7 +219,7 @@ def level(test):
 @row("M15", "a rollback to an image that cannot read what is stored is refused")
 def rollback_refused(test):
     before = test.queue.uids()
-    test.queue.ctl("rollout", "rollback", OLDER)
+    test.queue.ctl("rollout", "rollback", LEVEL_2)
     test.note(test.queue.wait("PreflightBlocked")["message"])
     need(test.queue.uids() == before, "Brokers were replaced")
     test.queue.ctl("rollout", "forward")

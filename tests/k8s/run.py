@@ -5,10 +5,10 @@
     python3 -m tests.k8s.run base|multi --images FOLDER                                            only writes those images
 
 base has one Broker and multi three; kodo, which runs like them, takes the Kodo profile through its life on six Nodes that enforce NetworkPolicies.
-secure tries queue.requireCredentials on three such Nodes, declared tries queue.topics, and upgrade comes from the last release.
+secure tries queue.requireCredentials on three such Nodes, declared tries queue.topics, and upgrade comes from the previous release.
 external tries queue.externalAccess, and trial pastes the manual's page of that name.
-levels upgrades the last release at level 1, and leaving has a scale-down that cannot end.
-users pastes the recipe of the security page. --without-users names the folder with the older Broker that it rolls back to.
+levels upgrades the previous release at level 1, and leaving has a scale-down that cannot end.
+users pastes the recipe of the security page.
 https pastes that recipe too, captures the traffic between the Nodes, renews both certificates and drains a Node.
 lost installs by the README on four Nodes, loses some, and pastes the recipes for a dead Node, security and cert-manager.
 pull installs by the README on small volumes, and runs HTTP workers through rollouts, a scale-down, full disks, a Node drain and a lost Node.
@@ -22,7 +22,7 @@ import argparse, contextlib, os, pathlib, shutil, subprocess, sys, time
 from tests.compat import build
 from tests.k8s import base, declared, degraded, external, https, incidents, kodo, leaving, levels, lost, manual, multi, pull, secure, trial, upgrade, users  # noqa: F401  They hold the rows.
 from tests.k8s.cluster_under_test import Queue
-from tests.k8s.images import OLDER, OLDER_RELEASE, Images
+from tests.k8s.images import Images
 from tests.k8s.kube import Kube, until
 from tests.k8s.machine import IMAGES, TOOLS, Machine, tool, use_clients
 from tests.k8s.pods import Clients, Ledger
@@ -79,10 +79,10 @@ def make_images(line, folder):
     clients = build.go_client() + build.go_worker() + (build.kodo_standin() if line.which in WITH_POLICIES else [])
     images = Images(folder, line.programs, clients)
     archives = images.make()
-    if line.which in ("multi", "declared") and line.part != "incidents":
-        archives.append(images.released(OLDER_RELEASE, OLDER)[0])
-    if line.which == "users":
-        archives.append(users.older_image(archives[0], line.without_users))
+    if line.which == "multi" and line.part != "incidents":
+        archives.append(images.for_level_2())
+    if line.which == "declared":
+        archives.append(images.released()[0])
     return images, archives
 
 
@@ -113,7 +113,6 @@ def main():
     parser.add_argument("--context")
     parser.add_argument("--images", type=pathlib.Path)
     parser.add_argument("--programs", default=ROOT / "build" / "release" / "bin", type=pathlib.Path)
-    parser.add_argument("--without-users", default=ROOT / "build" / "released" / users.RELEASE, type=pathlib.Path)
     parser.add_argument("--nodes", default="")
     parser.add_argument("--keep", action="store_true", help="leave the cluster running, for a look or the next run")
     line = parser.parse_args()

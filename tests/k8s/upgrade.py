@@ -1,27 +1,23 @@
-"""From the last release to this tree and back, by the commands of the manual, with a backlog and a ledger throughout."""
-import re, time
-from concurrent.futures import ThreadPoolExecutor
+"""From the previous release to this tree and back, by the commands of the manual, with a backlog and a ledger throughout."""
+import re
 from typing import Any
 
 from tests.k8s import manual
 from tests.k8s.base import SMALL, consume
-from tests.k8s.images import NEWER
-from tests.k8s.incidents import apply_definitions, backlog_on, chart_of
+from tests.k8s.images import NEWER, RELEASED
+from tests.k8s.incidents import apply_definitions, backlog_on, released_chart
 from tests.k8s.kube import at, need, until
 from tests.k8s.multi import BROKERS, ELIGIBLE, url
 from tests.k8s.pods import Ledger
 from tests.k8s.rows import row
 from tests.support import ROOT
 
-LAST_RELEASE, LAST = "c3b8329c", "rustqueue:last"
-WITHOUT_PULLING_RELEASE, WITHOUT_PULLING = "0957df54", "rustqueue:without-pulling"  # Its operator refuses queue.http_consumers.
 
-
-def paste(test: Any, heading: str, more_flags: str = "") -> None:
+def paste(test: Any, heading: str) -> None:
     """Runs the first block under a heading of the manual, with this test's images."""
     page = (ROOT / "docs/operations/kubernetes.md").read_text().partition("# %s\n" % heading)[2]
     block = re.findall(r"^```sh\n(.*?)^```$", page, re.M | re.S)[0]
-    block = re.sub(r"REGISTRY/rustqueue:\S+", NEWER + " --set operator.image.tag=newer " + more_flags, block).replace("REVISION", "1")
+    block = re.sub(r"REGISTRY/rustqueue:\S+", NEWER + " --set operator.image.tag=newer", block).replace("REVISION", "1")
     manual.paste(test, block)
 
 
@@ -41,27 +37,23 @@ def need_long_delay(test: Any, status: int) -> None:
     need(found == [status] * 3, "a delay of two days gets %s" % found)
 
 
-def install_chart(test: Any, release: str, image: str, brokers: int, values: dict[str, Any]) -> None:
-    chart = chart_of(release, test.folder / release)
+def install_release(test: Any, brokers: int, values: dict[str, Any]) -> None:
+    chart = released_chart(test.folder)
     for node in test.nodes:
-        test.machine.load(node, *test.images.released(release, image))
+        test.machine.load(node, *test.images.released())
     for node in test.nodes[:brokers]:
         test.label(node, ELIGIBLE + "=true")
     apply_definitions(test, chart)
     test.kube.run("wait", "--for=condition=Established", "--timeout=60s", "-f", str(chart / "crds"))
-    test.queue.values = {"queue": {**SMALL, "image": image, **values}, "operator": {"image": {"tag": image.partition(":")[2]}}}
+    test.queue.values = {"queue": {**SMALL, "image": RELEASED, **values}, "operator": {"image": {"tag": "released"}}}
     test.queue.run_helm("install", "rustqueue", str(chart), "-f", test.queue.values_file(), "--skip-crds")
-    runs(test, image, brokers)
-
-
-def install_release(test: Any, brokers: int, values: dict[str, Any]) -> None:
-    install_chart(test, LAST_RELEASE, LAST, brokers, values)
+    runs(test, RELEASED, brokers)
     test.backlogs, test.ledger = {}, Ledger(test.kube, rate=200)
     add_backlog(test, "old-")
     test.ledger.start()
 
 
-@row("U1", "the chart and the images of %s run three Brokers with a backlog" % LAST_RELEASE, machine=True)
+@row("U1", "the chart and the images of the previous release run three Brokers with a backlog", machine=True)
 def install(test: Any) -> None:
     install_release(test, 3, {"storageFeatureLevel": 3})
 
@@ -103,7 +95,7 @@ def right_key(test: Any) -> None:
 @row("U5", "the manual's commands roll it back, and nothing is missing", machine=True)
 def rolled_back(test: Any) -> None:
     paste(test, "Roll back")
-    runs(test, LAST)
+    runs(test, RELEASED)
     report = test.ledger.finish()
     test.note("%d acknowledged, %d missing" % (report["acknowledged"], report["missing"]))
     for topic, bodies in test.backlogs.items():
@@ -124,19 +116,3 @@ def uninstalled(test: Any) -> None:
     test.kube.run("delete", "pvc", "other")
     until("nothing is left", lambda: not test.kube.list("pods,pvc", "app.kubernetes.io/instance=rustqueue"), 120, 1)
     need(not test.kube.get("crd", "rustqueues.rustqueue.io"), "the CRD is still there")
-
-
-@row("U7", "an upgrade of %s that also turns on pulling succeeds, although the old operator refuses the key" % WITHOUT_PULLING_RELEASE, machine=True)
-def new_setting(test: Any) -> None:
-    test.machine.network_disks(test.kube.namespace, 1)
-    install_chart(test, WITHOUT_PULLING_RELEASE, WITHOUT_PULLING, 1, {"maxBrokers": 1, "rollout": {"allowLoneBrokerRestart": True}})
-    test.kube.run("cordon", *test.nodes)  # The new operator has to wait, as for a slow image pull.
-    with ThreadPoolExecutor() as terminal:
-        upgrade = terminal.submit(paste, test, "Upgrade", "--set queue.httpConsumers=true")
-        try:
-            until("the old operator refuses", lambda: 'unknown key "queue.http_consumers"' in test.queue.status()["message"], 120, 1)
-            time.sleep(35)  # `rollout status` bears an error of the current operator for 30 s.
-        finally:
-            test.kube.run("uncordon", *test.nodes)
-        upgrade.result()
-    runs(test, NEWER, 1)

@@ -1,26 +1,18 @@
-"""The first recipe of docs/security.md as it is written, a new user, and a rollback that would open the queue."""
-import pathlib, time
+"""The first recipe of docs/security.md as it is written, and a new user."""
+import time
 from typing import Any
 
 from tests.docs.sandbox import blocks
 from tests.k8s import lost
 from tests.k8s.base import SMALL
 from tests.k8s.declared import lives
-from tests.k8s.images import ARCHIVE, NEWER, run
+from tests.k8s.images import NEWER
 from tests.k8s.kube import need, until
 from tests.k8s.multi import BROKERS, ELIGIBLE, url
 from tests.k8s.rows import row
 from tests.k8s.secure import ctl
 
-RELEASE, WITHOUT_USERS = "bb421387", "rustqueue:without-users"
 PUBLISH = "http://rustqueue-proxy:4151/pub?topic=orders"
-
-
-def older_image(newer: pathlib.Path, programs: pathlib.Path) -> pathlib.Path:
-    """An archive with the Broker of RELEASE."""
-    out = newer.with_name("without-users.tar")
-    run(ARCHIVE, out, WITHOUT_USERS, "--base", newer, "%s=/usr/local/bin/rustqueued" % (programs / "rustqueued").resolve())
-    return out
 
 
 def paste(test: Any, *texts: str, folder: str = ".") -> None:
@@ -66,15 +58,3 @@ def new_user(test: Any) -> None:
     need(status == 0 and "soak\tsecret" in said, said)
     test.queue.steady(2)
     need(lives(test) == before, "a Broker has restarted")
-
-
-@row("V4", "a rollback of the Brokers' image to %s is refused before any drain" % RELEASE, machine=True)
-def rollback(test: Any) -> None:
-    before = lives(test)
-    test.queue.set(rollout={"rollbackToImage": WITHOUT_USERS})
-    need("knows no users file" in (message := test.queue.wait("PreflightBlocked")["message"]), message)
-    time.sleep(10)
-    test.queue.set(rollout={"rollbackToImage": None})
-    test.queue.settled(2)
-    need(lives(test) == before, "a Broker has restarted")
-    need(not any("drain enabled=true" in test.kube.run("logs", broker) for broker in BROKERS[:2]), "a Broker was drained")

@@ -14,7 +14,7 @@ def absolute(text: str) -> Path:
 def pytest_addoption(parser: pytest.Parser) -> None:
     add = parser.getgroup("RustQueue").addoption
     add("--programs", type=absolute, default=ROOT / "build/dev/bin", help="the folder of the programs under test (build/dev/bin)")
-    add("--older", type=absolute, help="the folder of a release's programs, for rollbacks and mixed clusters")
+    add("--older", type=absolute, help="the folder of the previous release's programs, for rollbacks and mixed clusters")
     add("--keep", action="store_true", help="keep the data and the logs of cases that pass, too")
     add("--seed", type=int, default=1, help="kill, power loss, applications: the seed of the random draws (1)")
     add("--rounds", type=int, help="kill, power loss, flood, applications: how many kills, cuts, measurements or seeds")
@@ -30,7 +30,6 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     add("--rotations", type=int, default=20, help="steady producers: rotations of each connection (20)")
     add("--flood-rate", type=int, default=0, help="flood: publishes per second; 0 sends each as soon as the last is refused")
     add("--write-timeout", type=float, default=3, help="gateway: Kodo's write deadline in seconds (3)")
-    add("--commit", help="upgrade: the released commit")
     add("--pictures", help="ui: a folder for a picture of each page")
 
 

@@ -1,10 +1,10 @@
-"""Every flag, variable, configuration key, route, JSON key, metric, chart value and CRD field of a release still exists."""
+"""Every flag, variable, configuration key, route, JSON key, metric, chart value and CRD field of the previous release still exists."""
 import json, re, urllib.error, urllib.request
 
-from tests.support import ROOT
+from tests.support import PREVIOUS_RELEASE, ROOT
 from tests.support.cluster import Discovery, Proxy
 from tests.support.web import answers
-from tests.upgrade.versions import nothing_lost, output, shape, start
+from tests.upgrade.versions import nothing_lost, old_file, output, shape, start
 
 PROGRAMS = ("rustqueued", "rustqueue-discovery", "rustqueue-proxy", "rustqueue-console", "rustqueue-operator", "rustqueuectl")
 NSQ_ROUTES = ("/ping", "/info", "/lookup?topic=t", "/topics", "/channels?topic=t", "/nodes", "/metrics", "/v1/health")
@@ -24,12 +24,12 @@ def help_words(program, *command):
 
 
 def test_flags(versions):
-    for program in filter(versions.had, PROGRAMS):
+    for program in PROGRAMS:
         nothing_lost(help_words(versions.old / program), help_words(versions.new / program), "flags of " + program)
 
 
 def test_configuration(versions, workspace):
-    example = versions.old_file("rustqueued.example.toml")
+    example = old_file("rustqueued.example.toml")
     (workspace.folder / "old.toml").write_text(example)
     output(versions.new / "rustqueued", "--check-config", "--config", workspace.folder / "old.toml")
     keys = lambda text: re.findall(r"^#? ?(\w+) = ", text, re.M)
@@ -50,7 +50,7 @@ def facts(port, route):
     return {route + " " + fact for fact in found}
 
 
-def answers_of(programs, workspace, cluster):
+def answers_of(programs, workspace):
     found = set()
 
     def add(name, server, routes):
@@ -63,19 +63,17 @@ def answers_of(programs, workspace, cluster):
         broker.publish("t", ["one", "two"])
         consumer.message()
         add("Broker", broker, BROKER_ROUTES)
-        if cluster:
-            discovery = workspace.enter_context(Discovery(programs, workspace.folder, "discovery", broker.address))
-            lookup = "/lookup?topic=t"
-            discovery.wait_until("knows the Topic", lambda: answers(discovery.address, lookup) and discovery.listed(lookup))
-            add("discovery", discovery, (*NSQ_ROUTES, "/v1/brokers", "/v1/publishers", "/v1/publishers/head"))
-            proxy = workspace.enter_context(Proxy(programs, workspace.folder, [discovery])).wait_healthy()
-            add("proxy", proxy, ("/ping", "/v1/health", "/metrics", "/info", "/stats?format=json"))
+        discovery = workspace.enter_context(Discovery(programs, workspace.folder, "discovery", broker.address))
+        lookup = "/lookup?topic=t"
+        discovery.wait_until("knows the Topic", lambda: answers(discovery.address, lookup) and discovery.listed(lookup))
+        add("discovery", discovery, (*NSQ_ROUTES, "/v1/brokers", "/v1/publishers", "/v1/publishers/head"))
+        proxy = workspace.enter_context(Proxy(programs, workspace.folder, [discovery])).wait_healthy()
+        add("proxy", proxy, ("/ping", "/v1/health", "/metrics", "/info", "/stats?format=json"))
     return found
 
 
 def test_routes_and_metrics(versions, workspace):
-    cluster = versions.had("rustqueue-proxy")
-    nothing_lost(answers_of(versions.old, workspace.part("old"), cluster), answers_of(versions.new, workspace.part("new"), cluster), "answers")
+    nothing_lost(answers_of(versions.old, workspace.part("old")), answers_of(versions.new, workspace.part("new")), "answers")
 
 
 def fields(schema, path=""):
@@ -88,11 +86,11 @@ def fields(schema, path=""):
 
 def test_chart(versions, workspace):
     import yaml  # Only the environment of scripts/upgrade has it.
-    names = output("git", "-C", ROOT, "ls-tree", "-r", "--name-only", versions.commit, "helm/rustqueue/crds").split()
+    names = output("git", "-C", ROOT, "ls-tree", "-r", "--name-only", PREVIOUS_RELEASE, "helm/rustqueue/crds").split()
     for name in names:
         schema = lambda text: yaml.safe_load(text)["spec"]["versions"][0]["schema"]["openAPIV3Schema"]
-        nothing_lost(fields(schema(versions.old_file(name))), fields(schema((ROOT / name).read_text())), "fields of " + name)
+        nothing_lost(fields(schema(old_file(name))), fields(schema((ROOT / name).read_text())), "fields of " + name)
     name = "helm/rustqueue/values.schema.json"
-    nothing_lost(fields(json.loads(versions.old_file(name))), fields(json.loads((ROOT / name).read_text())), "chart values")
-    (workspace.folder / "values.yaml").write_text(versions.old_file("helm/rustqueue/values.yaml"))
+    nothing_lost(fields(json.loads(old_file(name))), fields(json.loads((ROOT / name).read_text())), "chart values")
+    (workspace.folder / "values.yaml").write_text(old_file("helm/rustqueue/values.yaml"))
     output("helm", "template", "rustqueue", ROOT / "helm/rustqueue", "--values", workspace.folder / "values.yaml")

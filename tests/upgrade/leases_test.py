@@ -1,22 +1,17 @@
-"""Saved leases and 0.15.0, which ignores them."""
+"""The leases that one version has saved count in the other."""
 import pytest
 
-from tests.pull.calls import ROUTES, receive, report_one
-from tests.pull.lost_leases import CONFIG, all_return_and_no_receipt_counts, take_restored_and_new_jobs
+from tests.pull.calls import report
+from tests.pull.lost_leases import CONFIG, take_restored_and_new_jobs
+from tests.support.waiting import until
 
 
 @pytest.mark.parametrize("level", [1, 3])
-@pytest.mark.parametrize("old_broker_delivers", [False, True])
-def test_after_a_rollback_and_back_running_jobs_are_delivered_again(versions, workspace, level, old_broker_delivers):
-    """If the old Broker delivers nothing, only the age of the lease file shows that it no longer counts."""
+def test_running_jobs_keep_their_leases_in_a_rollback_and_the_next_upgrade(versions, workspace, level):
     broker = workspace.broker(CONFIG, level=level).wait_healthy()
     jobs = take_restored_and_new_jobs(broker)
-    broker.stop()
-    old = workspace.broker(CONFIG, level=level, name="old", program=versions.old / "rustqueued").wait_healthy()
-    assert {report_one(old, route, job) for route in ROUTES for job in jobs} == {410}
-    if old_broker_delivers:
-        [again] = receive(old)
-        assert again.id in {job.id for job in jobs}
-        jobs.append(again)
-    old.stop()
-    all_return_and_no_receipt_counts(broker.start().wait_healthy(), jobs)
+    for programs, route in (versions.old, "extend"), (versions.new, "finish"):
+        broker.stop()
+        broker.argv[0] = programs / "rustqueued"
+        assert set(report(broker.start().wait_healthy(), route, jobs)) == {200}
+    until("the Channel is empty", lambda: broker.channel("orders", "billing")["depth"] == 0)

@@ -1,4 +1,4 @@
-"""Original IDs and errors of dead letters, across a rollback to a release that has both."""
+"""Original IDs and errors of dead letters, across a rollback."""
 import json, subprocess
 
 from tests.support.waiting import until

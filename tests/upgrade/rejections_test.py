@@ -1,4 +1,4 @@
-"""Stored rejections and several copies of a dead letter, across a rollback to a release that pulls but knows neither."""
+"""Stored rejections and several copies of a dead letter, across a rollback and the next upgrade."""
 import json
 
 import pytest
@@ -74,20 +74,14 @@ def test_rejections_and_copies_lose_no_job_in_a_rollback_and_the_next_upgrade(ve
     for topic in ("bad", "copied"):
         server.create(topic, "c")
     original = redrive_twice(server)
-    reject_while_frozen(server, [b"repeated", b"kept"])
-    end(server, crashes)
+    reject_while_frozen(server, [b"rejected"])
 
-    server = run(versions.old)
-    assert len(listed(server, "/v1/peek", "bad")) == len(listed(server, "/v1/peek", "copied")) == 2
-    body, receipt = receive(server, "bad")
-    assert body == b"repeated"
-    answer(server, "finish", "bad", receipt)
-    assert "retention_file_failed" not in server.output()
-    end(server, crashes)
-
-    server = run(versions.new)
-    letters = until("the other rejection is a dead letter", lambda: listed(server, "/v1/dead-letters", "bad"))
-    assert [(row["body_base64"], row["cause"]) for row in letters] == [("a2VwdA==", "rejected")]
-    assert len(listed(server, "/v1/peek", "copied")) == 2
+    for programs in (versions.old, versions.new):
+        end(server, crashes)
+        server = run(programs)
+        letters = until("the rejection is a dead letter", lambda server=server: listed(server, "/v1/dead-letters", "bad"))
+        assert {row["body_base64"] for row in letters} == {"cmVqZWN0ZWQ="} and letters[0]["cause"] == "rejected"
+        assert len(listed(server, "/v1/peek", "copied")) == 2
+        assert "retention_file_failed" not in server.output()
     assert json.loads(server.post("/topic/cancel?topic=copied&id=" + original)[1])["results"][0]["result"] == "cancelled"
     assert listed(server, "/v1/peek", "copied") == []

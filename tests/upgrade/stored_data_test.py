@@ -5,7 +5,7 @@ from tests.support import letter_storm
 from tests.support.client import Nsq
 from tests.support.consumer import consume
 from tests.support.waiting import until
-from tests.upgrade.versions import output, start
+from tests.upgrade.versions import LEVELS, output, start
 
 
 def work(server, name):
@@ -55,12 +55,12 @@ def carried(first, second, workspace, level, clean):
 
 def test_data_directories(versions, workspace):
     old, new = versions.old / "rustqueued", versions.new / "rustqueued"
-    for number, (order, level, clean) in enumerate((order, level, clean) for order in ((old, new), (new, old)) for level in versions.levels for clean in (True, False)):
+    for number, (order, level, clean) in enumerate((order, level, clean) for order in ((old, new), (new, old)) for level in LEVELS for clean in (True, False)):
         carried(*order, workspace.part(str(number)), level, clean)
 
 
 def test_compacted_tails(versions, workspace):
-    """A short volume has compacted the newest sealed segment. The old version may report missing records, but none is missing."""
+    """A short volume has compacted the newest sealed segment."""
     old, new = versions.old / "rustqueued", versions.new / "rustqueued"
     roomy = {"storage": {"journal_bytes": 1 << 20}, "queue": {"bootstrap_retention_seconds": 1}}
     short = {**roomy, "storage": {"journal_bytes": 1 << 20, "min_free_bytes": 1 << 60}}
@@ -92,8 +92,7 @@ def test_compacted_tails(versions, workspace):
     for turn, program in enumerate((new, old, old, new, old)):
         output(new, "--verify", workspace.folder / "data")
         with start(workspace, program, 3, roomy) as server:
-            damage = [line for line in server.output().splitlines() if "storage_damage" in line]
-            assert all(turn == 1 and "records are missing" in line for line in damage), damage
+            assert "storage_damage" not in server.output()
             for topic in owed:
                 if turn > 0:
                     remind(server, topic, b"turn %d" % turn)
@@ -101,38 +100,13 @@ def test_compacted_tails(versions, workspace):
             server.post("/v1/storage/scrub")
 
 
-def test_level_3_is_refused(versions, workspace):
-    """This version raises what the old one stored. The old one then refuses it and changes only the lock file, so nothing is
-    lost."""
-    old, new, data = versions.old / "rustqueued", versions.new / "rustqueued", workspace.folder / "data"
-
-    def files():
-        return {path: path.read_bytes() for path in data.rglob("*") if path.is_file() and path.name != ".rustqueue.lock"}
-
-    published = set()
-    for program, level in (old, 1), (new, 3):
-        with start(workspace, program, level, {"storage": {"journal_bytes": 1 << 20}} if level == 3 else None) as server:
-            server.post("/topic/create?topic=t")
-            for channel in "all", "some":
-                server.post("/channel/create?topic=t&channel=" + channel)
-            published |= work(server, b"level %d" % level)[0]
-    before = files()
-    with workspace.broker(program=old) as server:
-        assert server.process.wait(120) == 1 and "feature level 3" in server.output(), \
-            "the old version is not fenced off: " + server.tail()
-    assert files() == before, "the old version has changed a directory that it refuses"
-    with start(workspace, new, 3) as server:
-        got = {message.body for message in consume(server.tcp, "t", "all", len(published))}
-        assert got == published, "messages are missing at level 3"
-
-
 def test_kills_in_a_storm_of_dead_letters(versions, workspace):
-    for level in versions.levels[::2]:
+    for level in LEVELS[::2]:
         for number, programs in enumerate([versions.new, versions.old] * 3 + [versions.new]):
             with start(workspace, programs / "rustqueued", level, letter_storm.STORMY, f"data{level}") as server:
                 if number == 0:
                     letter_storm.fill(server, 40_000)
-                letter_storm.rage(server, 1000 if programs == versions.new else 5)
+                letter_storm.rage(server, 1000)
         letter_storm.audit(server, 40_000, 7)
 
 
@@ -143,34 +117,26 @@ def contents(program, data):
 def test_directories_of_seeds(versions, workspace):
     """Both versions read the same Topics and Channels from what a crash in the simulator left, also after each has repaired
     it."""
-    for level in versions.levels[1:]:
+    for level in LEVELS[1:]:
         seeds_at(level, versions, workspace.part(str(level)))
 
 
 def seeds_at(level, versions, workspace):
     old, new = versions.old / "rustqueued", versions.new / "rustqueued"
     plan = "rot_ms=0 damages=0 policy_gap_ms=0 feature_level=2 journal=%d" % (level == 3)
-    subprocess.run([versions.simulator, "--seeds", "1..20", "--set", plan, "--export", workspace.folder], stdout=subprocess.DEVNULL, check=True)
+    subprocess.run([versions.new / "rustqueue-sim", "--seeds", "1..20", "--set", plan, "--export", workspace.folder], stdout=subprocess.DEVNULL, check=True)
     directories = sorted(workspace.folder.glob("*/data"))
     assert len(directories) == 40, "the simulator exported %d directories" % len(directories)
     for number, data in enumerate(directories):
         for program in (old, new) if number % 4 < 2 else (new, old):
             assert contents(old, data) == contents(new, data), "%s: the versions read different contents" % data.parent.name
-            drafts = list(data.glob("topics/*/channels/*.new.checkpoint.tmp")) if program == old else []
             start(workspace, program, level, data=data).kill()
-            # Of an interrupted Channel creation, an old version leaves only the WAL. The changelog says to delete that.
-            for draft in drafts:
-                wal = draft.with_name(draft.name.split(".")[0] + ".wal")
-                if wal.exists() and not wal.with_suffix(".checkpoint").exists():
-                    assert wal.stat().st_size == 0
-                    wal.unlink()
         assert contents(old, data) == contents(new, data), \
             "%s: the versions read different contents in the end" % data.parent.name
 
 
 def test_cancels_and_chosen_letters_across_a_rollback(versions, workspace):
-    """The old version may list a chosen letter again."""
-    for level in versions.levels:
+    for level in LEVELS:
         with start(workspace, versions.new / "rustqueued", level, data=f"data{level}") as server:
             server.create("t", "c", "d")
             ids = {}
@@ -186,5 +152,5 @@ def test_cancels_and_chosen_letters_across_a_rollback(versions, workspace):
                 assert server.channel("t", channel)["depth"] == len(left)
                 assert sorted(int(message.body) for message in consume(server.tcp, "t", channel, len(left))) == list(left)
             server.create("t.c.DLQ", "archive")
-            letters = consume(server.tcp, "t.c.DLQ", "archive", server.channel("t.c.DLQ", "archive")["depth"])
-            assert {int(message.body) for message in letters} >= set(range(0, 200, 2))
+            letters = consume(server.tcp, "t.c.DLQ", "archive", 100)
+            assert sorted(int(message.body) for message in letters) == list(range(0, 200, 2))

@@ -1,29 +1,21 @@
 """The two versions under test."""
 import dataclasses, pathlib, subprocess
 
-from tests.support import ROOT
+from tests.support import PREVIOUS_RELEASE, ROOT
 from tests.support.broker import merge
 from tests.support.waiting import need
+
+LEVELS = (1, 2, 3)
 
 
 @dataclasses.dataclass(frozen=True)
 class Versions:
-    commit: str
-    old: pathlib.Path  # the folder with the programs of that commit
+    old: pathlib.Path  # the folder with the programs of the previous release
     new: pathlib.Path
-    simulator: pathlib.Path
 
-    def old_file(self, name):
-        return output("git", "-C", ROOT, "show", "%s:%s" % (self.commit, name))
 
-    @property
-    def levels(self):
-        """The feature levels that the old version writes."""
-        files = output("git", "-C", ROOT, "ls-tree", "-r", "--name-only", self.commit, "core/storage").split()
-        return (1, 2, 3) if any(name.endswith("/journal.h") for name in files) else (1, 2)
-
-    def had(self, program):
-        return (self.old / program).exists()
+def old_file(name):
+    return output("git", "-C", ROOT, "show", f"{PREVIOUS_RELEASE}:{name}")
 
 
 def start(workspace, program, level=1, config=None, data="data"):

@@ -1,6 +1,6 @@
 """Cuts the power of a real file system at each step of a large checkpoint, and while a redrive revives refused messages.
 
-With --older, that release recovers from each cut and serves for a while, before this one takes over again.
+With --older, the previous release recovers from each cut and serves for a while, before this one takes over again.
 """
 import collections, concurrent.futures, contextlib, os, select, subprocess, time
 

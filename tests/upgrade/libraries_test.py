@@ -1,0 +1,54 @@
+"""The previous release's three libraries, driven by its own drivers, publish and work through today's proxy and Brokers."""
+import json, subprocess, sys
+
+import pytest
+
+from tests.clients.drivers import ENVIRONMENT, LANGUAGES, Driver
+from tests.clients.rig import CONFIG, NAMES, numbered, once_each
+from tests.compat import build
+from tests.support import PREVIOUS_RELEASE, ROOT
+from tests.support.broker import merge
+from tests.support.cluster import Cluster
+from tests.support.program import Program
+from tests.support.waiting import until
+from tests.support.web import get
+
+
+@pytest.fixture(scope="module")
+def source(shared):
+    archive = subprocess.check_output(["git", "-C", ROOT, "archive", PREVIOUS_RELEASE, "clients", "tests/clients/drivers"])
+    subprocess.run(["tar", "-x", "-C", shared.folder], input=archive, check=True)
+    build.go_build(shared.folder / "tests/clients/drivers/go", shared.folder / "go-driver", ".")
+    return shared.folder
+
+
+class ReleasedDriver(Driver):
+    def __init__(self, source, cluster, language, mode, **options):
+        drivers = source / "tests/clients/drivers"
+        command = {"python": [sys.executable, "-B", drivers / "driver.py"], "typescript": ["node", drivers / "driver.mjs"],
+                   "golang": [source / "go-driver"]}[language]
+        argv = [*build.MEMORY_LIMIT, *command, mode, json.dumps({"url": "http://" + cluster.proxy.address, **options})]
+        Program.__init__(self, cluster.folder, mode, argv, subprocess.PIPE, ENVIRONMENT | {"PYTHONPATH": str(source / "clients/python")})
+        cluster.workspace.enter_context(self)
+
+
+@pytest.mark.parametrize("language", LANGUAGES)
+def test_a_released_library_works_against_the_new_servers(source, workspace, language):
+    cluster = Cluster(workspace, merge(CONFIG, {"queue": {"message_timeout_ms": 6000}})).complete()
+    cluster.create("jobs", "workers")
+    producer = ReleasedDriver(source, cluster, language, "call")
+    plain = [*numbered("job", 300), "extended sleep 8"]
+    producer.value("publish_many", bodies=[job.encode() for job in plain])
+    for job in (b"retried once retry 0.1", b"rejected permanent"):
+        producer.value("publish", bodies=[job])
+    delayed = producer.value("publish", bodies=[b"cancelled"], delay=600)
+    assert producer.value("cancel", id=delayed) == "cancelled"
+    assert producer.call("publish", topic="bad!name", bodies=[b"refused"])["status"] == 400
+
+    worker = ReleasedDriver(source, cluster, language, "work", topics=["jobs"], channel="workers", handler="script", concurrency=8)
+    until("every job is settled", lambda: cluster.depths("jobs", "workers") == [0] * 3)
+    assert worker.count("start") == {**once_each(plain), "retried": 2, "rejected": 1}
+    assert worker.count("done") == once_each([*plain, "retried"])
+    assert [letter["cause"] for broker in cluster.brokers if broker.topic("jobs.workers.DLQ")
+            for letter in get(broker.address, "/v1/dead-letters" + NAMES)["messages"]] == ["rejected"]
+    worker.stop()
