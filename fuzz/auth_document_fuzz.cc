@@ -4,8 +4,8 @@
 #include <string_view>
 
 #include "core/base/check.h"
+#include "core/base/short_text.h"
 #include "core/broker/peers/auth_grants.h"
-#include "core/nsq/quote.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using rq::broker::AuthGrants;
@@ -19,7 +19,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
                    (*grants)->allows(AuthGrants::Permission::subscribe, "topic", "channel");
   RQ_CHECK(!may || !(*grants)->empty());
   for (const std::string& text : {(*grants)->identity(), (*grants)->identity_url()}) {
-    RQ_CHECK(rq::nsq::clean_utf8(text, text.size()) == text);
+    RQ_CHECK(rq::clean_utf8(text, text.size()) == text);
   }
   return 0;
 }

@@ -3,15 +3,15 @@
 #include <string_view>
 
 #include "core/base/check.h"
+#include "core/base/short_text.h"
 #include "core/nsq/identify.h"
-#include "core/nsq/quote.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace rq::nsq;
   Identify wish;
   if (!decode_identify({reinterpret_cast<const char*>(data), size}, wish)) return 0;
   RQ_CHECK(wish.user_agent.size() <= kIdentifyTextBytesMax && wish.client_id.size() <= kIdentifyTextBytesMax);
-  RQ_CHECK(clean_utf8(wish.hostname, kIdentifyTextBytesMax) == wish.hostname);
+  RQ_CHECK(rq::clean_utf8(wish.hostname, kIdentifyTextBytesMax) == wish.hostname);
   const IdentifyLimits limits;
   const auto granted = negotiate(wish, defaults(limits), limits);
   if (!granted) return 0;

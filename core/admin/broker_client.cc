@@ -6,6 +6,7 @@
 
 #include "core/base/check.h"
 #include "core/base/json_reader.h"
+#include "core/base/short_text.h"
 
 namespace rq::admin {
 namespace {
@@ -23,11 +24,7 @@ Explanation explanation_in(const Slice& body) {
   document.add("message", out.code);
   document.add("detail", out.detail, JsonObject::Need::optional);
   if (read_json(body.bytes(), document) || out.code.size() > kDetailBytesMax) return {};
-  if (out.detail.size() > kDetailBytesMax) {
-    std::size_t size = kDetailBytesMax;
-    while ((static_cast<unsigned char>(out.detail[size]) & 0xc0) == 0x80) --size;  // The cut must not split a character.
-    out.detail.resize(size);
-  }
+  out.detail.resize(shortened(out.detail, kDetailBytesMax).size());
   return out;
 }
 

@@ -8,9 +8,9 @@
 
 #include "core/base/host_port.h"
 #include "core/base/json_writer.h"
+#include "core/base/short_text.h"
 #include "core/base/text.h"
 #include "core/console/answers.h"
-#include "core/nsq/quote.h"
 
 namespace rq::console {
 namespace {
@@ -19,7 +19,7 @@ constexpr std::string_view kCookie = "rustqueue_console_session";
 constexpr std::size_t kShownBytesMax = 256;
 
 // A header may hold any bytes; the log, Events and JSON hold UTF-8.
-std::string shown(std::string_view header) { return nsq::clean_utf8(header, kShownBytesMax); }
+std::string shown(std::string_view header) { return clean_utf8(header, kShownBytesMax); }
 
 std::string media_type(const http::Request& request) {
   const std::string_view whole = request.header("Content-Type");

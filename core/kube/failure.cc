@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <boost/json/parse.hpp>
 
+#include "core/base/short_text.h"
 #include "core/base/text.h"
 
 namespace rq::kube {
@@ -39,10 +40,7 @@ constexpr std::string_view kNames[] = {"unreachable", "denied",  "not found", "e
 
 // One line of at most kTextBytesMax bytes, not cut inside a character.
 std::string one_line(std::string_view text) {
-  text = trimmed(text, " \t\r\n");
-  std::size_t size = std::min(text.size(), Failure::kTextBytesMax);
-  while (size < text.size() && size > 0 && (static_cast<unsigned char>(text[size]) & 0xc0) == 0x80) --size;
-  std::string out(text.substr(0, size));
+  std::string out(shortened(trimmed(text, " \t\r\n"), Failure::kTextBytesMax));
   std::ranges::replace_if(
       out, [](char c) { return static_cast<unsigned char>(c) < ' ' || c == '\x7f'; }, ' ');
   return out;

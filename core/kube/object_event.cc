@@ -2,10 +2,9 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-
 #include "core/base/hash.h"
 #include "core/base/hex.h"
+#include "core/base/short_text.h"
 #include "core/base/utc.h"
 
 namespace rq::kube {
@@ -14,13 +13,6 @@ namespace {
 using boost::json::object;
 
 Json json_text(std::string_view value) { return boost::json::string_view(value.data(), value.size()); }
-
-// Without half a character at the end.
-std::string_view shortened(std::string_view text) {
-  std::size_t size = std::min(text.size(), ObjectEvent::kMessageBytesMax);
-  while (size > 0 && size < text.size() && (static_cast<unsigned char>(text[size]) & 0xc0) == 0x80) --size;
-  return text.substr(0, size);
-}
 
 }  // namespace
 
@@ -38,7 +30,7 @@ Request event_request(const ObjectEvent& event, WallTime now, std::uint64_t seri
               {"metadata", object{{"name", json_text(name)}, {"namespace", json_text(event.name_space)}}},
               {"involvedObject", std::move(about)},
               {"reason", json_text(event.reason)},
-              {"message", json_text(shortened(event.message))},
+              {"message", json_text(shortened(event.message, ObjectEvent::kMessageBytesMax))},
               {"type", event.warning ? "Warning" : "Normal"},
               {"source", object{{"component", json_text(event.component)}}},
               {"reportingComponent", json_text(event.component)},

@@ -7,7 +7,7 @@
 
 #include "core/base/json_reader.h"
 #include "core/base/json_writer.h"
-#include "core/nsq/quote.h"
+#include "core/base/short_text.h"
 
 namespace rq::manage {
 namespace {
@@ -100,7 +100,7 @@ Resource with_done(Resource resource, std::string_view broker, std::int64_t now_
 }
 
 Resource with_error(Resource resource, std::string_view error, std::int64_t now_ms) {
-  resource.error = nsq::clean_utf8(error, Resource::kErrorCharactersMax);  // as many bytes are no more characters
+  resource.error = clean_utf8(error, Resource::kErrorCharactersMax);  // as many bytes are no more characters
   resource.operation->updated_ms = now_ms;
   return resource;
 }

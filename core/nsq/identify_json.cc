@@ -6,9 +6,9 @@
 #include <optional>
 #include <string>
 
+#include "core/base/short_text.h"
 #include "core/nsq/identify.h"
 #include "core/nsq/json_text.h"
-#include "core/nsq/quote.h"
 
 namespace rq::nsq {
 namespace {

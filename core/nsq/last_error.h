@@ -4,6 +4,7 @@
 #include <string>
 #include <string_view>
 
+#include "core/base/short_text.h"
 #include "core/base/utf8.h"
 
 namespace rq::nsq {
@@ -13,10 +14,7 @@ inline constexpr std::size_t kLastErrorBytesMax = 256;
 // One line of valid UTF-8 without control characters, cut between characters. A second call changes nothing.
 inline std::string last_error_text(std::string_view bytes) {
   std::string text = escaped_controls(bytes.substr(0, 2 * kLastErrorBytesMax));
-  if (text.size() <= kLastErrorBytesMax) return text;
-  std::size_t end = kLastErrorBytesMax;
-  while ((static_cast<unsigned char>(text[end]) & 0xc0) == 0x80) --end;
-  text.resize(end);
+  text.resize(shortened(text, kLastErrorBytesMax).size());
   return text;
 }
 

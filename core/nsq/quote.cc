@@ -86,17 +86,4 @@ std::string quote(std::string_view text) {
   return out;
 }
 
-std::string clean_utf8(std::string_view text, std::size_t bytes_max) {
-  constexpr std::string_view kReplacement = "\xef\xbf\xbd";
-  std::string out;
-  while (!text.empty()) {
-    const Rune rune = decode_rune(text);
-    const std::string_view piece = rune.length == 0 ? kReplacement : text.substr(0, rune.length);
-    if (out.size() + piece.size() > bytes_max) break;
-    out.append(piece);
-    text.remove_prefix(rune.length == 0 ? 1 : rune.length);
-  }
-  return out;
-}
-
 }  // namespace rq::nsq

@@ -21,7 +21,4 @@ struct Rune {
 };
 Rune decode_rune(std::string_view text);
 
-// Invalid bytes replaced by U+FFFD, cut to at most `bytes_max` bytes at a rune boundary.
-std::string clean_utf8(std::string_view text, std::size_t bytes_max);
-
 }  // namespace rq::nsq

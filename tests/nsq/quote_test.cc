@@ -27,15 +27,6 @@ TEST(Quote, PrintableRunesStayAndOthersAreEscaped) {
   EXPECT_EQ(quote("a b~"), "\"a b~\"");
 }
 
-TEST(Quote, CleanTextIsValidAndBounded) {
-  EXPECT_EQ(clean_utf8("a\xff"
-                       "b",
-                       10),
-            "a\xef\xbf\xbd"
-            "b");
-  EXPECT_EQ(clean_utf8("\xc3\xa9\xc3\xa9", 3), "\xc3\xa9");
-}
-
 TEST(Numbers, DigitsOnlyEmptyIsZeroAndOverflowWraps) {
   EXPECT_EQ(parse_number(""), 0u);
   EXPECT_EQ(parse_number("007"), 7u);

@@ -6,9 +6,9 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "core/base/short_text.h"
 #include "core/nsq/identify.h"
 #include "core/nsq/json_text.h"
-#include "core/nsq/quote.h"
 
 namespace rq::broker {
 
@@ -170,7 +170,7 @@ struct Handler {
   }
   bool on_string(json::string_view part, std::size_t, boost::system::error_code& error) {
     on_string_part(part, 0, error);
-    if (wrong.empty()) take_text(slot(), nsq::clean_utf8(text, std::max(text.size(), kTextBytesLeast)));
+    if (wrong.empty()) take_text(slot(), clean_utf8(text, std::max(text.size(), kTextBytesLeast)));
     text.clear();
     return true;
   }

@@ -3,20 +3,14 @@
 #include <algorithm>
 #include <boost/json/parse.hpp>
 
+#include "core/base/short_text.h"
 #include "core/base/utf8.h"
 
 namespace rq::ctl {
 namespace {
 
-constexpr std::size_t kAroundBytes = 40, kCharacterBytesMax = 4;
+constexpr std::size_t kAroundBytes = 40;
 constexpr int kEncodingsMax = 3;  // An envelope holds its JSON payload as a string, which escapes the escapes.
-
-// The start of the character that has the byte at `at`. A byte that is part of none stands for itself.
-std::size_t character_start(std::string_view text, std::size_t at) {
-  for (std::size_t back = 1; back < kCharacterBytesMax && back <= at; ++back)
-    if (first_character(text.substr(at - back)).bytes > back) return at - back;
-  return at;
-}
 
 // Escapes that follow each other are decoded together, because two of them may be one character. Invalid ones stay as they are.
 std::string without_json_escapes(std::string_view text) {

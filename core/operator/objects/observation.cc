@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "core/base/short_text.h"
 #include "core/base/text.h"
 #include "core/base/utc.h"
 #include "core/kube/quantity.h"
@@ -27,7 +28,7 @@ std::optional<std::uint32_t> ordinal_of(std::string_view name) {
 std::string reason_of(const Json& from) {
   const std::string_view reason = kube::text_at(from, {"reason"}), message = kube::text_at(from, {"message"});
   if (reason.empty() || message.empty()) return std::string(reason.empty() ? message : reason);
-  return fmt::format("{}: {}", reason, message.substr(0, 200));
+  return fmt::format("{}: {}", reason, shortened(message, 200));
 }
 
 std::optional<WallTime> wall_time_at(const Json& from, kube::Path path) {
@@ -53,9 +54,7 @@ std::string last_error_of(const Json& container) {
   std::size_t at = log.rfind(fmt::format("\n{}", kMark));
   if (at == log.npos && !log.starts_with(kMark)) return {};
   at = (at == log.npos ? 0 : at + 1) + kMark.size();
-  std::size_t stop = std::min({log.find('\n', at), log.size(), at + kRefusalBytesMax});
-  while (stop > at && stop < log.size() && (static_cast<unsigned char>(log[stop]) & 0xc0U) == 0x80) --stop;  // inside a character
-  std::string out(log.substr(at, stop - at));
+  std::string out(shortened(log.substr(at, log.find('\n', at) - at), kRefusalBytesMax));
   if (out.find("storage.feature_level") != out.npos) out += " (here that is spec.storageFeatureLevel)";
   return out;
 }
