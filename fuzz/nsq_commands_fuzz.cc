@@ -9,7 +9,6 @@
 #include "core/nsq/command_parser.h"
 #include "core/nsq/mpub.h"
 #include "core/nsq/numbers.h"
-#include "core/nsq/quote.h"
 
 namespace {
 
@@ -19,7 +18,7 @@ void add_line(rq::Hasher& hasher, const rq::nsq::Command& command) {
   hasher.add(command.name);
   hasher.add(std::uint64_t{command.param_count});
   for (std::uint32_t i = 0; i < command.param_count && i < command.params.size(); ++i) {
-    hasher.add(rq::nsq::quote(command.params[i]));
+    hasher.add(command.params[i]);
     hasher.add(rq::nsq::parse_number(command.params[i]).value_or(1));
   }
 }

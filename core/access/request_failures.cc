@@ -1,12 +1,13 @@
 #include "core/access/request_failures.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <functional>
 
 #include "core/base/check.h"
 #include "core/base/utf8.h"
 #include "core/nsq/names.h"
-#include "core/nsq/quote.h"
 
 namespace rq::access {
 namespace {
@@ -15,7 +16,7 @@ std::uint16_t fingerprint_of(std::uint64_t hash) { return static_cast<std::uint1
 
 std::uint64_t whole_seconds(std::int64_t ns) { return static_cast<std::uint64_t>(std::max<std::int64_t>(0, ns) / kSecond); }
 
-std::string shown_name(std::string_view name) { return nsq::valid_name(name) ? std::string(name) : nsq::quote(name); }
+std::string shown_name(std::string_view name) { return nsq::valid_name(name) ? std::string(name) : fmt::format("{:?}", name); }
 
 }  // namespace
 

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "core/base/short_text.h"
+#include "core/base/text.h"
 #include "core/nsq/identify.h"
 #include "core/nsq/json_text.h"
 
@@ -101,7 +102,7 @@ struct Handler {
     on_key_part(part, 0, error);
     field = nullptr;
     for (const Field& candidate : kFields) {
-      if (same_json_key(candidate.key, key)) field = &candidate;
+      if (equal_ignoring_case(candidate.key, key)) field = &candidate;
     }
     if (!first_key) first_key = key;
     key.clear();

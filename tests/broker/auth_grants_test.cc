@@ -117,9 +117,7 @@ TEST(AuthGrants, KeysMatchWithoutCaseAndTheLastOneCounts) {
       const char* json :
       {R"({"TTL":5,"Identity":"i","AUTHORIZATIONS":[{"Topic":"t","CHANNELS":[".*"],"Permissions":["publish"]}]})",
        R"({"ttl":0,"ttl":5,"ttl":null,"identity":"x","identity":"i","authorizations":[{},{}],"authorizations":[{"topic":"(","topic":"t",
-            "channels":["("],"channels":[""],"permissions":["fly"],"permissions":["publish"]}]})",
-       "{\"ttl\":5,\"identity\":\"i\",\"authorization\xc5\xbf\":[{\"topic\":\"t\",\"channels\":[\".*\"],\"permi\xc5\xbfsions\":["
-       "\"publish\"]}]}"}) {
+            "channels":["("],"channels":[""],"permissions":["fly"],"permissions":["publish"]}]})"}) {
     const auto grants = AuthGrants::parse(json);
     ASSERT_TRUE(grants) << json;
     EXPECT_EQ((*grants)->ttl_seconds(), 5) << json;

@@ -33,9 +33,7 @@ TEST(IdentifyJson, KeysMatchWithoutCaseAndTheLastOneWins) {
   EXPECT_TRUE(decoded(R"({"Feature_NEGOTIATION":true})").feature_negotiation);
   EXPECT_EQ(decoded(R"({"client_id":"a","CLIENT_ID":"b"})").client_id, "b");
   EXPECT_EQ(decoded(R"({"client_id":"a","client_id":"c"})").client_id, "c");
-  EXPECT_EQ(decoded("{\"ho\xc5\xbftname\":\"b\"}").hostname, "b") << "U+017F is a small s";
-  EXPECT_TRUE(decoded("{\"tl\xc5\xbf_v1\":true}").tls_v1);
-  EXPECT_TRUE(decoded("{\"tl\\u017F_v1\":true,\"\xe2\x84\xaa\":1}").tls_v1);
+  EXPECT_EQ(decoded(R"({"ho\u017Ftname":"b"})").hostname, "") << "only ASCII letters have a case";
 }
 
 TEST(IdentifyJson, NullIsAbsentAndUnknownKeysMayHoldAnything) {

@@ -5,18 +5,6 @@
 namespace rq::nsq {
 namespace {
 
-TEST(JsonText, KeysAreTheSameButForCase) {
-  EXPECT_TRUE(same_json_key("topics", "topics"));
-  EXPECT_TRUE(same_json_key("topics", "ToPiCS"));
-  EXPECT_TRUE(same_json_key("topics", "topic\xc5\xbf"));  // U+017F
-  EXPECT_TRUE(same_json_key("k", "\xe2\x84\xaa"));        // U+212A
-  EXPECT_FALSE(same_json_key("topics", "topic"));
-  EXPECT_FALSE(same_json_key("topic", "topics"));
-  EXPECT_FALSE(same_json_key("topic", ""));
-  EXPECT_FALSE(same_json_key("a_b", "a-b"));
-  EXPECT_FALSE(same_json_key("topic", "topi\xc3"));  // cut
-}
-
 TEST(JsonText, HalvesWithoutTheOtherAreReplaced) {
   const auto whole = [](std::string_view json) {
     std::string storage;

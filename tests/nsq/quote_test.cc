@@ -1,30 +1,34 @@
-#include "core/nsq/quote.h"
-
+// Errors quote a client's bytes with fmt's {:?}. Frames, JSON and logs rely on what it does with them, in every version of fmt.
+#include <fmt/format.h>
 #include <gtest/gtest.h>
+#include <rapidcheck/gtest.h>
 
+#include "core/base/utf8.h"
 #include "core/nsq/numbers.h"
 
 namespace rq::nsq {
 namespace {
 
-TEST(Quote, QuotesAndBackslashesAreEscaped) { EXPECT_EQ(quote("c\"\\x"), R"("c\"\\x")"); }
+std::string quote(std::string_view text) { return fmt::format("{:?}", text); }
 
-TEST(Quote, ControlBytesAndInvalidUtf8AreHex) {
-  EXPECT_EQ(quote("\xff\x01"), R"("\xff\x01")");
-  EXPECT_EQ(quote("\x7f"), R"("\x7f")");
-  EXPECT_EQ(quote(std::string_view("\0", 1)), R"("\x00")");
-  EXPECT_EQ(quote("\xc3"), R"("\xc3")");
-  EXPECT_EQ(quote("\xed\xa0\x80"), R"("\xed\xa0\x80")");  // a surrogate is no rune
+TEST(Quote, PrintableTextLooksAsInTheErrorsOfNsqd) {
+  EXPECT_EQ(quote({}), R"("")");
+  EXPECT_EQ(quote("c\"\\x"), R"("c\"\\x")");
+  EXPECT_EQ(quote("a b~'{}é中😀"), "\"a b~'{}é中😀\"");
 }
 
-TEST(Quote, ShortEscapes) { EXPECT_EQ(quote("\a\b\f\n\r\t\v"), R"("\a\b\f\n\r\t\v")"); }
+TEST(Quote, ControlsAndInvalidUtf8AreEscaped) {
+  EXPECT_EQ(quote({"\0\a\n\r\t\x7f", 6}), R"("\x00\x07\n\r\t\x7f")");
+  EXPECT_EQ(quote("\u200b\u2028\u202e\U000e0001"), R"("\u200b\u2028\u202e\U000e0001")");
+  EXPECT_EQ(quote("\xff\x01"), R"("\xff\x01")");
+  EXPECT_EQ(quote("\xc3\""), R"("\xc3\"")");
+  EXPECT_EQ(quote("\xf0\x9f\x98"), R"("\xf0\x9f\x98")");
+  EXPECT_EQ(quote("\xed\xa0\x80"), R"("\xed\xa0\x80")") << "a surrogate is no character";
+}
 
-TEST(Quote, PrintableRunesStayAndOthersAreEscaped) {
-  EXPECT_EQ(quote("\xc3\xa9\xe4\xb8\xad\xf0\x9f\x98\x80"), "\"\xc3\xa9\xe4\xb8\xad\xf0\x9f\x98\x80\"");
-  EXPECT_EQ(quote("\xc2\xa0"), R"("\u00a0")");              // no-break space
-  EXPECT_EQ(quote("\xe2\x80\x8b"), R"("\u200b")");          // zero width space
-  EXPECT_EQ(quote("\xf3\xa0\x80\x81"), R"("\U000e0001")");  // language tag
-  EXPECT_EQ(quote("a b~"), "\"a b~\"");
+RC_GTEST_PROP(Quote, AnyBytesBecomeUtf8WithoutControls, (const std::vector<char>& bytes)) {
+  const std::string text = quote({bytes.data(), bytes.size()});
+  RC_ASSERT(escaped_controls(text) == text);
 }
 
 TEST(Numbers, DigitsOnlyEmptyIsZeroAndOverflowWraps) {

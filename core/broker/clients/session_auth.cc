@@ -9,13 +9,12 @@
 #include "core/base/json_writer.h"
 #include "core/broker/clients/session.h"
 #include "core/broker/peers/auth_service.h"
-#include "core/nsq/quote.h"
 
 namespace rq::broker {
 namespace {
 
 std::string unauthorized_text(std::string_view command, std::string_view topic, std::string_view channel) {
-  return fmt::format("E_UNAUTHORIZED AUTH failed for {} on {} {}", command, nsq::quote(topic), nsq::quote(channel));
+  return fmt::format("E_UNAUTHORIZED AUTH failed for {} on {:?} {:?}", command, topic, channel);
 }
 
 }  // namespace

@@ -11,7 +11,6 @@
 #include "core/broker/node/refusals.h"
 #include "core/nsq/names.h"
 #include "core/nsq/numbers.h"
-#include "core/nsq/quote.h"
 
 namespace rq::broker {
 
@@ -105,12 +104,11 @@ void Session::run_subscribe(Now now) {
   const std::string_view topic = command.params[0];
   const std::string_view channel = command.params[1];
   if (!nsq::valid_name(topic)) {
-    return fail_request(subscription_to(topic, channel),
-                        fmt::format("E_BAD_TOPIC SUB topic name {} is not valid", nsq::quote(topic)), now);
+    return fail_request(subscription_to(topic, channel), fmt::format("E_BAD_TOPIC SUB topic name {:?} is not valid", topic), now);
   }
   if (!nsq::valid_name(channel)) {
-    return fail_request(subscription_to(topic, channel),
-                        fmt::format("E_BAD_CHANNEL SUB channel name {} is not valid", nsq::quote(channel)), now);
+    return fail_request(subscription_to(topic, channel), fmt::format("E_BAD_CHANNEL SUB channel name {:?} is not valid", channel),
+                        now);
   }
   if (!authorized(AuthGrants::Permission::subscribe, topic, channel, now)) return;
   if (env_.gates.stopping || env_.gates.handed_over) return fail("E_SUB_FAILED SUB failed exiting", now);

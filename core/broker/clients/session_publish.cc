@@ -10,7 +10,6 @@
 #include "core/broker/node/refusals.h"
 #include "core/nsq/names.h"
 #include "core/nsq/numbers.h"
-#include "core/nsq/quote.h"
 #include "core/nsq/rejections.h"
 #include "core/storage/format/types.h"
 
@@ -88,8 +87,8 @@ void Session::run_publish_line(Kind kind, Now now) {
   const std::string_view topic = command.params[0];
   if (!nsq::valid_name(topic)) {
     const std::string_view prefix = kind == Kind::mpub ? "E_BAD_TOPIC " : "";
-    return fail_request(publish_to(topic),
-                        fmt::format("{}E_BAD_TOPIC {} topic name {} is not valid", prefix, name, nsq::quote(topic)), now);
+    return fail_request(publish_to(topic), fmt::format("{}E_BAD_TOPIC {} topic name {:?} is not valid", prefix, name, topic),
+                        now);
   }
   std::int64_t defer_ms = 0;
   if (kind == Kind::dpub) {

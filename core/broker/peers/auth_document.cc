@@ -7,6 +7,7 @@
 
 #include "core/base/check.h"
 #include "core/base/short_text.h"
+#include "core/base/text.h"
 #include "core/nsq/identify.h"
 #include "core/nsq/json_text.h"
 
@@ -41,7 +42,7 @@ constexpr std::array<std::pair<std::string_view, Slot>, 3> kEntryKeys = {
 template <typename Keys>
 Slot slot_of(const Keys& keys, std::string_view key) {
   for (const auto& [known, slot] : keys) {
-    if (nsq::same_json_key(known, key)) return slot;
+    if (equal_ignoring_case(known, key)) return slot;
   }
   return Slot::unknown;
 }

@@ -9,7 +9,16 @@ What nsqd accepts is accepted here. The kind of an entry says why it stays:
     absent     It asks about a part of nsqd that has no counterpart.
     unsafe     The input is damaged. Guessing as nsqd does would run a body as commands, or act on what was never said.
 """
+import re
+
 from tests.compat.differential.random_checks import alike, asked_for_the_body, body_too_long, chunks_broken, never_published, no_bad_trailer, one_host, one_length, only_close, outer_size_wrong, topic_paused
+
+
+def in_hexadecimal(name):
+    """Where nsqd writes \\a, \\b, \\f, \\v or \\u00NN, this Broker writes \\xNN. A transcript has each backslash twice."""
+    codes = {"a": "07", "b": "08", "v": "0b", "f": "0c"}
+    return re.sub(r"\\{4}|\\{2}(?:([abvf])|u00(..))", lambda m: r"\\x" + (m[2] or codes[m[1]]) if m.lastindex else m[0], name[0])
+
 
 # Everywhere: (kind, what, pattern, replacement), applied to every line of both transcripts.
 EVERYWHERE = [
@@ -17,6 +26,7 @@ EVERYWHERE = [
     ("answer", "the text form of /stats names its own compiler", r"built w/\S+\)", "built w/X)"),
     ("more", "keys of this Broker behind nsqd's", r', "(name|mode)": "[^"]*"|, "(memory_depth|timeouts_since_finish|requeues_since_finish|requeuing_seconds|last_finish_ts|unready_seconds|ready_seconds|last_finish_seconds|lost_consumers|first_lost_seconds|last_lost_seconds|unanswered_seconds|node_id|data_format|committing_bytes)": [0-9]+|, "blocked_by_ack_window": (true|false)|, "outcomes": \{[^}]*\}', ""),
     ("answer", "a text beside the code of an error", r', "detail": "[^"]*"', ""),
+    ("answer", "some unprintable characters of a refused name have another escape", r' name ".*" is not valid', in_hexadecimal),
     ("answer", "empty lists instead of null", r'"(topics|clients|producers)": null', r'"\1": []'),
     ("answer", "an empty list is a list also alone (/config/nsqlookupd_tcp_addresses)", r"^null$", "[]"),
     ("answer", "cipher suites that nsqd has no name for have one", r'"tls_cipher_suite": "(Unknown [0-9]+|TLS_[A-Z0-9_]+_(256_GCM_SHA384|POLY1305_SHA256))"', "suite"),
@@ -104,6 +114,7 @@ PROBES = {
     **auth_document("list twice, then null inside", "unsafe", "the same", NOT_ALLOWED),
     **auth_document("channels twice, then null behind", "more", "the same", ALLOWED),
     **auth_document("permissions twice, then null inside", "unsafe", "the same", AUTH_FAILED),
+    **auth_document("keys with long s", "absent", "only the ASCII letters of a key have a case", ["error E_UNAUTHORIZED AUTH no authorizations found", "closed"]),
     **auth_document("nested 1000", "bound", "JSON nests at most 32 deep", AUTH_FAILED),
     **auth_document("pattern named short", "absent", "RE2 knows (?P<n>...) only, as Go did when nsqd 1.3.0 came out", AUTH_FAILED),
     **auth_document("pattern nested deeper", "more", "RE2 has no limit of 1,000 for groups in groups; its automaton is bounded", ALLOWED),

@@ -67,7 +67,7 @@ TURNED_ON = ("snappy", "deflate")       # never asked for here: the connection w
 def key(r, field):
     spelled = r.choice((field, field, field, field, field.upper(), field.title(), field.swapcase(), field + " ", field.replace("_", ""), field.replace("_", "-")))
     if chance(r, 0.05):
-        spelled = field.replace("s", "\u017f").replace("k", "\u212a")      # letters that fold to s and k
+        spelled = field.replace("s", "\u0161")      # no known key, on either side
     quoted = json.dumps(spelled, ensure_ascii=chance(r, 0.5))
     return quoted.replace("e", "\\u0065", 1) if chance(r, 0.1) else quoted
 
