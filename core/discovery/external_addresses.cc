@@ -6,13 +6,15 @@
 
 #include "core/base/host_port.h"
 #include "core/base/text.h"
-#include "core/io/token_file.h"
+#include "core/base/text_file.h"
 
 namespace rq::discovery {
 
 tl::expected<ExternalAddresses, std::string> ExternalAddresses::parse(std::string_view text) {
+  const auto decoded = utf8_text(text);
+  if (!decoded) return tl::unexpected(fmt::format("it {}", decoded.error()));
+  text = *decoded;
   ExternalAddresses out;
-  text = io::without_byte_order_mark(text);
   for (std::size_t number = 1; !text.empty(); ++number) {
     const std::string_view line = text.substr(0, text.find('\n'));
     text.remove_prefix(std::min(line.size() + 1, text.size()));

@@ -7,9 +7,9 @@
 
 #include "core/base/base64.h"
 #include "core/base/text.h"
+#include "core/base/text_file.h"
 #include "core/base/utc.h"
 #include "core/http/query.h"
-#include "core/io/token_file.h"
 
 namespace rq::http {
 namespace {
@@ -54,8 +54,9 @@ std::optional<std::int64_t> parse_http_date(std::string_view text, WallTime now)
 }  // namespace
 
 tl::expected<Headers, std::string> read_header_file(std::string_view text) {
-  if (text.find('\0') != text.npos) return tl::unexpected<std::string>("it contains NUL bytes; save it as UTF-8");
-  text = io::without_byte_order_mark(text);
+  const auto decoded = utf8_text(text);
+  if (!decoded) return tl::unexpected(fmt::format("it {}", decoded.error()));
+  text = *decoded;
   Headers out;
   for (std::size_t number = 1; !text.empty(); ++number) {
     const std::size_t end = std::min(text.find_first_of("\r\n"), text.size());

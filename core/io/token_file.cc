@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/base/text.h"
+#include "core/base/text_file.h"
 
 namespace rq::io {
 
@@ -14,15 +15,11 @@ bool same_token(std::string_view a, std::string_view b) {
   return difference == 0;
 }
 
-std::string_view without_byte_order_mark(std::string_view text) {
-  constexpr std::string_view kMark = "\xef\xbb\xbf";
-  return text.starts_with(kMark) ? text.substr(kMark.size()) : text;
-}
-
 tl::expected<std::string_view, const char*> parse_token(std::string_view content) {
   using Defect = tl::unexpected<const char*>;
-  if (content.starts_with("\xff\xfe") || content.starts_with("\xfe\xff")) return Defect("is UTF-16; save it as UTF-8");
-  const std::string_view token = trimmed(without_byte_order_mark(content), " \t\r\n\v\f");
+  const auto text = utf8_text(content);
+  if (!text) return text;
+  const std::string_view token = trimmed(*text, " \t\r\n\v\f");
   if (token.empty()) return Defect("cannot be read or is empty");
   if (token.find_first_of("\r\n") != std::string_view::npos) return Defect("has a second line; it must hold only the token");
   const auto breaks_a_header = [](char c) { return (static_cast<unsigned char>(c) < ' ' && c != '\t') || c == '\x7f'; };

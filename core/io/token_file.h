@@ -18,8 +18,6 @@ namespace rq::io {
 
 bool same_token(std::string_view a, std::string_view b);
 
-// Editors on Windows put a byte order mark before UTF-8 text.
-std::string_view without_byte_order_mark(std::string_view text);
 // The token in the content of a file, without the blanks around it. The error is a literal that completes "token file PATH".
 tl::expected<std::string_view, const char*> parse_token(std::string_view content);
 

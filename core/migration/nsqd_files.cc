@@ -6,6 +6,7 @@
 #include "core/base/hex.h"
 #include "core/base/json_reader.h"
 #include "core/base/text.h"
+#include "core/base/text_file.h"
 
 namespace rq::migration {
 namespace {
@@ -44,12 +45,12 @@ std::optional<std::uint64_t> parse_file_number(std::string_view digits) {
 }  // namespace
 
 tl::expected<std::vector<NsqdTopic>, std::string> decode_names(ConstBuf content) {
-  constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
-  if (text_of(content).starts_with(kByteOrderMark)) content = content.subspan(kByteOrderMark.size());
+  const auto text = utf8_text(text_of(content));
+  if (!text) return tl::unexpected(std::string("it ") + text.error());
   std::optional<std::vector<TopicDocument>> listed;
   JsonObject document;
   document.add("topics", listed, JsonObject::Need::optional);
-  if (JsonDefect defect = read_json(content, document)) return tl::unexpected(*defect);
+  if (JsonDefect defect = read_json(bytes_of(*text), document)) return tl::unexpected(*defect);
   std::vector<NsqdTopic> topics;
   if (!listed) return topics;
   for (const TopicDocument& topic : *listed) {

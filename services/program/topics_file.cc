@@ -4,6 +4,7 @@
 
 #include <boost/json/value.hpp>
 
+#include "core/base/text_file.h"
 #include "services/program/toml.h"
 
 namespace rq::service {
@@ -40,8 +41,9 @@ std::string syntax_error(std::string_view text, const toml::parse_error& error) 
 }  // namespace
 
 declared::Parsed parse_topics_text(std::string_view text, const declared::Reading& reading) {
-  if (text.starts_with("\xff\xfe") || text.starts_with("\xfe\xff"))
-    return tl::unexpected(std::string("it is UTF-16; save it as UTF-8"));
+  const auto decoded = utf8_text(text);
+  if (!decoded) return tl::unexpected(fmt::format("it {}", decoded.error()));
+  text = *decoded;
   try {
     return declared::read_file_root(json_of_toml(parse_toml_text(text)), reading);
   } catch (const toml::parse_error& error) {

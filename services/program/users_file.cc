@@ -6,6 +6,7 @@
 #include <map>
 #include <utility>
 
+#include "core/base/text_file.h"
 #include "services/program/toml.h"
 
 namespace rq::service {
@@ -113,12 +114,9 @@ std::string_view users_syntax_advice(std::string_view text, const toml::parse_er
   const std::string_view description = error.description(), line = line_of_error(text, error);
   if (description.find("redefine") != description.npos)
     return "a key is repeated; begin each user with [[users]], and remove users = []";
-  if (description.find("utf-8") != description.npos) return "save the file as UTF-8";
   if (text.find('\r') != text.npos && text.find('\n') == text.npos) return "its lines end in CR alone; save it with LF or CRLF";
   if (line.starts_with("```")) return "remove the fence of the code block";
-  if (line.find("\xc2\xa0") != line.npos || line.find("\xe2\x80") != line.npos)
-    return "replace the typographic spaces or quotes with plain ones";
-  return "this is not valid TOML; check the quotes, commas and brackets";
+  return "this is not valid TOML; check the commas and brackets, and use plain quotes and spaces";
 }
 
 }  // namespace
@@ -126,8 +124,9 @@ std::string_view users_syntax_advice(std::string_view text, const toml::parse_er
 users::Parsed parse_users_file(std::string_view text) {
   if (text.size() > users::kFileBytesMax)
     return tl::unexpected(fmt::format("it is larger than the limit of {} MiB", users::kFileBytesMax >> 20));
-  if (text.starts_with("\xff\xfe") || text.starts_with("\xfe\xff"))
-    return tl::unexpected(std::string("it is UTF-16; save it as UTF-8"));
+  const auto decoded = utf8_text(text);
+  if (!decoded) return tl::unexpected(fmt::format("it {}", decoded.error()));
+  text = *decoded;
   try {
     return UsersReader().read(parse_toml_text(text));
   } catch (const toml::parse_error& error) {

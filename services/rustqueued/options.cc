@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "core/base/crc32c.h"
+#include "core/base/text_file.h"
 #include "core/config/config_notes.h"
 #include "core/config/values.h"
 #include "services/program/toml.h"
@@ -27,12 +28,14 @@ std::optional<std::string> number_text(const toml::node& node) {
   return std::nullopt;
 }
 
-tl::expected<toml::table, std::string> parse_toml(const std::string& path, std::string_view text) {
+tl::expected<toml::table, std::string> parse_toml(const std::string& path, std::string_view content) {
+  const auto text = utf8_text(content);
+  if (!text) return tl::unexpected(fmt::format("{} {}", path, text.error()));
   try {
-    return parse_toml_text(text);
+    return parse_toml_text(*text);
   } catch (const toml::parse_error& error) {
     const toml::source_position at = error.source().begin;
-    return tl::unexpected(fmt::format("{}: line {}, column {}: {}", path, at.line, at.column, explain_toml_error(text, error)));
+    return tl::unexpected(fmt::format("{}: line {}, column {}: {}", path, at.line, at.column, explain_toml_error(*text, error)));
   }
 }
 
@@ -107,7 +110,7 @@ tl::expected<broker::Config, std::string> load_text(const std::string& path, std
 
 std::vector<std::string> doubts_of_text(std::string_view text, const broker::Environment& environment) {
   broker::ConfigFile file;
-  flatten(parse_toml_text(text), "", file);
+  flatten(parse_toml("", text).value(), "", file);
   return broker::spelling_doubts(file, environment);
 }
 

@@ -16,16 +16,22 @@ IdsRead read_bytewise(std::string_view text) {
 
 TEST(IdList, TakesTheFormsInWhichToolsSaveAList) {
   const std::string lines = "000100000000000B\r\n000100000000000a\r\n";
-  std::string little = "\xff\xfe", big = "\xfe\xff";
-  for (const char c : lines) {
-    little += {c, '\0'};
-    big += {'\0', c};
-  }
   for (const std::string& text :
-       {lines, "\xef\xbb\xbf" + lines, little, big, lines + lines, std::string("\n 000100000000000a,000100000000000b"),
+       {lines, "\xef\xbb\xbf" + lines, lines + lines, std::string("\n 000100000000000a,000100000000000b"),
         std::string("[\n  \"000100000000000a\",\n  \"000100000000000b\"\n]\n")})
     EXPECT_EQ(read_bytewise(text), (IdsRead{{0x000100000000000a, 0x000100000000000b}})) << text;
   EXPECT_TRUE(read_bytewise(" \n[]\n").value().empty());
+}
+
+TEST(IdList, Utf16IsRefusedWithOrWithoutItsMark) {
+  std::string little, big;
+  for (const char c : std::string_view("000100000000000a\r\n")) {
+    little += {c, '\0'};
+    big += {'\0', c};
+  }
+  for (const std::string& text : {little, big, "\xff\xfe" + little, "\xfe\xff" + big})
+    EXPECT_EQ(read_bytewise(text).error(), "standard input is not UTF-8 text; save it as UTF-8; nothing was changed");
+  EXPECT_NE(read_bytewise("张三张三张三张三张三张三张三张三").error().find("is not a message id"), std::string::npos);
 }
 
 TEST(IdList, AnythingElseIsAnErrorThatNamesItsLine) {

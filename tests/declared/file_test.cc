@@ -73,7 +73,7 @@ TEST(TopicsText, AnErrorNamesTheEntryAndTheKey) {
   for (const auto& [lines, part] : cases)
     EXPECT_NE(second(lines).find(part), std::string::npos) << lines << "\n" << second(lines);
   EXPECT_EQ(error_of("[topics]\nname = 'a'"), "topics: each entry begins with [[topics]], not [topics]");
-  EXPECT_EQ(error_of("\xff\xfe["), "it is UTF-16; save it as UTF-8");
+  EXPECT_EQ(error_of("\xff\xfe["), "it is not UTF-8 text; save it as UTF-8");
 }
 
 TEST(TopicsText, UnknownKeysOnlyWarn) {

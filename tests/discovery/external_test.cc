@@ -20,6 +20,10 @@ TEST(ExternalAddressesFile, IsReadAsPeopleSaveIt) {
   EXPECT_FALSE(read->of({"b", 4150, 4151, 9}));
 }
 
+TEST(ExternalAddressesFile, MustBeUtf8) {
+  EXPECT_EQ(ExternalAddresses::parse({"#\0\n\0", 4}).error(), "it is not UTF-8 text; save it as UTF-8");
+}
+
 TEST(ExternalAddressesFile, AWrongLineIsNamed) {
   for (const char* line : {"b", "b host", "b host:0", "b http://host:1", "b host:1 more", "a host:2"}) {
     const auto read = ExternalAddresses::parse(std::string("a host:1\n") + line);

@@ -26,7 +26,7 @@ TEST(HeaderFile, AnErrorNamesTheLineAndShowsNoValue) {
                                               "A\0:\0",
                                               6))
                 .error(),
-            "it contains NUL bytes; save it as UTF-8");
+            "it is not UTF-8 text; save it as UTF-8");
 }
 
 TEST(RetryAfter, IsSecondsOrADateAndHasALimit) {

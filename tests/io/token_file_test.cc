@@ -58,7 +58,9 @@ TEST(TokenFile, AFileThatNoRequestCouldMatchHasNoTokenAndSaysWhy) {
   const std::pair<std::string_view, std::string_view> files[] = {
       {"# admin\nsecret\n", "has a second line"},
       {"secret\rold", "has a second line"},
-      {{"\xff\xfes\0", 4}, "is UTF-16"},
+      {{"\xff\xfes\0", 4}, "is not UTF-8"},
+      {{"s\0\n\0", 4}, "is not UTF-8"},
+      {"s\xe9same", "is not UTF-8"},
       {"secret\x1a", "has a control character"},
       {"\xef\xbb\xbf\n", "cannot be read or is empty"},
   };

@@ -31,7 +31,7 @@ def test_reminders_are_cancelled_through_the_proxy_and_by_the_command(cluster):
     assert [(each["id"], each["result"]) for each in json.loads(answer[1])["results"]] == [(each, "cancelled") for each in ids[:10]]
     for bad in ("\n".join([*ids, "null"]).encode(), b"x" * 10_000_000):
         assert b"nothing was changed" in cluster.ctl("cancel", "reminders", "--id", "-", stdin=bad, status=1).stderr
-    done = cluster.ctl("cancel", "reminders", "--id", ids[10], "--id", "-", stdin="\r\n".join(ids[11:29]).encode("utf-16"))
+    done = cluster.ctl("cancel", "reminders", "--id", ids[10], "--id", "-", stdin="\r\n".join(ids[11:29]).encode("utf-8-sig"))
     assert [row["STATE BEFORE"] for row in table(done)] == ["deferred"] * 19
     assert [each["id"] for each in rows(cluster, "peek", "reminders", "mail")] == ids[29:]
     assert sum(broker.metric("rustqueue_cancelled_messages_total") for broker in cluster.brokers) == 29

@@ -31,7 +31,10 @@ TEST(Tokens, OP66_a_bad_token_stops_the_pass_and_ends_its_drain) {
   } cases[] = {
       {"console-token", "token-a", "admin-token and console-token of Secret q-auth are equal: the tokens must differ"},
       {"registry-token", " \n", "Secret q-auth has no registry-token"},
-      {"admin-token", "\xff\xfe", "admin-token of Secret q-auth is not a valid token: it must be printable ASCII without spaces"},
+      {"console-token", "\xef\xbb\xbftoken-a\r\n",
+       "admin-token and console-token of Secret q-auth are equal: the tokens must differ"},
+      {"admin-token", "\xff\xfe", "admin-token of Secret q-auth is not UTF-8 text; save it as UTF-8"},
+      {"admin-token", "a b", "admin-token of Secret q-auth is not a valid token: it must be printable ASCII without spaces"},
   };
   for (const auto& [token, value, message] : cases) {
     Scene scene;

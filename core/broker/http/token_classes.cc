@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "core/base/text_file.h"
 #include "core/http/headers.h"
 
 namespace rq::broker {
@@ -79,9 +80,10 @@ void TokenClasses::tell(const Source& source) {
     host_.log.log(io::Level::warn, "token_unavailable", scope + " file=\"" + file.path() + "\" reason=\"" + file.defect() + '"');
 }
 
-// A script or an older program sends the content of the file as it is.
+// A script sends the content of the file as it is, with its byte order mark.
 std::string_view presented_token(std::string_view authorization, std::string_view header) {
-  return io::without_byte_order_mark(http::bearer_token(authorization).value_or(header));
+  const std::string_view token = http::bearer_token(authorization).value_or(header);
+  return utf8_text(token).value_or(token);
 }
 
 TokenClasses::Verdict TokenClasses::check(TokenClass wanted, std::string_view presented, Instant now) {

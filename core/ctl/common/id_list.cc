@@ -5,7 +5,9 @@
 #include <algorithm>
 
 #include "core/base/hex.h"
+#include "core/base/short_text.h"
 #include "core/base/text.h"
+#include "core/base/text_file.h"
 #include "core/base/utf8.h"
 #include "core/ctl/common/table.h"
 
@@ -19,29 +21,29 @@ bool IdList::add(std::string_view bytes) {
   for (const char c : bytes) {
     if (!error_.empty()) break;
     if (++bytes_ > kBytesMax) error_ = fmt::format("{} is too long for a list of at most {} ids", source_, grouped(kIdsMax));
-    if (c == '\0' && utf16_) continue;
     if (kSeparators.find(c) != kSeparators.npos) {
       end_word();
       line_ += c == '\n' ? 1 : 0;
       continue;
     }
     word_ += c;
-    utf16_ = utf16_ || (bytes_ == 2 && (word_ == "\xff\xfe" || word_ == "\xfe\xff"));
-    if ((utf16_ && bytes_ == 2) || word_ == "\xef\xbb\xbf") word_.clear();  // a byte order mark
-    if (word_.size() > kWordBytesMax) end_word();
+    if (word_.size() >= kWordBytesMax + kCharacterBytesMax) end_word();
   }
   return error_.empty();
 }
 
 void IdList::end_word() {
-  const std::string word = std::exchange(word_, {});
-  if (word.empty() || !error_.empty()) return;
-  const std::optional<std::uint64_t> id = parse_hex16(lower(word));
+  const std::string bytes = std::exchange(word_, {});
+  if (!error_.empty()) return;
+  const auto word = utf8_text(shortened(bytes, kWordBytesMax));
+  if (!word) error_ = fmt::format("{} {}", source_, word.error());
+  if (!word || word->empty()) return;
+  const std::optional<std::uint64_t> id = parse_hex16(lower(*word));
   if (!id) {
     error_ = fmt::format("{}{}: \"{}{}\" is not a message id of 16 hexadecimal digits", source_,
-                         line_ > 1 ? fmt::format(", line {}", line_) : "", escaped_controls(word.substr(0, kWordBytesMax)),
-                         word.size() > kWordBytesMax ? "..." : "");
-    if (word.starts_with('{')) error_ += " (to take the ids out of a list of messages, use jq -r '.messages[].id')";
+                         line_ > 1 ? fmt::format(", line {}", line_) : "", escaped_controls(*word),
+                         bytes.size() > kWordBytesMax ? "..." : "");
+    if (word->starts_with('{')) error_ += " (to take the ids out of a list of messages, use jq -r '.messages[].id')";
   } else if (ids_.size() == kIdsMax) {
     error_ = fmt::format("{} has more than {} ids; split it, and run the command for each part", source_, grouped(kIdsMax));
   } else {

@@ -1,5 +1,5 @@
 // The ids that `--id` names, on the command line or on standard input, as people and their tools write them: separated by line
-// ends, blanks or commas, in either case, perhaps in quotes or as a JSON array, and in UTF-8 or UTF-16.
+// ends, blanks or commas, in either case, perhaps in quotes or as a JSON array, and in UTF-8.
 //
 //  I1 Anything else is an error that names its line, so a table or a document that was piped in by mistake chooses nothing.
 //  I2 Memory holds at most kIdsMax ids and one word, however the input is split and however long it is.
@@ -33,7 +33,6 @@ class IdList {
   std::vector<std::uint64_t> ids_;
   std::string word_, error_;
   std::uint64_t bytes_ = 0, line_ = 1;
-  bool utf16_ = false;
 };
 
 }  // namespace rq::ctl

@@ -10,6 +10,7 @@
 #include "core/base/check.h"
 #include "core/base/fingerprint.h"
 #include "core/base/text.h"
+#include "core/base/text_file.h"
 #include "core/operator/objects/live.h"
 #include "core/operator/objects/names.h"
 #include "core/operator/pass/reconcile.h"
@@ -29,7 +30,10 @@ std::string decoded(const Json& secret, std::string_view key) {
   return from_base64(kube::text_at(secret, {"data", key})).value_or(std::string());
 }
 
-std::string token_of(const Json& secret, std::string_view key) { return std::string(trimmed(decoded(secret, key), " \t\r\n")); }
+std::string token_of(const Json& secret, std::string_view key) {
+  const std::string content = decoded(secret, key);
+  return std::string(trimmed(utf8_text(content).value_or(content), " \t\r\n"));
+}
 
 // Of a header's value.
 bool is_plain(std::string_view text) {
@@ -72,6 +76,7 @@ std::string defect_of_tokens(const Json& secret, const std::string& name, std::s
   for (std::size_t i = 0; i < count; ++i) {
     tokens[i] = token_of(secret, kTokens[i]);
     if (tokens[i].empty()) return fmt::format("Secret {} has no {}", name, kTokens[i]);
+    if (const auto text = utf8_text(tokens[i]); !text) return fmt::format("{} of Secret {} {}", kTokens[i], name, text.error());
     if (!is_plain(tokens[i]))
       return fmt::format("{} of Secret {} is not a valid token: it must be printable ASCII without spaces", kTokens[i], name);
     for (std::size_t other = 0; other < i; ++other)
