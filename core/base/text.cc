@@ -1,18 +1,17 @@
 #include "core/base/text.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
+#include <charconv>
 
 namespace rq {
 namespace {
 
 std::optional<std::uint64_t> parse_digits(std::string_view text) {
   std::uint64_t value = 0;
-  for (const char c : text) {
-    if (c < '0' || c > '9') return std::nullopt;
-    if (__builtin_mul_overflow(value, std::uint64_t{10}, &value)) return std::nullopt;
-    if (__builtin_add_overflow(value, static_cast<std::uint64_t>(c - '0'), &value)) return std::nullopt;
-  }
-  return value;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
+  return error == std::errc() && end == text.data() + text.size() ? std::optional(value) : std::nullopt;
 }
 
 }  // namespace
@@ -27,11 +26,7 @@ std::optional<std::uint64_t> parse_decimal20(std::string_view text) {
   return parse_digits(text);
 }
 
-std::string decimal20(std::uint64_t value) {
-  std::string out(20, '0');
-  for (std::size_t i = 20; i-- > 0; value /= 10) out[i] = static_cast<char>('0' + value % 10);
-  return out;
-}
+std::string decimal20(std::uint64_t value) { return fmt::format("{:020}", value); }
 
 int hex_digit(char c) {
   if (c >= '0' && c <= '9') return c - '0';

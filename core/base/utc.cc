@@ -3,72 +3,57 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <charconv>
+#include <chrono>
 
 #include "core/base/time.h"
 
 namespace rq {
 namespace {
 
+namespace chrono = std::chrono;
+
+// The years 0 to 9999, which have four digits. A time outside them is shown as the nearer end.
+constexpr std::int64_t kUnixSecondsMin = -62'167'219'200, kUnixSecondsMax = 253'402'300'799;
+
 struct Civil {
-  std::int64_t year;
+  int year;
   unsigned month, day, weekday;  // month and day from 1, weekday 0 = Sunday
-  unsigned hour, minute, second;
+  std::string time;              // 23:17:13
 };
 
-// Days since 1970-01-01 to a date of the Gregorian calendar, counted in eras of 400 years that begin on 1 March.
 Civil civil(std::int64_t unix_seconds) {
-  std::int64_t days = unix_seconds / 86'400;
-  std::int64_t rest = unix_seconds % 86'400;
-  if (rest < 0) {
-    rest += 86'400;
-    --days;
-  }
-  const std::int64_t shifted = days + 719'468;
-  const std::int64_t era = (shifted >= 0 ? shifted : shifted - 146'096) / 146'097;
-  const auto day_of_era = static_cast<unsigned>(shifted - era * 146'097);
-  const unsigned year_of_era = (day_of_era - day_of_era / 1'460 + day_of_era / 36'524 - day_of_era / 146'096) / 365;
-  const unsigned day_of_year = day_of_era - (365 * year_of_era + year_of_era / 4 - year_of_era / 100);
-  const unsigned shifted_month = (5 * day_of_year + 2) / 153;
-  Civil out{};
-  out.day = day_of_year - (153 * shifted_month + 2) / 5 + 1;
-  out.month = shifted_month < 10 ? shifted_month + 3 : shifted_month - 9;
-  out.year = era * 400 + year_of_era + (out.month <= 2 ? 1 : 0);
-  out.weekday = static_cast<unsigned>(((days % 7) + 11) % 7);
-  out.hour = static_cast<unsigned>(rest / 3'600);
-  out.minute = static_cast<unsigned>(rest / 60 % 60);
-  out.second = static_cast<unsigned>(rest % 60);
-  return out;
+  const chrono::sys_seconds moment{chrono::seconds(std::clamp(unix_seconds, kUnixSecondsMin, kUnixSecondsMax))};
+  const chrono::sys_days day = chrono::floor<chrono::days>(moment);
+  const chrono::year_month_day date(day);
+  const chrono::hh_mm_ss<chrono::seconds> time(moment - day);
+  return {int(date.year()), unsigned(date.month()), unsigned(date.day()), chrono::weekday(day).c_encoding(),
+          fmt::format("{:02}:{:02}:{:02}", time.hours().count(), time.minutes().count(), time.seconds().count())};
 }
 
 }  // namespace
 
 std::string rfc3339_seconds(std::int64_t unix_seconds) {
   const Civil c = civil(unix_seconds);
-  return fmt::format("{:04}-{:02}-{:02}T{:02}:{:02}:{:02}Z", c.year, c.month, c.day, c.hour, c.minute, c.second);
+  return fmt::format("{:04}-{:02}-{:02}T{}Z", c.year, c.month, c.day, c.time);
 }
 
 std::optional<std::int64_t> parse_rfc3339(std::string_view text) {
-  constexpr std::string_view kForm = "dddd-dd-ddTdd:dd:dd";
+  constexpr std::string_view kForm = "YYYY-MM-DDThh:mm:ss";
   if (text.size() <= kForm.size() || !text.ends_with('Z')) return std::nullopt;
   const std::string_view fraction = text.substr(kForm.size(), text.size() - kForm.size() - 1);
   const auto is_digit = [](char c) { return c >= '0' && c <= '9'; };
   if (!fraction.empty() && (fraction.front() != '.' || !std::ranges::all_of(fraction.substr(1), is_digit))) return std::nullopt;
-  std::int64_t parts[6] = {};
-  std::size_t part = 0;
-  for (std::size_t i = 0; i < kForm.size(); ++i) {
-    if (kForm[i] != 'd' ? text[i] != kForm[i] : !is_digit(text[i])) return std::nullopt;
-    if (kForm[i] == 'd') {
-      parts[part] = parts[part] * 10 + (text[i] - '0');
-    } else {
-      ++part;
-    }
-  }
-  const auto [year, month, day, hour, minute, second] = parts;
-  const std::int64_t shifted_year = year - (month <= 2 ? 1 : 0), shifted_month = (month + 9) % 12;
-  const std::int64_t era = (shifted_year >= 0 ? shifted_year : shifted_year - 399) / 400, year_of_era = shifted_year - era * 400;
-  const std::int64_t day_of_year = (153 * shifted_month + 2) / 5 + day - 1;
-  const std::int64_t days = era * 146'097 + year_of_era * 365 + year_of_era / 4 - year_of_era / 100 + day_of_year - 719'468;
-  const std::int64_t out = days * 86'400 + hour * 3'600 + minute * 60 + second;
+  const auto number = [&](std::size_t at, std::size_t digits) {
+    unsigned value = 0;
+    std::from_chars(text.data() + at, text.data() + at + digits, value);
+    return value;
+  };
+  const auto date = chrono::year(static_cast<int>(number(0, 4))) / chrono::month(number(5, 2)) / chrono::day(number(8, 2));
+  if (!date.ok()) return std::nullopt;
+  const chrono::sys_seconds moment =
+      chrono::sys_days(date) + chrono::hours(number(11, 2)) + chrono::minutes(number(14, 2)) + chrono::seconds(number(17, 2));
+  const std::int64_t out = moment.time_since_epoch().count();
   // What is written another way than it was read is no date.
   if (rfc3339_seconds(out).substr(0, kForm.size()) != text.substr(0, kForm.size())) return std::nullopt;
   return out;
@@ -78,8 +63,7 @@ std::string http_date(std::int64_t unix_seconds) {
   static constexpr const char* kDays[] = {"Sun", "Mon", "Tue", "Wed", "Thu", "Fri", "Sat"};
   static constexpr const char* kMonths[] = {"Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"};
   const Civil c = civil(unix_seconds);
-  return fmt::format("{}, {:02} {} {:04} {:02}:{:02}:{:02} GMT", kDays[c.weekday], c.day, kMonths[c.month - 1], c.year, c.hour,
-                     c.minute, c.second);
+  return fmt::format("{}, {:02} {} {:04} {} GMT", kDays[c.weekday], c.day, kMonths[c.month - 1], c.year, c.time);
 }
 
 std::string duration_text(std::int64_t ns) {

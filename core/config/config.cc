@@ -11,6 +11,7 @@
 #include "core/config/config_keys.h"
 #include "core/config/config_notes.h"
 #include "core/config/values.h"
+#include "core/http/url_secrets.h"
 #include "core/io/address_forms.h"
 
 namespace rq::broker {
@@ -89,7 +90,9 @@ Failure check_text(const ConfigKey& key, std::string_view text) {
 Failure check_list(const ConfigKey& key, const std::vector<std::string>& items) {
   if (key.name == "security.auth_http_addresses") {
     for (const std::string& item : items)
-      if (!parse_auth_server(item)) return "must be host:port or an http:// or https:// URL, found \"" + item + "\"";
+      if (!parse_auth_server(item))
+        return "must be host:port or an http:// or https:// URL, found \"" + http::without_secrets(item) + "\"" +
+               (item.find('@') == item.npos ? "" : " (write % in a user or password as %25; a user cannot have a colon)");
   }
   if (key.name == "node.discovery_urls") {
     for (const std::string& item : items)

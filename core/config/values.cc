@@ -6,47 +6,23 @@
 #include <charconv>
 #include <utility>
 
-#include "core/base/base64.h"
 #include "core/base/host_port.h"
 #include "core/base/text.h"
-#include "core/http/query.h"
+#include "core/http/fields.h"
 #include "core/queue/api/stats.h"
 
 namespace rq::broker {
-namespace {
-
-// "user:password", percent-encoded, as the header that carries it.
-std::string basic_authorization(std::string_view user_info) {
-  std::string text;
-  const std::size_t colon = user_info.find(':');
-  const std::string_view password = colon == std::string_view::npos ? "" : user_info.substr(colon + 1);
-  text += http::percent_decode(user_info.substr(0, colon), false).value_or("");
-  text += ':';
-  text += http::percent_decode(password, false).value_or("");
-  return "Basic " + to_base64(text);
-}
-
-}  // namespace
 
 std::optional<AuthServer> parse_auth_server(std::string_view text) {
   if (!std::ranges::all_of(text, [](char c) { return c > ' ' && c <= '~'; })) return std::nullopt;
-  constexpr std::string_view kMark = "://";
   std::string url(text.substr(0, text.find('#')));
-  if (text.find(kMark) == std::string_view::npos) {
+  if (text.find("://") == std::string_view::npos) {
     if (url.ends_with('/')) url.pop_back();
     url = "http://" + url + "/auth";
   }
-  AuthServer out;
-  const std::size_t authority = url.find(kMark) + kMark.size();
-  const std::size_t at = url.substr(0, url.find_first_of("/?", authority)).rfind('@');
-  if (at != std::string::npos && at >= authority) {
-    out.authorization = basic_authorization(std::string_view(url).substr(authority, at - authority));
-    url.erase(authority, at + 1 - authority);
-  }
-  auto parsed = http::parse_url(url);
+  auto parsed = http::parse_url_with_user(url);
   if (!parsed) return std::nullopt;
-  out.url = std::move(*parsed);
-  return out;
+  return AuthServer{std::move(parsed->url), std::move(parsed->authorization)};
 }
 
 std::optional<http::Url> parse_discovery_url(std::string_view text) {

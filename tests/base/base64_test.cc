@@ -23,8 +23,11 @@ TEST(Base64, VectorsOfRfc4648) {
   EXPECT_EQ(from_base64("//4A"), std::string("\xff\xfe\x00", 3));
 }
 
+TEST(Base64, SpareBitsAreIgnored) { EXPECT_EQ(from_base64("Zh=="), "f"); }
+
 TEST(Base64, WhatIsNoneGivesNothing) {
-  for (const char* bad : {"Zg", "Zg=", "Z===", "====", "Zm 9", "Zg==Zg==", "Zm9-"})
+  for (const char* bad : {"Zg", "Zg=", "Z===", "====", "Zm 9", "Zg==Zg==", "Zm9-", "Zm=v", "=m9v", "    Zm9v", "Zm9v\r\n\r\n",
+                          "Zm9v----", "Zm9\xff"})
     EXPECT_EQ(from_base64(bad), std::nullopt) << bad;
 }
 

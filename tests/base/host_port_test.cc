@@ -46,6 +46,8 @@ TEST(HostPort, Ipv6MayLeaveOutZerosOnceAndEndWithAnIpv4Address) {
   for (const char* good : {"0.0.0.0", "255.255.255.255", "10.0.0.1"}) EXPECT_TRUE(is_ipv4(good)) << good;
   for (const char* bad : {"", "1.2.3", "1.2.3.4.5", "1.2.3.", ".1.2.3", "256.1.1.1", "01.2.3.4", "1.2.3.4 ", "a.b.c.d"})
     EXPECT_FALSE(is_ipv4(bad)) << bad;
+  EXPECT_FALSE(is_ipv4({"1.2.3.4\0x", 9}));
+  EXPECT_FALSE(is_ipv6({"::1\0x", 5}));
 }
 
 RC_GTEST_PROP(HostPort, WhatIsWrittenIsReadBack, (std::uint16_t port)) {

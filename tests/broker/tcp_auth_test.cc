@@ -407,9 +407,10 @@ TEST(AuthAddresses, AUrlIsAskedAsItStandsAndAHostWithPortAtAuth) {
   EXPECT_EQ(text("http://[::1]:81/a"), "[::1]:81 /a [::1]:81");
   EXPECT_EQ(text("http://u:p@auth:81/a"), "auth:81 /a auth:81");
   EXPECT_EQ(parse_auth_server("http://u:p@auth/a")->authorization, "Basic dTpw");
-  EXPECT_EQ(parse_auth_server("http://u%3A@auth/a")->authorization, "Basic dTo6");
+  EXPECT_EQ(parse_auth_server("http://u:%3A@auth/a")->authorization, "Basic dTo6");
   EXPECT_EQ(parse_auth_server("http://auth/a@b")->authorization, "");
-  for (const char* neither : {"", "auth:0", "auth:04181", "auth:4181 ", "ftp://auth", "u@v://auth", "http://u p@auth"})
+  for (const char* neither : {"", "auth:0", "auth:04181", "auth:4181 ", "ftp://auth", "u@v://auth", "http://u p@auth",
+                              "http://u:100%@auth", "http://u%3A@auth"})
     EXPECT_FALSE(parse_auth_server(neither)) << neither;
 }
 

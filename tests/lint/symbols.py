@@ -11,6 +11,8 @@ ALLOWED = [
     # memory and text, by value
     r"mem(cpy|move|set|cmp|chr|rchr)", r"str(len|cmp|ncmp|chr|rchr|ncpy|str|nlen)", r"__mem\w+_chk", r"bcmp", r"vsnprintf|snprintf|__snprintf_chk|__vsnprintf_chk",
     r"operator (new|delete)(\[\])?", r"malloc|free|calloc|realloc|aligned_alloc",
+    # parses the text of an IP address, and looks nothing up
+    r"inet_pton|__inet_pton_chk",
     # arithmetic that the compiler puts into functions
     r"__(popcount|clz|ctz|mul|u?div|u?mod|u?divmod|ashl|ashr|lshr)[dst]i[234]",
     # which instructions the processor has: chooses between two ways to the same result (core/base/crc32c.cc)
