@@ -4,10 +4,10 @@
 
 #include <algorithm>
 
-#include "core/base/edit_distance.h"
 #include "core/base/host_port.h"
 #include "core/base/json_writer.h"
 #include "core/base/quantities.h"
+#include "core/base/text.h"
 #include "core/base/variables.h"
 #include "core/config/config_keys.h"
 #include "core/io/address_forms.h"
@@ -26,45 +26,34 @@ bool is_read_elsewhere(std::string_view name) {
          std::ranges::any_of(kFamilies, [&](std::string_view family) { return name.starts_with(family); });
 }
 
-// The variable that a name misspells, or that has other words around it, such as a section or a unit. Empty if none is near.
-std::string intended_variable(std::string_view name) {
-  std::string best;
-  std::pair<bool, std::size_t> least{true, name.size() / 3 + 1};
+// A key's short variable comes before its full one, so a hint prefers it.
+std::vector<OwnVariable> own_variables(const Config& config) {
+  const Config defaults{};
+  std::vector<OwnVariable> out;
   for (const ConfigKey& key : config_table()) {
-    const std::string full = key.full_variable();
-    const std::string last_part = full.substr(kVariablePrefix.size() + (key.name.rfind('.') + 1));
-    const bool contained = (name.find('_') != name.npos && (full + "_").find(fmt::format("_{}_", name)) != full.npos) ||
-                           (last_part.find('_') != last_part.npos && name.ends_with(last_part));
-    const std::string_view shorter = key.environment.empty() ? std::string_view(full) : key.environment;
-    const std::pair distance{!contained,
-                             std::min({edit_distance(name, last_part), edit_distance(name, full.substr(kVariablePrefix.size())),
-                                       edit_distance(name, shorter.substr(kVariablePrefix.size()))})};
-    if (distance >= least) continue;
-    least = distance;
-    best = shorter;
+    // The example file lists the keys with their defaults.
+    const bool set = config_value_text(config, key.name) != config_value_text(defaults, key.name);
+    if (!key.environment.empty()) out.push_back({std::string(key.environment), set});
+    out.push_back({key.full_variable(), set});
   }
-  return best;
+  return out;
 }
 
-// The key that another program's variable seems to set, unless the Broker has been given such a key. Otherwise null.
-const ConfigKey* key_seemingly_set(std::string_view name, const Config& config) {
+// Another program's variable gets a warning only if it seems to set a key that the Broker has not been given.
+std::string doubt_of_foreign_variable(std::string_view name, const Config& config) {
   constexpr std::pair<std::string_view, std::string_view> kInOtherWords[] = {{"AUTH_SECRET_FILE", "AUTH_HTTP_ADDRESSES"},
-                                                                             {"BIND", "NETWORK_TCP_ADDRESS"},
+                                                                             {"BIND", "TCP_ADDRESS"},
                                                                              {"TLS_CA", "TLS_CLIENT_CA_FILE"},
                                                                              {"TLS_KEY", "TLS_PRIVATE_KEY_FILE"},
                                                                              {"TOKEN_FILE", "ADMIN_TOKEN_FILE"}};
-  if (name == "AUTH_SECRET_FILE" && config.security.users_file) return nullptr;
+  if (name == "AUTH_SECRET_FILE" && config.security.users_file) return {};
+  std::string_view words = name;
   for (const auto& [theirs, ours] : kInOtherWords)
-    if (name == theirs) name = ours;
-  if (name.find('_') == name.npos) return nullptr;
-  const ConfigKey* first = nullptr;
-  for (const ConfigKey& key : config_table()) {
-    if (key.full_variable().find(fmt::format("_{}", name)) == std::string::npos) continue;
-    // The example file lists the keys with their defaults.
-    if (config_value_text(config, key.name) != config_value_text({}, key.name)) return nullptr;
-    if (first == nullptr) first = &key;
-  }
-  return first;
+    if (name == theirs) words = ours;
+  const std::vector<OwnVariable> own = own_variables(config);
+  const OwnVariable* meant = words.find('_') == words.npos ? nullptr : meant_variable(words, own);
+  if (meant == nullptr || meant->set || meant->name.find(words) == std::string::npos) return {};
+  return fmt::format("{}{} has no effect on a Broker; did you mean {}?", kVariablePrefix, name, meant->name);
 }
 
 void add_unread_variables(const Config& config, const Environment& environment, std::vector<std::string>& out) {
@@ -76,15 +65,14 @@ void add_unread_variables(const Config& config, const Environment& environment, 
     if (is_service_link(name, each.second) || std::ranges::any_of(config_table(), sets)) continue;
     if (name == "URL" || name == "CA_FILE") continue;  // The client libraries read these, often in the same shell.
     if (is_read_elsewhere(name)) {
-      const ConfigKey* key = each.second.empty() || each.second == "false" ? nullptr : key_seemingly_set(name, config);
-      if (key != nullptr)
-        out.push_back(fmt::format("{} has no effect on a Broker, so {} is not set; did you mean {}?", variable, key->name,
-                                  key->environment.empty() ? key->full_variable() : std::string(key->environment)));
+      if (each.second.empty() || each.second == "false") continue;
+      if (std::string doubt = doubt_of_foreign_variable(name, config); !doubt.empty()) out.push_back(std::move(doubt));
       continue;
     }
-    const std::string intended = intended_variable(name);
+    const std::vector<OwnVariable> own = own_variables(config);
+    const OwnVariable* meant = meant_variable(name, own);
     out.push_back(
-        fmt::format("unknown variable {} is ignored{}", variable, intended.empty() ? "" : "; did you mean " + intended + "?"));
+        fmt::format("unknown variable {} is ignored{}", variable, meant == nullptr ? "" : "; did you mean " + meant->name + "?"));
   }
 }
 

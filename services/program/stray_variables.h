@@ -6,12 +6,9 @@
 #include <string>
 #include <string_view>
 
-namespace rq::service {
+#include "core/base/variables.h"
 
-struct OwnVariable {
-  std::string name;
-  bool set = false;  // by itself or by its flag
-};
+namespace rq::service {
 
 // The warning about one NAME=VALUE of the environment of a program such as "rustqueue-proxy". It is empty if there is none.
 std::string stray_variable_doubt(std::string_view program, std::span<const OwnVariable> own, std::string_view entry);
