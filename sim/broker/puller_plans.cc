@@ -49,7 +49,7 @@ Puller::Deed Puller::draw_answer() {
   return swarm.has_letters() && chance(swarm.rejects) ? Deed::reject : Deed::requeue;
 }
 
-// Without `pull_max` it knows only the parameters of 0.15.0.
+// Without `pull_max` it uses only the forms for single jobs.
 void Puller::plan_requests(Deed deed, const std::vector<std::string>& receipts, Instant at) {
   const Swarm& swarm = stage_.swarm;
   const std::int64_t leases_ms[] = {0, 0, 1'000, 2 * swarm.timeout_ms};

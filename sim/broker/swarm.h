@@ -55,7 +55,7 @@ struct Swarm {
   std::int64_t safety_ms = 10'000;
   std::int64_t topics = 1, channels = 1, producers = 1, consumers = 1;  // channels per Topic, consumers per Channel
   std::int64_t pullers = 0;                    // workers that pull over HTTP, beside the consumers of each durable Channel
-  std::int64_t pull_max = 0;                   // their largest `max`; 0: they know only the parameters of 0.15.0
+  std::int64_t pull_max = 0;                   // their largest `max`; 0: they use only the forms for single jobs
   std::int64_t give_backs = 0, long_jobs = 0;  // per 1024 of their jobs; a long one can outlast a stop
   std::int64_t late_channel_ms = 0;            // a further Channel per Topic appears then
   std::int64_t ephemeral = 0;                  // one #ephemeral Channel beside them, and an ephemeral Topic with two

@@ -77,10 +77,7 @@ Members::Members(Stage& stage)
     if (kodo) return std::make_unique<gateway::Gateway>(host, options);
     wiretaps_.push_back(std::make_unique<Wiretap>(host, stage_));
     name_servers_.push_back(std::make_unique<NameServer>(stage_.plan.https > 0 ? wiretaps_.back()->host : host, names_silent_));
-    if (stage_.plan.old_broker == 0) return std::make_unique<proxy::Proxy>(name_servers_.back()->host, options);
-    const auto ip = [this] { return brokers_.front().process->process().ip(); };
-    old_brokers_.push_back(std::make_unique<OldBroker>(name_servers_.back()->host, ip));
-    return std::make_unique<proxy::Proxy>(old_brokers_.back()->host, options);
+    return std::make_unique<proxy::Proxy>(name_servers_.back()->host, options);
   };
   std::vector<std::string> names;
   for (std::uint64_t i = 0; i < count(stage.plan.proxies); ++i) {

@@ -12,7 +12,6 @@
 #include "core/proxy/proxy.h"
 #include "sim/broker/broker_process.h"
 #include "sim/cluster/name_server.h"
-#include "sim/cluster/old_broker.h"
 #include "sim/cluster/stage.h"
 #include "sim/cluster/wiretap.h"
 #include "sim/kit/program_process.h"
@@ -101,7 +100,6 @@ class Members {
   Random draws_;
   bool names_silent_ = false;
   std::vector<std::unique_ptr<NameServer>> name_servers_;  // one for each start of a proxy
-  std::vector<std::unique_ptr<OldBroker>> old_brokers_;    // likewise
   std::vector<std::unique_ptr<Wiretap>> wiretaps_;         // likewise
   std::vector<Broker> brokers_;
   std::vector<Program> discoveries_, proxies_;

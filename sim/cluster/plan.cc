@@ -29,7 +29,6 @@ constexpr Plan::Key kPlanKeys[] = {
     {"job_ms", &Plan::job_ms},
     {"pull_max", &Plan::pull_max},
     {"long_jobs", &Plan::long_jobs},
-    {"old_broker", &Plan::old_broker},
     {"crowd", &Plan::crowd},
     {"slow_worker", &Plan::slow_worker},
     {"safety_ms", &Plan::safety_ms},
@@ -132,7 +131,6 @@ Plan Plan::draw(const Random& random) {
   if (plan.workers > 0) plan.slow_worker = draws.maybe("slow_worker", 1, 1, 1);
   plan.pull_max = draws.one_of("pull_max", {0, 2, 8, 100});
   plan.long_jobs = draws.maybe("long_jobs", 3, 10, 100);
-  plan.old_broker = draws.maybe("old_broker", 2, 1, 1);
   plan.crowd = draws.maybe("crowd", 3, Crowd::kWatchesMax - 1, Crowd::kWatchesMax + 1);
   const auto held = [&](const char* key, std::uint64_t eighths, Held first, Held last) {
     if (plan.held == 0) plan.held = draws.maybe(key, eighths, static_cast<std::int64_t>(first), static_cast<std::int64_t>(last));

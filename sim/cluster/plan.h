@@ -25,9 +25,8 @@ struct Plan : WrittenPlan<Plan> {
   std::int64_t topics = 2, channels = 1, consumers = 1;  // Channels a Topic, consumers a Channel; each knows every discovery
   std::int64_t workers = 0;                              // that pull from a further Channel of the first Topic
   std::int64_t job_ms = 0;                               // their longest job
-  std::int64_t pull_max = 0;                             // their largest `max`; 0: they know only the parameters of 0.15.0
+  std::int64_t pull_max = 0;                             // their largest `max`; 0: they use only the forms for single jobs
   std::int64_t long_jobs = 0;                            // per 1024: a job that can outlast a restart
-  std::int64_t old_broker = 0;                           // 1: the first Broker treats them as 0.15.0 does
   std::int64_t crowd = 0;                                // watches of crowd.h
   std::int64_t slow_worker = 0;                          // 1: the run ends with slow_worker.h
   std::int64_t tls = 0;                                  // 1: the Brokers require it, and the proxies have a certificate

@@ -59,23 +59,23 @@ std::string PullWorker::begin_receive() {
   std::string query = fmt::format("&lease={}", kLeaseNs / kMillisecond);
   if (chance(300)) {
     query += fmt::format("&wait={}", up_to(4'000));
-  } else if (role_.max > 0 && chance(400)) {
+  } else if (uses_batches() && chance(400)) {
     query += fmt::format("&wait={}", chance(512) ? 0 : up_to(50));
   }
-  max_ = role_.max > 0 && !chance(150) ? static_cast<std::size_t>(1 + up_to(role_.max - 1)) : 0;
+  max_ = uses_batches() && !chance(150) ? static_cast<std::size_t>(1 + up_to(role_.max - 1)) : 0;
   return max_ > 0 ? fmt::format("{}&max={}", query, max_) : query;
 }
 
 // An extension covers the whole batch, and an answer any part of it.
 std::string PullWorker::begin_receipts() {
   if (deed_ != Deed::repeat) asked_jobs_ = deed_ != Deed::extend && chance(300) ? 1 + random_.below(jobs_.size()) : jobs_.size();
-  listed_ = asked_jobs_ > 1 || (uses_new_parameters_ && chance(512));
+  listed_ = asked_jobs_ > 1 || (uses_batches() && chance(512));
   std::vector<std::string> receipts;
   for (std::size_t i = 0; i < asked_jobs_; ++i) receipts.push_back(jobs_[i].receipt);
   std::string query = receipts_query(receipts, listed_);
   if (deed_ == Deed::requeue) query += fmt::format("&defer={}", up_to(2'000));
-  if (deed_ == Deed::give_back && uses_new_parameters_) query += "&attempt=false";
-  if (deed_ == Deed::extend && uses_new_parameters_ && chance(512))
+  if (deed_ == Deed::give_back && uses_batches()) query += "&attempt=false";
+  if (deed_ == Deed::extend && uses_batches() && chance(512))
     query += fmt::format("&lease={}", 2 * kLeaseNs / kMillisecond);
   return query;
 }
@@ -96,8 +96,6 @@ void PullWorker::on_reply(const HttpReply& reply, Now now) {
     on_failure(reply.status, now);
   } else if (reply.status == 401 || reply.status == 403) {
     stage_.fail(fmt::format("PU5: a worker with a valid token got {} {}", reply.status, reply.body));
-  } else if (reply.status == 400 && deed_ != Deed::receive && std::exchange(uses_new_parameters_, false)) {
-    if (!is_at_old_broker()) stage_.fail("PU9: a worker got 400 " + reply.body);
   } else if (reply.status != 200 && reply.status != (deed_ == Deed::receive ? 204 : listed_ ? 200 : 410)) {
     stage_.fail(fmt::format("CR2: a worker got {} {}", reply.status, reply.body));
   } else {
@@ -126,20 +124,19 @@ void PullWorker::on_failure(int status, Now now) {
 void PullWorker::on_received(const HttpReply& reply, Now now) {
   if (role_.record != nullptr && role_.intruder == nullptr) role_.record->waited(proxy_, asked_at_, reply.status == 204);
   if (reply.status == 204) {
-    if (role_.max > 0 && now.mono - asked_at_ < kReconnectNs) at_ = now.mono + up_to(kReconnectNs);
+    if (uses_batches() && now.mono - asked_at_ < kReconnectNs) at_ = now.mono + up_to(kReconnectNs);
     return;
   }
   const PulledJobs pulled = read_jobs(reply, max_);
   if (!pulled.defect.empty()) return stage_.fail("PU9: " + pulled.defect);
   leases_ = {.broker = broker_of_id(pulled.jobs.front().id), .received_at = asked_at_};
-  if (max_ > 0 && !pulled.is_batch && reply.body.size() <= PulledJobs::kBatchBytesMax && !is_at_old_broker())
+  if (max_ > 0 && !pulled.is_batch && reply.body.size() <= PulledJobs::kBatchBytesMax)
     stage_.fail(fmt::format("PU9: a job of {} bytes comes in the raw form", reply.body.size()));
   renew_leases(kLeaseNs / kMillisecond, now);
   for (const PulledJob& job : pulled.jobs) {
     if (role_.record != nullptr) role_.record->received(role_.channel, job.id, job.body, job.attempts == 1, asked_at_);
     jobs_.push_back({job.id, job.receipt, stage_.account.is_delayed(job.body)});
   }
-  uses_new_parameters_ = role_.max > 0;
   const bool is_long = role_.record != nullptr && chance(static_cast<std::uint32_t>(stage_.plan.long_jobs));
   done_at_ = now.mono + up_to(is_long ? kLongJobNs : role_.job_ns);
   work(now);
@@ -192,7 +189,7 @@ void PullWorker::work(Now now) {
   at_ = std::min(done_at_, now.mono + kLeaseNs / 2);
   if (at_ < done_at_) {
     deed_ = Deed::extend;
-  } else if (uses_new_parameters_ && chance(50)) {
+  } else if (uses_batches() && chance(50)) {
     deed_ = Deed::give_back;
   } else {
     deed_ = chance(50) ? Deed::requeue : Deed::finish;

@@ -3,8 +3,7 @@
 //
 //  PU5 A worker whose token is void gets no job, and no other worker is refused because of it.
 //  PU8 A live lease gets no 410 unless its Broker has crashed. Its time stands still while that Broker is cleanly stopped.
-//  PU9 A batch has at most `max` jobs and 256 KiB of bodies. Only a 0.15.0 Broker sends a smaller job in the raw form instead,
-//      or refuses a newer parameter.
+//  PU9 A batch has at most `max` jobs and 256 KiB of bodies. Only a larger job comes in the raw form instead.
 #pragma once
 
 #include <memory>
@@ -24,7 +23,7 @@ class PullWorker final : public io::Shard {
     PullRecord* record = nullptr;           // null: its messages are not in the account
     std::int64_t job_ns = 0;                // at most
     const Credentials* intruder = nullptr;  // It shows these, which are void or will be, in place of the application's.
-    std::int64_t max = 0;                   // at most; 0: it knows only the parameters of 0.15.0
+    std::int64_t max = 0;                   // at most; 0: it uses only the forms for single jobs
     bool https = false;
   };
   PullWorker(Stage& stage, io::Host& host, Role role);
@@ -49,7 +48,7 @@ class PullWorker final : public io::Shard {
 
   bool chance(std::uint32_t per_1024) { return !stage_.calm && random_.chance(per_1024); }
   std::int64_t up_to(std::int64_t ns) { return static_cast<std::int64_t>(random_.below(static_cast<std::uint64_t>(ns) + 1)); }
-  bool is_at_old_broker() const { return stage_.plan.old_broker > 0 && leases_.broker == 0; }
+  bool uses_batches() const { return role_.max > 0; }
   void ask(Now now);
   std::string begin_receive();
   std::string begin_receipts();
@@ -77,7 +76,6 @@ class PullWorker final : public io::Shard {
   std::vector<Job> jobs_;
   std::size_t asked_jobs_ = 0;  // The first of them are in the request.
   bool listed_ = false;
-  bool uses_new_parameters_ = false;  // It stops that for these jobs once their Broker refuses one.
   Leases leases_;
   std::uint64_t finished_ = 0;
 };
