@@ -38,7 +38,7 @@ void check(const Slice& body, std::uint32_t announced, const nsq::MpubLimits& li
   std::size_t payload = 0;
   for (const Slice& message : wanted) payload += message.size();
   const std::size_t bytes = 4 + 4 * wanted.size() + payload;
-  RQ_CHECK(whole.done() == (!parsed.refusal && announced >= (limits.exact ? bytes : payload) && announced <= bytes));
+  RQ_CHECK(whole.done() == (!parsed.refusal && announced >= payload && announced <= bytes));
   if (!whole.done()) return;
   RQ_CHECK(whole.taken() == bytes);
   const auto text = [](const Slice& message) { return text_of(message.bytes()); };
@@ -53,8 +53,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const std::int64_t fields = body.size() < 4 ? 4 : 4 + 4 * std::int64_t{load32(body.data())};
   for (const std::int64_t short_by : std::vector<std::int64_t>{-1, 0, 4, data[0], fields, fields + 1}) {
     const auto announced = static_cast<std::uint32_t>(std::max<std::int64_t>(1, body.size() - short_by));
-    for (const bool exact : {false, true})
-      check(body, announced, {nsq::mpub_messages_max(8'192), 1u + data[1] * 16u, 8'192, exact}, 1 + data[0] % 32);
+    check(body, announced, {nsq::mpub_messages_max(8'192), 1u + data[1] * 16u, 8'192}, 1 + data[0] % 32);
   }
   return 0;
 }

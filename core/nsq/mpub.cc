@@ -11,9 +11,7 @@ std::uint32_t mpub_messages_max(std::uint64_t body_bytes_max) {
   return static_cast<std::uint32_t>(std::min<std::uint64_t>(kMpubMessagesMax, (body_bytes_max - 4) / 5));
 }
 
-MpubScanner::MpubScanner(std::uint32_t announced, const MpubLimits& limits) : limits_(limits), announced_(announced) {
-  if (needed() > tolerated()) defect_ = Defect::overrun;
-}
+MpubScanner::MpubScanner(std::uint32_t announced, const MpubLimits& limits) : limits_(limits), announced_(announced) {}
 
 std::uint32_t MpubScanner::scan(ConstBuf piece) {
   const std::uint32_t begin = taken_;

@@ -16,7 +16,6 @@ struct MpubLimits {
   std::uint32_t messages_max = kMpubMessagesMax;
   std::uint64_t message_bytes_max = INT32_MAX;
   std::uint64_t body_bytes_max = INT32_MAX;  // of the true size
-  bool exact = false;                        // a short announced size is an error too
 };
 
 // min(kMpubMessagesMax, (body_bytes_max - 4) / 5).
@@ -47,7 +46,7 @@ class MpubScanner {
 
  private:
   Defect take_field();
-  std::uint64_t tolerated() const { return announced_ + (limits_.exact ? 0 : 4 + 4 * std::uint64_t{count_}); }
+  std::uint64_t tolerated() const { return announced_ + 4 + 4 * std::uint64_t{count_}; }
   std::uint64_t needed() const { return field_at_ + (count_ == 0 || index_ < count_ ? 4 : 0); }
 
   MpubLimits limits_;

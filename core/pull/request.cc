@@ -198,13 +198,6 @@ std::string Request::target() const {
   return out;
 }
 
-std::string_view Request::parameter_since_0_16() const {
-  if (max) return "max";
-  if (lists_receipts) return "receipts";
-  if (counts_attempt) return "attempt";
-  return verb == Verb::extend && lease_ms ? "lease" : "";
-}
-
 tl::expected<Request, http::Response> parse(Verb verb, std::string_view query_text, std::string_view body) {
   const std::optional<http::Query> query = http::Query::parse(query_text);
   if (!query) return tl::unexpected(http::error_response(400, "INVALID_REQUEST", "the query has a bad escape or a ';'"));

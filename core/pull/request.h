@@ -31,10 +31,10 @@ inline constexpr std::string_view kIdHeader = "X-RustQueue-Message-Id", kAttempt
 inline constexpr std::string_view kReceiptHeader = "X-RustQueue-Receipt", kLeaseHeader = "X-RustQueue-Lease";
 inline constexpr std::string_view kTimestampHeader = "X-RustQueue-Timestamp";
 inline constexpr std::string_view kWaitingHeader = "X-RustQueue-Waiting", kNoTopicHeader = "X-RustQueue-No-Topic";
-// The proxy passes on the worker's address. An older proxy does not, and would send the request to any one Broker.
+// The proxy passes on the worker's address. A 0.16.0 Broker refuses a proxy's request without it, even one with a receipt.
 inline constexpr std::string_view kWorkerHeader = "X-RustQueue-Worker";
-// The proxy passes on `max` in this header, which a 0.15.0 Broker ignores. A newer one then lists the batch's receipts in the
-// second header, so the proxy never has to parse a body.
+// The proxy passes on `max` in this header. The Broker then lists the batch's receipts in the second one, so the proxy never
+// has to parse a batch.
 inline constexpr std::string_view kMaxHeader = "X-RustQueue-Max", kReceiptsHeader = "X-RustQueue-Receipts";
 inline constexpr std::string_view kBrokerHeader = "X-RustQueue-Broker";  // Receipts that share it can share a request.
 
@@ -67,8 +67,7 @@ struct Request {
   std::optional<std::uint32_t> max{};    // With it, the response is a batch.
   std::optional<bool> counts_attempt{};  // of a requeue; false gives the job back
 
-  std::string target() const;                     // parse() reads the same request from it
-  std::string_view parameter_since_0_16() const;  // the name of one that it has, or empty
+  std::string target() const;  // parse() reads the same request from it
   bool operator==(const Request&) const = default;
 };
 

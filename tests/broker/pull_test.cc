@@ -234,18 +234,6 @@ TEST_F(Pulling, AUserAgentThatIsNoUtf8LeavesTheStatisticsValid) {
   EXPECT_NO_THROW(boost::json::parse(h.http("GET", "/stats?format=json").body));
 }
 
-TEST_F(Pulling, AnOlderProxyIsRefused) {
-  start();
-  const HttpReply reply = h.http("POST", "/v1/receive?topic=t&channel=c", "", {{"Via", "1.1 rustqueue-proxy-1"}});
-  EXPECT_EQ(reply.status, 503);
-  EXPECT_NE(reply.body.find("older than 0.15.0"), std::string::npos);
-  const std::string receipt = pull::Receipt{1, 2, 3}.text();
-  for (const std::string& target : {std::string("receive?max=1"), "finish?receipts=" + receipt,
-                                    "extend?lease=1000&receipt=" + receipt, "requeue?attempt=true&receipt=" + receipt})
-    EXPECT_EQ(h.http("POST", "/v1/" + target + "&topic=t&channel=c", "", {{"Via", "1.1 rustqueue-proxy-1"}}).status, 400)
-        << target;
-}
-
 // The statuses of a receive and of a cancel of an unknown id, without a token and with the admin's.
 TEST(PullAccess, FollowsTheBrokersOtherCredentials) {
   struct Case {

@@ -127,22 +127,6 @@ TEST(TcpPublish, AShortMpubIsChargedForItsTrueSizeAndItsCount) {
   EXPECT_USABLE(client);
 }
 
-// A proxy of 0.10.1 forwards the announced bytes, keeps the last four for a command line, and answers a heartbeat.
-bool stores_the_nop_of_an_old_proxy(std::set<std::string> plants) {
-  const sim::Planted bugs(std::move(plants));
-  BrokerHarness h;
-  EXPECT_TRUE(h.start());
-  const std::string command = sim::mpub_command("t", {"first", "second"}, 1);
-  h.connect().send(sim::identify_command(R"({"via_proxy":true})") + command.substr(0, command.size() - 4) + "NOP\n");
-  h.run_for(1'000);
-  return h.broker().engine().has_topic("t");
-}
-
-TEST(TcpPublish, AProxyThatDoesNotFrameBatchesMustAnnounceTheTrueSize) {
-  EXPECT_FALSE(stores_the_nop_of_an_old_proxy({}));
-  EXPECT_TRUE(stores_the_nop_of_an_old_proxy({"trust_an_old_proxy"}));
-}
-
 TEST(TcpPublish, AnMpubBodyHasASizeLimitOfItsOwn) {
   BrokerHarness h;
   ASSERT_TRUE(h.start());

@@ -56,10 +56,7 @@ TEST(Mpub, MessageSizesAreChecked) {
 TEST(Mpub, TheAnnouncedSizeMayLackTheCountAndTheSizes) {
   EXPECT_EQ(scan(body_of({"a", "b"}) + "x"), "E_BAD_BODY MPUB trailing bytes");
   const std::string whole = body_of({"a", "bcd"});
-  for (std::size_t short_by = 1; short_by <= 12; ++short_by) {
-    EXPECT_EQ(scan(whole, short_by), "");
-    EXPECT_TRUE(scan(whole, short_by, {.exact = true}).ends_with("exceeds body size"));
-  }
+  for (std::size_t short_by = 1; short_by <= 12; ++short_by) EXPECT_EQ(scan(whole, short_by), "");
   EXPECT_EQ(scan(whole, 13), "E_BAD_BODY MPUB message(1) exceeds body size");
 }
 

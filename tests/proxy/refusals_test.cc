@@ -100,7 +100,7 @@ TEST_F(ProxyRefusal, TheBrokerTakesOverTheProxysVerdictWhenAuthMakesATunnel) {
   }
 }
 
-// A released proxy replays the user agent without a verdict. A close would make the publishes behind the refusal ambiguous.
+// The proxy ends its client's connection itself. A close would make the publishes behind the refusal ambiguous.
 TEST_F(ProxyRefusal, TheBrokerAnswersEveryPublishOfAProxyThatSpeaksForPynsq) {
   start();
   for (const char* json : {R"({"via_proxy":true,"user_agent":"pynsq/0.9.1"})", R"({"via_proxy":true,"fails_all_on_error":true})"})

@@ -237,7 +237,6 @@ class Session {
   bool proxied_ = false;    // the peer is a proxy that reads the responses itself; a tunnel ends that
   bool via_proxy_ = false;  // The connection passes through a proxy, perhaps as a tunnel.
   bool fails_all_ = false;  // the client's fails_all_on_error; also when a proxy stands before it
-  bool proxy_frames_batches_ = false;
   bool admission_noted_ = false;
   bool first_done_ = false;                                                     // a first command was completed
   bool stage_fresh_ = true;                                                     // the next wait for bytes begins a new stage

@@ -282,7 +282,6 @@ void Session::finish_identify(Slice body, Now now) {
   settings_ = *granted;
   proxied_ = wish.via_proxy && (!settings_.tls || settings_.followed) && !settings_.snappy && !settings_.deflate;
   via_proxy_ |= wish.via_proxy;
-  proxy_frames_batches_ = wish.frames_batches;
   fails_all_ |= wish.fails_all_on_error;
   client_id_ = std::move(wish.client_id);
   hostname_ = std::move(wish.hostname);

@@ -127,13 +127,11 @@ void Session::run_size(Now now) {
   kind_ == Kind::mpub ? frame_batch() : run_control_size(now);
 }
 
-// A proxy of 0.10.1 ends an MPUB at its announced size. Its next NOP or publish would become the end of the last message.
 void Session::frame_batch() {
   const std::uint64_t body_bytes_max = env_.config.limits.max_body_bytes;
   parser_.frame_batch({.messages_max = nsq::mpub_messages_max(body_bytes_max),
                        .message_bytes_max = env_.config.queue.max_message_bytes,
-                       .body_bytes_max = body_bytes_max,
-                       .exact = proxied_ && !proxy_frames_batches_});
+                       .body_bytes_max = body_bytes_max});
 }
 
 std::uint64_t Session::body_charge() const {
@@ -287,7 +285,7 @@ void Session::settle_publish(Answer& answer, const queue::Outcome& outcome, bool
   }
   const std::string_view name = name_of(answer.kind);
   const std::string reason = reason_text(outcome);
-  if (outcome.code == Code::topic_full) {  // Released proxies retry only the codes that they know.
+  if (outcome.code == Code::topic_full) {  // Proxies retry only the codes that they know.
     reject(answer, fmt::format("E_THROTTLED {} {}", name, reason));
     if (answer.fatal) ++env_.counters.protocol_errors;
     return;

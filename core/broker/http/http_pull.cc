@@ -69,15 +69,6 @@ http::Response short_response(const Pulls::Reply& reply, Route route) {
   return route == Route::watch ? pull::watch_response(reply.waiting, reply.lacks_topic) : pull::no_message(reply.lacks_topic);
 }
 
-// An older proxy sends a request to any one Broker. A worker can do without a new parameter, so that gets a 400 instead of a 503.
-http::Response refusal_of_older_proxy(const pull::Request& request) {
-  const std::string_view parameter = request.parameter_since_0_16();
-  if (parameter.empty())
-    return pull::unavailable("this request came through a proxy older than 0.15.0, which would leave other Brokers unread");
-  return http::error_response(
-      400, "E_BAD_ARGUMENT", fmt::format("this request came through a proxy older than 0.16.0, which cannot take {}", parameter));
-}
-
 }  // namespace
 
 void HttpApi::act_pull(Exchange& exchange) {
@@ -107,8 +98,6 @@ std::optional<http::Response> HttpApi::refuse_pull(const Exchange& exchange, con
         fmt::format("lease must be at most {} milliseconds (the Topic's max_lease_seconds, or else queue.max_message_timeout_ms)",
                     lease_ms_max));
   }
-  const http::Request& head = server_.request(exchange.id);
-  if (is_from_proxy(head) && head.headers.find(pull::kWorkerHeader) == nullptr) return refusal_of_older_proxy(request);
   if (!pull::waits(request.verb) || request.wait_ms == 0) return std::nullopt;
   // Waiting requests must lock out neither publishers nor NSQ clients. Watches can fill their share, so receives get a tenth
   // more.

@@ -7,7 +7,7 @@
 
 namespace rq::broker {
 
-// Leases must not run out while the stop waits for other clients, and an older proxy cannot extend them any more.
+// Leases must not run out while the stop waits for other clients, also if no extension gets through any more.
 void Pulls::begin_stop(std::int64_t grace_ns, Now now) {
   stop_ends_at_ = now.mono + grace_ns;
   for (auto& [consumer, lease] : leases_) {
