@@ -161,7 +161,6 @@ class Balancer {
   struct Checked {
     bool wanted = true, running = false;
     bool ever_answered = false;  // Otherwise a firewall may admit only its NSQ port.
-    bool reports_commits = false;
     bool answered_since_timeout = false;
     bool hangs_longer = false;  // Its disk still hung at a moment when that of another stalled Broker seemed to be back.
     Instant next_at, began, failing_since;

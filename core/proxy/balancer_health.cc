@@ -85,12 +85,11 @@ void Balancer::on_check_answered(const Broker& broker, const BrokerInfo& info, I
   // This is decided only here, so that disks which recover together never differ because one was checked first.
   const auto recovers = [](const Record& other) { return other.is_stalled() && !other.has_hung_for(kSuspectNs); };
   checked.hangs_longer = record->has_hung_for(kGiveUpNs) && another(broker, recovers) != nullptr;
-  checked.reports_commits = info.committing_bytes.has_value();
   const auto waited_ms = static_cast<std::int64_t>(std::min<std::uint64_t>(info.stalled_ms.value_or(0), INT32_MAX));
   const Instant progress_at = now + -waited_ms * kMillisecond;
   // The time that a commit has earned ends with it. The publishes that waited behind it then get the usual time.
-  if (checked.reports_commits) record->committing_until = std::min(record->committing_until, progress_at + kGiveUpNs);
-  allow_for(*record, info.committing_bytes.value_or(0), progress_at);
+  record->committing_until = std::min(record->committing_until, progress_at + kGiveUpNs);
+  allow_for(*record, info.committing_bytes, progress_at);
   judge(now);
 }
 
@@ -189,8 +188,8 @@ Balancer::Patience Balancer::on_waiting(Port port, const Broker& broker, const P
   suspect(broker);
   Record* record = find(broker);
   if (!ejects_ || record == nullptr || record->state == State::unreachable) return {is_hopeless(port, broker), {}};
-  // An older Broker does not say what it commits, so the proxy goes by what it has sent there.
-  if (!record->checked.reports_commits) allow_for(*record, publish.bytes, publish.sent_at);
+  // A firewall may keep every check from a Broker. The proxy then goes by what it has sent there.
+  if (!record->checked.ever_answered) allow_for(*record, publish.bytes, publish.sent_at);
   return {is_hopeless(port, broker), record->committing_until};
 }
 

@@ -46,7 +46,6 @@ Reading read(const BrokerResult& from, std::uint64_t node_id) {
     return all(CancelResult::kUnresolved, fmt::format("the Broker there has the node id {}", said->node_id));
   if (status == 200 || said->message == wire::kNoneKnown)
     return {std::move(said->results), all(CancelResult::kUnresolved, "its response lacks this id").otherwise};
-  if (said->message == "NOT_FOUND") return all(CancelResult::kUnresolved, "its version cannot cancel messages");
   const std::string why = fmt::format("HTTP {} {}{}{}", status, said->message, said->detail.empty() ? "" : ": ", said->detail);
   if (status / 100 != 4) return all(CancelResult::kUnresolved, why);
   if (said->message == "TOPIC_NOT_FOUND") return all(CancelResult::kUnknown, why, true);

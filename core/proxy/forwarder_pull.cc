@@ -64,10 +64,7 @@ void Forwarder::on_receipt_response(Exchange& exchange, http::Response response)
     const bool accepted = response.status == 200 && (exchange.listed_receipts == 0 || pull::successes_in(response.body) > 0);
     if (!accepted) return respond(exchange, broker_is_away(exchange.tried.front().node_id));
   }
-  if (response.status != 404) return respond(exchange, std::move(response));
-  // A Broker that was rolled back has forgotten its leases, and the routes too.
-  const std::vector<pull::Result> results(exchange.listed_receipts, {.ending = pull::Ending::unknown});
-  respond(exchange, results.empty() ? pull::lease_over() : pull::receipts_response(results));
+  respond(exchange, std::move(response));
 }
 
 }  // namespace rq::proxy

@@ -93,12 +93,6 @@ void Sources::ask(std::size_t source, Question question, Now now) {
 void Sources::on_answer(Asked asked, int status, const Slice& body, Now now) {
   Source& source = sources_[asked.source];
   if (asked.question == Question::head) source.head_at = now.mono;
-  // A discovery may be without the head, and without the list of those that take no publishes.
-  if (status == 404 && asked.question == Question::head) {
-    source.head.reset();
-    return ask(asked.source, Question::publishers, now);
-  }
-  if (status == 404 && asked.question == Question::brokers) return on_brokers(asked.source, source.publishers);
   if (status != 200) {
     reconnect_ = true;
     return fail(asked.source, fmt::format("HTTP {}", status));
@@ -121,7 +115,7 @@ void Sources::on_answer(Asked asked, int status, const Slice& body, Now now) {
 void Sources::on_brokers(std::size_t number, wire::Producers brokers) {
   Source& source = sources_[number];
   const std::uint64_t revision = source.publishers.revision;
-  if (brokers.revision != revision || source.head.value_or(revision) != revision) return;
+  if (brokers.revision != revision || source.head != revision) return;
   learned_ = true;
   source.has_publishers = !source.publishers.list.empty();
   succeed(number);

@@ -9,7 +9,6 @@
 
 #include <cstdint>
 #include <map>
-#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -47,7 +46,7 @@ class Sources {
   enum class Question : std::uint8_t { head, publishers, brokers };
   struct Source {
     http::Url url;
-    std::optional<std::uint64_t> head;  // revision that it told in this round; none: it has no such route
+    std::uint64_t head = 0;  // revision that it told in this round
     Instant head_at;                    // what comes behind it is no newer
     wire::Producers publishers;
     bool has_publishers = false;  // in its latest list

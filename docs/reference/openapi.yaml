@@ -97,8 +97,7 @@ paths:
       responses:
         "200":
           description: >-
-            A batch as JSON, or a single message as it is. With `max`, a message is sent singly if it is above 256 KiB, or comes
-            from a Broker older than 0.16.0.
+            A batch as JSON, or a single message as it is. With `max`, a message is sent singly if it is above 256 KiB.
           headers:
             X-RustQueue-Receipt:
               description: Names the delivery of a single message in the other routes.

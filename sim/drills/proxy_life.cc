@@ -27,7 +27,8 @@ void discovery_fails(ProxyScene& s) {
     s.publish(nullptr);
     s.pass(3'000);
     s.equal(s.lines("proxy discovery_failed"), static_cast<Number>(i) + 1, "lines about discovery");
-    s.has(s.logged("proxy discovery_failed")[i], how == 0 ? "connect" : how == 1 ? "HTTP 500" : "not a list", "a line");
+    constexpr const char* kReasons[] = {"connect", "HTTP 500", "not a list", "HTTP 404"};
+    s.has(s.logged("proxy discovery_failed")[i], kReasons[how], "a line");
   }
   s.replies(s.request("proxy", "GET", "/v1/health"), 200, R"("brokers":2)");
   s.replies(s.request("proxy", "GET", "/v1/proxy"), 200, R"("discovery_stale":true)");
@@ -47,8 +48,6 @@ void discovery_fails(ProxyScene& s) {
   s.replies(s.request("proxy", "GET", "/v1/health"), 200, R"("brokers":2)");
   s.publish(&client);
   s.cached[1] = good;
-  for (const char* optional : {"/v1/publishers/head", "/v1/brokers"})
-    if (s.coin()) s.cached[1].erase(optional);
   s.caches[1].start();
   s.pass(500);
   s.publish(&s.producer());

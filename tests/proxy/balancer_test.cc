@@ -34,7 +34,7 @@ class Judging : public testing::TestWithParam<Port>, private io::LogSink {
   std::string reason(std::size_t broker) const {
     return balancer.report(all[broker], now).value_or(wire::AvoidedBroker{}).reason;
   }
-  void answer(std::size_t broker, std::optional<std::uint64_t> stalled_ms, std::optional<std::uint64_t> committing = 0) {
+  void answer(std::size_t broker, std::optional<std::uint64_t> stalled_ms, std::uint64_t committing = 0) {
     balancer.on_check_answered(all[broker], {"", 0, 0, stalled_ms, committing}, now);
   }
   // The node ids of the Brokers that many such choices reach.
@@ -167,8 +167,6 @@ TEST_P(Judging, ABrokerThatAnswersAfterItsTimeoutTakesOnlyWhatTheOthersReject) {
   const Balancer::Wish retry{Need::promising, std::span(all).first(1)};
   balancer.on_timeout(all[1], "no response", now);
   EXPECT_EQ(chosen(retry), "");
-  answer(1, std::nullopt, std::nullopt);  // An older Broker may not tell of a hung disk.
-  EXPECT_EQ(chosen(retry), "");
   answer(1, std::nullopt);
   EXPECT_EQ(chosen(retry), "2");
   EXPECT_EQ(chosen(), "1");
@@ -180,10 +178,9 @@ TEST_P(Judging, ALargeCommitEarnsFourSecondsForEachMebibyteUpToAMinute) {
   list(4);
   answer(0, 12'000, 2 << 20);
   answer(1, 3'000, 100 << 20);
-  answer(2, 3'000, std::nullopt);
   EXPECT_EQ(balancer.on_waiting(GetParam(), all[0], {"", 9 << 20, now}).at_least - now, 6 * kSecond);
   EXPECT_EQ(balancer.on_waiting(GetParam(), all[1], {}).at_least - now, 57 * kSecond);
-  EXPECT_EQ(balancer.on_waiting(GetParam(), all[2], {"", 1 << 20, now}).at_least - now, 14 * kSecond);
+  EXPECT_EQ(balancer.on_waiting(GetParam(), all[2], {"", 1 << 20, now}).at_least - now, 14 * kSecond);  // never checked
   pass(5);
   EXPECT_FALSE(balancer.verdict_on(all[0]).ends_tunnels);
   pass(1);

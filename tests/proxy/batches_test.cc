@@ -18,7 +18,7 @@ TEST_F(Receiving, ABatchIsRelayedWithoutItsListOfReceipts) {
   EXPECT_EQ(forwarder().receives().batches(), 2u);
 }
 
-TEST_F(Receiving, MaxTravelsInAHeaderThatAnOlderBrokerIgnores) {
+TEST_F(Receiving, MaxTravelsInAHeader) {
   begin_with({Mood::backlog});
   const sim::HttpReply reply = begin_receive("&max=7").reply();
   EXPECT_EQ(reply.body, "0");

@@ -42,7 +42,7 @@ TEST_F(Cancelling, OnlyTheBrokersOfTheIdsAreAskedAndEachForItsOwn) {
 }
 
 TEST_F(Cancelling, AnIdWhoseBrokerCannotAnswerIsUnresolved) {
-  for (const std::string& answer : {reply(503, R"({"message":"E_DRAINING"})"), reply(404, R"({"message":"NOT_FOUND"})"),
+  for (const std::string& answer : {reply(503, R"({"message":"E_DRAINING"})"),
                                     reply(200, "OK"), cancelled(7, kOfSecond), cancelled(2, kOfFirst)}) {
     says[1] = answer;
     EXPECT_EQ(cancel(both), "503 E_UNRESOLVED cancelled unresolved") << answer;

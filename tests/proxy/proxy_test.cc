@@ -20,9 +20,7 @@ class WholeProxy : public testing::Test {
         }) {
     source.answer = [this](const std::string& head) {
       const bool brokers = head.starts_with("GET /base/v1/brokers ");
-      if (head.starts_with("GET /base/v1/publishers/head "))
-        return has_head ? sim::WebServer::document(R"({"revision":5})") : sim::WebServer::status(404);
-      if (brokers && !has_brokers) return sim::WebServer::status(404);
+      if (head.starts_with("GET /base/v1/publishers/head ")) return sim::WebServer::document(R"({"revision":5})");
       return sim::WebServer::document(R"({"revision":)" + std::to_string(brokers ? brokers_revision : 5) +
                                       R"(,"producers":[{"broadcast_address":"b","tcp_port":1,"http_port":1,"node_id":)" +
                                       (brokers ? "2" : "1") + "}]}");
@@ -34,19 +32,9 @@ class WholeProxy : public testing::Test {
   sim::World world{31, {}};
   sim::WebServer source;
   sim::ProgramProcess process;
-  bool has_head = true, has_brokers = true;
   std::uint64_t brokers_revision = 5;
   std::int64_t linger_ns = 0;
 };
-
-// P-14
-TEST_F(WholeProxy, AnOlderDiscoveryWillDo) {
-  has_head = has_brokers = false;
-  process.boot();
-  world.run_for(kSecond);
-  EXPECT_EQ(inventory().publishers().size(), 1u);
-  EXPECT_EQ(inventory().all(), inventory().publishers());
-}
 
 // P-12
 TEST_F(WholeProxy, ListsOfTwoMomentsAreNotTaken) {
@@ -109,7 +97,6 @@ TEST_F(WholeProxy, ItSaysWhetherItKnowsABroker) {
   process.boot();
   test::Caller early(world, "early"), later(world, "later");
   const std::string health = "GET /v1/health HTTP/1.1\r\nHost: p\r\n\r\n";
-  has_head = has_brokers = true;
   source.stop();
   world.run_for(kSecond);
   early.open(process.process().ip() + ":4151");

@@ -22,7 +22,7 @@ TEST_F(Receiving, AReceiptGoesToItsBrokerAndWaitsFiveSeconds) {
 }
 
 TEST_F(Receiving, AHundredReceiptsGoToTheirBrokerInOneRequest) {
-  begin_with({Mood::old, Mood::backlog});
+  begin_with({Mood::backlog, Mood::backlog});
   std::string escaped;
   for (const char each : receipts(100, 2)) escaped += each == ',' ? std::string("%2C") : std::string(1, each);
   for (const std::string& list : {receipts(100, 2), escaped}) {
@@ -30,8 +30,6 @@ TEST_F(Receiving, AHundredReceiptsGoToTheirBrokerInOneRequest) {
     EXPECT_NE(servers[1]->heads.back().find(list), std::string::npos);
   }
   EXPECT_EQ(asked(), 2u);
-  EXPECT_EQ(post("/v1/finish?topic=t&channel=c&receipts=" + receipts(2)).body,
-            R"({"results":[{"status":410,"reason":"unknown"},{"status":410,"reason":"unknown"}]})");
 }
 
 TEST_F(Receiving, ReceiptsFollowABrokerThatDiscoveryHasDroppedForAMinute) {

@@ -104,8 +104,8 @@ TEST_F(Receiving, OnlyATopicThatNoBrokerHasIsCalledMissing) {
 }
 
 TEST_F(Receiving, ARefusalReachesTheWorkerOnlyIfEveryBrokerRefuses) {
-  begin_with({Mood::old, Mood::old});
-  EXPECT_NE(receive().body.find("older than 0.15.0"), std::string::npos);
+  begin_with({Mood::no_broker, Mood::no_broker});
+  EXPECT_NE(receive().body.find("has sent an unusable response"), std::string::npos);
   moods[1] = Mood::off;
   world.run_for(2 * kSecond);
   EXPECT_EQ(receive().status, 403);

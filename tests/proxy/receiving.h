@@ -18,7 +18,7 @@ inline std::string receipts(std::uint64_t count, std::uint64_t node_id = 1) {
 
 class Receiving : public Forwarding {
  protected:
-  enum class Mood : std::uint8_t { empty, no_topic, backlog, hangs_on_receives, old, off };
+  enum class Mood : std::uint8_t { empty, no_topic, backlog, hangs_on_receives, no_broker, off };
 
   void begin_with(std::vector<Mood> given) {
     moods = std::move(given);
@@ -27,7 +27,7 @@ class Receiving : public Forwarding {
   std::string answer(std::size_t broker) const {
     const std::string& head = servers[broker]->heads.back();
     const Mood mood = moods[broker];
-    if (mood == Mood::old) return WebServer::status(404, R"({"message":"NOT_FOUND"})");
+    if (mood == Mood::no_broker) return WebServer::status(404, R"({"message":"NOT_FOUND"})");
     if (mood == Mood::off) return WebServer::status(403, R"({"message":"E_FORBIDDEN"})");
     const bool has_messages = mood == Mood::backlog || mood == Mood::hangs_on_receives;
     if (head.starts_with("GET ") && has_messages) return WebServer::document(R"({"waiting":5})");

@@ -1,4 +1,4 @@
-// The whole proxy in front of two real Brokers, with a discovery that always lists both, as a released one does.
+// The whole proxy in front of two real Brokers, with a discovery that always lists both.
 #include "core/proxy/proxy.h"
 #include "io/sim/machine_disk.h"
 #include "tests/proxy/tcp_stage.h"

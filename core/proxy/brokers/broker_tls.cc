@@ -22,7 +22,7 @@ void use_tls(http::Call& call, std::string_view name) {
 }
 
 std::string_view likely_cause(std::string_view reason) {
-  if (reason.ends_with("does not speak TLS on this port")) return "; that Broker has no certificate, or is older than 0.16.0";
+  if (reason.ends_with("does not speak TLS on this port")) return "; that Broker has no certificate";
   if (reason.ends_with("trusted CA")) return "; check the proxy's --broker-ca-file, and the Broker's intermediate certificates";
   return {};
 }

@@ -3,7 +3,7 @@
 //
 //  I1 Such a receive is half-closed, so a Broker that has not responded yet leases nothing. It is then read for kLateNs.
 //  I2 No byte of these jobs has gone to a worker. So nobody else has their receipts.
-//  I3 This is best effort. Beyond kCallsMax calls, after an error, and at a 0.15.0 Broker, the leases simply run out.
+//  I3 This is best effort. Beyond kCallsMax calls and after an error, the leases simply run out.
 #pragma once
 
 #include <cstdint>

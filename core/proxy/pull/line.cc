@@ -136,10 +136,8 @@ void Line::on_error(Broker& broker, http::Response response, Instant now) {
     ++broker.lost_connections;
     return;
   }
-  // A Broker that knows these routes never answers them with 404.
-  if (response.status == 404)
-    response = pull::unavailable(broker.address + " is older than 0.15.0, and has no routes for HTTP consumers");
-  if (response.status < 400) response = pull::unavailable(broker.address + " has sent an unusable response");
+  // A 404 comes from a server that is not a Broker, and says nothing about the worker's request.
+  if (response.status < 400 || response.status == 404) response = pull::unavailable(broker.address + " has sent an unusable response");
   on_refusal(broker, std::move(response), now);
 }
 

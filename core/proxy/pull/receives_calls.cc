@@ -49,7 +49,7 @@ void Receives::forward(http::ExchangeId id, const Line::Broker& broker, Now now)
   Receive& receive = receives_.at(id);
   leave_queue(id, receive);
   http::Call call = call_for(id, broker.address, receive.request);
-  // A 0.15.0 Broker would refuse the parameter. It ignores the header, and sends one message.
+  // Unlike the parameter, the header makes the Broker list the receipts in its head.
   if (receive.max) call.headers.add(pull::kMaxHeader, std::to_string(*receive.max));
   call.limits = {.connect_ns = broker.head_ns, .silence_ns = kBodySilenceNs};
   receive.call = start(std::move(call), *receive.queue, now);
