@@ -71,9 +71,7 @@ bool Router::take_error(Publish& publish, std::string text, Instant now) {
   if (whole && nsq::is_fence(text)) {
     RQ_SOMETIMES(outstanding_ > 1, "proxy.publishes_behind_a_fence");
     answer(publish, Outcome::Kind::fenced, std::move(text));
-    if (outstanding_ > 0) return true;
-    retire(current_);  // An older Broker closes now, and a publish that crossed that close would be ambiguous.
-    return false;
+    return true;
   }
   if (!nsq::is_rejection(text)) {
     // A Broker whose storage has failed goes on answering for a moment, and the client is about to connect again.

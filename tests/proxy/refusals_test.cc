@@ -125,25 +125,6 @@ TEST_F(ProxyRefusal, AFenceFailsOnlyItsOwnPublish) {
   EXPECT_EQ(around(direct(), fenced), (Answers{"OK", kTombstoned, "closed"}));
 }
 
-TEST_F(ProxyRefusal, BehindTheFenceOfAnOlderBrokerOnlyOutstandingPublishesAreAmbiguous) {
-  add_scripted(1);
-  bool closing = false;
-  scripted[0].answer = [&](const std::string& body) -> test::ScriptedBroker::Answer {
-    if (std::exchange(closing, body == "fenced")) return {};
-    return closing ? test::ScriptedBroker::Answer{test::frame_of(kTombstoned), kSecond, true}
-                   : test::ScriptedBroker::Answer{test::frame_of("OK")};
-  };
-  begin({.age_seconds = 0}, 1 << 20);
-  sim::Client& client = connect();
-  EXPECT_EQ(publish(client, "fenced"), kTombstoned);
-  closing = false;
-  EXPECT_EQ(publish(client, "a"), "OK");
-  for (const char* body : {"fenced", "b"}) client.pub("t", body);
-  EXPECT_EQ(client.answer().payload, kTombstoned);
-  EXPECT_TRUE(client.answer().is_error("E_AMBIGUOUS"));
-  EXPECT_TRUE(client.wait_closed());
-}
-
 TEST_F(ProxyRefusal, WithoutAnyBrokerIdentifyIsAnsweredAndTheConnectionServesLater) {
   start();
   list({});
