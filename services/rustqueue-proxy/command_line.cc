@@ -2,14 +2,11 @@
 
 #include <CLI/CLI.hpp>
 #include <cstdlib>
-#include <iostream>
 
 #include "services/program/command_line.h"
 
 namespace rq::service {
 namespace {
-
-constexpr const char* kUnusedFlags[] = {"--kodo-cleanup-token-file", "--registry-token-file"};
 
 template <class Value>
 void add(CLI::App& app, const char* flag, const char* variable, Value& value, const char* what) {
@@ -70,16 +67,13 @@ std::variant<ProxyLine, int> parse_proxy_line(int argc, char** argv) {
   add(app, "--kodo-gateway-ordinal", "RUSTQUEUE_KODO_GATEWAY_ORDINAL", line.kodo_ordinal,
       "Number of this Kodo Gateway, 0 to 2; by default the end of POD_NAME");
   if (const char* name = std::getenv("POD_NAME")) line.pod_name = name;
-  // Kodo's cleanup is not supported. Its flags are known, so that an attempt to enable it gets a clear error.
+  // Kodo's cleanup is not supported. Its flag is known, so that an attempt to enable it gets a clear error.
   app.add_flag("--kodo-cleanup-enabled", line.kodo_cleanup)->envname("RUSTQUEUE_KODO_CLEANUP_ENABLED")->group("");
-  for (const char* flag : kUnusedFlags) app.add_option(flag)->group("");
   app.add_option("--log-format", line.log_format, "Format of the log on stdout; RUST_LOG sets the level")
       ->envname("RUSTQUEUE_LOG_FORMAT")
       ->check(CLI::IsMember({"text", "json"}))
       ->capture_default_str();
   if (const auto status = parse_server(app, argc, argv)) return *status;
-  for (const char* flag : kUnusedFlags)
-    if (app.count(flag) > 0) std::cerr << "Warning: " << flag << " has no effect on rustqueue-proxy\n";
   return line;
 }
 

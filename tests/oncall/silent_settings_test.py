@@ -170,14 +170,13 @@ def test_the_log_names_the_key_behind_each_refusal(workspace):
 def test_the_proxy_takes_discovery_as_Brokers_do_and_names_its_flags(workspace):
     cluster = Cluster(workspace, brokers=1)
     discovery = cluster.add_discovery().wait_healthy()
-    proxy = cluster.add_proxy("--max-body-bytes", "100", "--registry-token-file", "token")
+    proxy = cluster.add_proxy("--max-body-bytes", "100")
     proxy.kill()
     proxy.argv[proxy.argv.index("--discovery-urls") + 1] = discovery.address
     proxy.start().wait_for_brokers(1)
     proxy.publish("t", ["x"])
     assert len(consume(cluster.brokers[0].tcp, "t", "c", 1)) == 1
     assert b"--max-body-bytes" in proxy.post("/pub?topic=t", bytes(101), want=413)[1]
-    assert "--registry-token-file has no effect" in proxy.output()
 
 
 def test_the_ledger_says_where_its_default_addresses_lead(workspace):
