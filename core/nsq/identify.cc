@@ -40,23 +40,24 @@ namespace {
 bool within(std::int64_t value, std::int64_t low, std::int64_t high) { return value >= low && value <= high; }
 }  // namespace
 
-tl::expected<Negotiated, std::string> negotiate(const Identify& wish, const Negotiated& current, const IdentifyLimits& limits) {
-  const auto invalid = [](std::string_view what, std::int64_t value) {
-    return tl::unexpected(fmt::format("E_BAD_BODY IDENTIFY {} ({}) is invalid", what, value));
+tl::expected<Negotiated, IdentifyError> negotiate(const Identify& wish, const Negotiated& current, const IdentifyLimits& limits) {
+  using Limit = IdentifyError::Limit;
+  const auto invalid = [](std::string_view what, std::int64_t value, Limit limit) {
+    return tl::unexpected(IdentifyError{fmt::format("E_BAD_BODY IDENTIFY {} ({}) is invalid", what, value), limit});
   };
   Negotiated n = current;
   n.tls = n.snappy = n.deflate = n.followed = false;  // only what follows this IDENTIFY
   if (wish.heartbeat_interval == -1 || within(wish.heartbeat_interval, 1'000, limits.max_heartbeat_ms)) {
     n.heartbeat_ms = wish.heartbeat_interval;
   } else if (wish.heartbeat_interval != 0) {
-    return invalid("heartbeat interval", wish.heartbeat_interval);
+    return invalid("heartbeat interval", wish.heartbeat_interval, Limit::heartbeat);
   }
   if (wish.output_buffer_timeout == -1) {
     n.output_buffer_timeout_ms = 0;
   } else if (within(wish.output_buffer_timeout, limits.min_output_buffer_timeout_ms, limits.max_output_buffer_timeout_ms)) {
     n.output_buffer_timeout_ms = wish.output_buffer_timeout;
   } else if (wish.output_buffer_timeout != 0) {
-    return invalid("output buffer timeout", wish.output_buffer_timeout);
+    return invalid("output buffer timeout", wish.output_buffer_timeout, Limit::output_buffer_timeout);
   }
   if (wish.output_buffer_size == -1) {
     n.output_buffer_size = 1;
@@ -64,21 +65,21 @@ tl::expected<Negotiated, std::string> negotiate(const Identify& wish, const Nego
   } else if (within(wish.output_buffer_size, 64, limits.max_output_buffer_size)) {
     n.output_buffer_size = wish.output_buffer_size;
   } else if (wish.output_buffer_size != 0) {
-    return invalid("output buffer size", wish.output_buffer_size);
+    return invalid("output buffer size", wish.output_buffer_size, Limit::output_buffer_size);
   }
-  if (!within(wish.sample_rate, 0, 99)) return invalid("sample rate", wish.sample_rate);
+  if (!within(wish.sample_rate, 0, 99)) return invalid("sample rate", wish.sample_rate, Limit::none);
   n.sample_rate = wish.sample_rate;
   if (within(wish.msg_timeout, 1'000, limits.max_msg_timeout_ms)) {
     n.msg_timeout_ms = wish.msg_timeout;
   } else if (wish.msg_timeout != 0) {
-    return invalid("msg timeout", wish.msg_timeout);
+    return invalid("msg timeout", wish.msg_timeout, Limit::msg_timeout);
   }
   if (!wish.feature_negotiation) return n;
 
   const bool deflate = wish.deflate && limits.deflate_enabled;
   const bool snappy = wish.snappy && limits.snappy_enabled;
   if (deflate && snappy) {
-    return tl::unexpected(std::string("E_IDENTIFY_FAILED cannot enable both deflate and snappy compression"));
+    return tl::unexpected(IdentifyError{"E_IDENTIFY_FAILED cannot enable both deflate and snappy compression"});
   }
   // A proxy has no certificate to show, and could not pass its client's on.
   n.followed = wish.follows_tls ? limits.tls_available && !limits.asks_for_certificates : wish.follows_auth;

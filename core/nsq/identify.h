@@ -66,9 +66,15 @@ struct Negotiated {
 };
 inline constexpr std::string_view kFollowed = R"(,"followed":true)";  // That is then a part of its reply.
 
+struct IdentifyError {
+  enum class Limit : std::uint8_t { none, heartbeat, output_buffer_timeout, output_buffer_size, msg_timeout };
+  std::string text;           // of the whole frame
+  Limit limit = Limit::none;  // that the wish is outside of
+};
+
 Negotiated defaults(const IdentifyLimits& limits);
-// `current` are the settings before this IDENTIFY: fields that it leaves out keep them. The error is the frame's whole text.
-tl::expected<Negotiated, std::string> negotiate(const Identify& wish, const Negotiated& current, const IdentifyLimits& limits);
+// `current` are the settings before this IDENTIFY: fields that it leaves out keep them.
+tl::expected<Negotiated, IdentifyError> negotiate(const Identify& wish, const Negotiated& current, const IdentifyLimits& limits);
 // The JSON object that answers it.
 std::string identify_reply(const Negotiated& granted, const IdentifyLimits& limits, std::string_view start_id = {});
 // The NSQ version that clients see: nsqd's, so that those which gate features on it find them, and this program's behind it.

@@ -35,7 +35,8 @@ MpubScanner::Defect MpubScanner::take_field() {
     if (!positive || field_ > limits_.messages_max) return Defect::count;
     count_ = field_;
   } else {
-    if (!positive || field_ > limits_.message_bytes_max) return Defect::message_size;
+    if (!positive) return Defect::message_size;
+    if (field_ > limits_.message_bytes_max) return Defect::message_too_big;
     field_at_ += field_;
     if (field_at_ > tolerated()) return Defect::overrun;
     ++index_;
@@ -55,7 +56,8 @@ std::string MpubScanner::error() const {
     case Defect::count:
       return fmt::format("E_BAD_BODY MPUB invalid message count {}", field);
     case Defect::message_size:
-      if (field <= 0) return fmt::format("E_BAD_MESSAGE MPUB invalid message({}) body size {}", index_, field);
+      return fmt::format("E_BAD_MESSAGE MPUB invalid message({}) body size {}", index_, field);
+    case Defect::message_too_big:
       return fmt::format("E_BAD_MESSAGE MPUB message too big {} > {}", field, limits_.message_bytes_max);
     case Defect::overrun:
       return fmt::format("E_BAD_BODY MPUB message({}) exceeds body size", index_);

@@ -27,7 +27,7 @@ std::uint32_t mpub_messages_max(std::uint64_t body_bytes_max);
 //  I2 It takes at most bytes_max() bytes, and nothing behind the last message.
 class MpubScanner {
  public:
-  enum class Defect : std::uint8_t { none, count, message_size, overrun, trailing_bytes, too_big };
+  enum class Defect : std::uint8_t { none, count, message_size, message_too_big, overrun, trailing_bytes, too_big };
 
   MpubScanner() = default;
   MpubScanner(std::uint32_t announced, const MpubLimits& limits);  // 0 < announced <= limits.body_bytes_max

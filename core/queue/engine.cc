@@ -122,7 +122,7 @@ Outcome Engine::publish(std::string_view topic, std::vector<Slice> bodies, std::
   }
   if (found != nullptr && found->retiring()) return {Code::topic_retiring, "the Topic is being deleted"};
   const bool commits = !nsq::ephemeral_name(topic);
-  if (commits && !impl.has_worker_for(found)) return {Code::worker_limit, "all publish workers are busy"};
+  if (commits && !impl.has_worker_for(found)) return {Code::worker_limit, "all publish workers are busy", Limit::workers};
   if (found == nullptr) found = &impl.topics.create(std::string(topic));
   if (commits) found->publisher.use_worker(now.mono);
   found->publisher.add({waiter, std::move(bodies), defer_ms, encoded, now.mono});

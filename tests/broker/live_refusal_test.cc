@@ -44,7 +44,7 @@ const Row kRows[] = {
 
 std::string refused(const Case& c, FakeNode& fake) {
   const auto refusal = refuse_live_feed(c.request, c.topic, fake.node(), fake.counted);
-  return refusal ? std::to_string(refusal->status) + " " + refusal->body : "";
+  return refusal ? std::to_string(refusal->response.status) + " " + refusal->response.body : "";
 }
 
 TEST(LiveRefusal, EachCheckComesBeforeTheNext) {

@@ -17,7 +17,7 @@ Identify decoded(std::string_view json) {
 std::string refusal(std::string_view json) {
   const IdentifyLimits limits;
   const auto granted = negotiate(decoded(json), defaults(limits), limits);
-  return granted ? "" : granted.error();
+  return granted ? "" : granted.error().text;
 }
 
 TEST(IdentifyJson, OnlyAnObjectOrNullDecodes) {

@@ -6,13 +6,13 @@
 #include <string_view>
 
 #include "core/broker/node/node_view.h"
+#include "core/broker/node/refusals.h"
 #include "core/http/request_parser.h"
-#include "core/http/response.h"
 
 namespace rq::broker {
 
 // Rows 1 to 7: the refusal, or nothing. Counts what row 6 counts.
-std::optional<http::Response> refuse_live_feed(const http::Request& request, std::string_view topic, const NodeView& node,
+std::optional<HttpRefusal> refuse_live_feed(const http::Request& request, std::string_view topic, const NodeView& node,
                                                BrokerCounters& counters);
 
 }  // namespace rq::broker

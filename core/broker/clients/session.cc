@@ -126,7 +126,7 @@ void Session::take_commands(Now now) {
         run_publish_size();
         break;
       case Step::bad_batch:
-        fail(parser_.batch().error(), now);
+        fail(bad_batch(), now);
         break;
       case Step::room:
         run_control_room(now);
@@ -274,7 +274,7 @@ void Session::expire(Now now) {
   if (due(command_deadline())) {
     const std::string_view name = parser_.awaited();
     const std::string error = "E_INVALID " + std::string(name.empty() ? "command" : name) + " timed out";
-    if (parser_.inside_command()) return fail(error, now);
+    if (parser_.inside_command()) return fail({error, "limits.tcp_command_timeout_ms"}, now);
     nsq::log_closing_error(env_.host, remote_, error);
     return fail({}, now);  // The client has asked nothing, so it gets no frame.
   }

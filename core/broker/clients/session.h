@@ -22,6 +22,7 @@
 #include "core/broker/clients/output.h"
 #include "core/broker/clients/session_env.h"
 #include "core/broker/clients/transport.h"
+#include "core/broker/node/refusals.h"
 #include "core/broker/peers/auth_service.h"
 #include "core/nsq/command_parser.h"
 
@@ -93,7 +94,7 @@ class Session {
     bool ready = false;
     bool ok = false;     // frame is OK
     bool fatal = false;  // close behind it
-    std::string error;   // frame unless ok; empty with `fatal`: silent close
+    ErrorFrame error;   // frame unless ok; empty with `fatal`: silent close
     std::uint64_t charge = 0;
     std::uint64_t body_bytes = 0;
     std::uint32_t messages = 0;
@@ -159,7 +160,7 @@ class Session {
 
   // session_auth.cc
   void run_auth(Slice body, Now now);
-  void auth_failed(std::string text, Now now);
+  void auth_failed(ErrorFrame error, Now now);
   void ask_auth(AuthWait wait, Now now);
   bool authorized(AuthGrants::Permission permission, std::string_view topic, std::string_view channel, Now now);
   std::string auth_reply() const;
@@ -172,8 +173,8 @@ class Session {
   void note_refusal(access::Blame blame, std::string_view cause, bool auth_server_failed = false);
   access::Request publish_to(std::string_view topic) const;
   access::Request subscription_to(std::string_view topic, std::string_view channel) const;
-  void note_failure(const access::Request& request, std::string_view error, access::Cause cause);
-  void fail_request(const access::Request& request, std::string text, Now now, access::Cause cause = access::Cause::other);
+  void note_failure(const access::Request& request, const ErrorFrame& error, access::Cause cause);
+  void fail_request(const access::Request& request, ErrorFrame error, Now now, access::Cause cause = access::Cause::other);
   bool awaits_publish_body() const { return kind_ == Kind::pub || kind_ == Kind::mpub || kind_ == Kind::dpub; }
 
   // session_publish.cc
@@ -190,11 +191,12 @@ class Session {
   void frame_batch();
   std::string truncated_body();
   void release_body();                         // the body being received is given up
-  std::optional<std::string> refusal() const;  // draining, disk pressure
-  void count_refusal(std::string_view text, std::uint64_t charge);
+  ErrorFrame bad_batch() const;
+  std::optional<ErrorFrame> check_gates(std::uint64_t charge);  // refuses for disk pressure or a drain
+  ErrorFrame throttle(std::string_view why, std::string_view key, std::uint64_t charge);  // counts the refusal
   // The publish is certainly not stored. The connection goes on unless configured otherwise.
-  void refuse(std::string text, access::Cause cause, Now now);
-  void reject(Answer& answer, std::string text) const;
+  void refuse(ErrorFrame error, access::Cause cause, Now now);
+  void reject(Answer& answer, ErrorFrame error) const;
   bool ends_at_publish_error() const;
   void settle_publish(Answer& answer, const queue::Outcome& outcome, bool at_once);
   void release_charge(std::uint64_t bytes);
@@ -204,9 +206,9 @@ class Session {
   std::size_t answers_owed() const { return answers_.size() - answers_head_; }
   queue::WaiterId next_waiter() const;  // of the answer that add_answer() adds next
   Answer& add_answer(Kind kind, Now now);
-  void answer_ready(std::string error, bool fatal, Now now);  // in order, behind what is owed
+  void answer_ready(ErrorFrame error, bool fatal, Now now);  // in order, behind what is owed
   // A fatal error: nothing further is taken. `cause` is recorded if it interrupts a publish.
-  void fail(std::string text, Now now, access::Cause cause = access::Cause::other);
+  void fail(ErrorFrame error, Now now, access::Cause cause = access::Cause::other);
   void stop_taking();
   void pop_answers(Now now);
   void respond(nsq::FrameType type, std::string_view payload);
@@ -249,7 +251,7 @@ class Session {
   std::string topic_of_publish_;     // when it has no row
   std::int64_t defer_ms_ = 0;
   std::uint64_t charge_ = 0;  // taken for the body being received
-  std::string refused_;       // the answer when the body is being discarded
+  ErrorFrame refused_;       // the answer when the body is being discarded
   access::Cause refused_for_ = access::Cause::other;
 
   nsq::Negotiated settings_;

@@ -48,13 +48,13 @@ access::Request Session::subscription_to(std::string_view topic, std::string_vie
   return {access::Request::Operation::subscribe, topic, channel, auth_ ? std::string_view(auth_->identity()) : ""};
 }
 
-void Session::note_failure(const access::Request& request, std::string_view error, access::Cause cause) {
-  record_failure(env_.access, request, cause, error, env_.gates, env_.turn.now().mono);
+void Session::note_failure(const access::Request& request, const ErrorFrame& error, access::Cause cause) {
+  record_failure(env_.access, request, cause, error.text, error.key, env_.turn.now().mono);
 }
 
-void Session::fail_request(const access::Request& request, std::string text, Now now, access::Cause cause) {
-  note_failure(request, text, cause);
-  fail(std::move(text), now);
+void Session::fail_request(const access::Request& request, ErrorFrame error, Now now, access::Cause cause) {
+  note_failure(request, error, cause);
+  fail(std::move(error), now);
 }
 
 // A proxy passes on the name that its client gives.

@@ -22,7 +22,7 @@ Session::Answer& Session::add_answer(Kind kind, Now now) {
   return answer;
 }
 
-void Session::answer_ready(std::string error, bool fatal, Now now) {
+void Session::answer_ready(ErrorFrame error, bool fatal, Now now) {
   Answer& answer = add_answer(Kind::none, now);
   answer.ready = true;
   answer.fatal = fatal;
@@ -30,13 +30,13 @@ void Session::answer_ready(std::string error, bool fatal, Now now) {
   pop_answers(now);
 }
 
-void Session::fail(std::string text, Now now, access::Cause cause) {
+void Session::fail(ErrorFrame error, Now now, access::Cause cause) {
   if (!taking_) return;
-  if (awaits_publish_body()) note_failure(publish_to(topic_of_publish()), text, cause);
+  if (awaits_publish_body()) note_failure(publish_to(topic_of_publish()), error, cause);
   ++env_.counters.protocol_errors;
   taking_ = false;
   mark_dirty();
-  answer_ready(std::move(text), true, now);
+  answer_ready(std::move(error), true, now);
   parser_.clear();
   release_body();
 }
@@ -52,15 +52,15 @@ void Session::pop_answers(Now now) {
     const Answer answer = std::move(answers_[answers_head_]);
     ++answers_head_;
     ++first_sequence_;
-    if (answer.fatal && !answer.error.empty() && answer.error != nsq::kClosing)
-      nsq::log_closing_error(env_.host, remote_, answer.error);
-    if (!answer.error.empty()) log_refusal(env_.host, key_behind(answer.error, env_.gates));
+    const std::string& error = answer.error.text;
+    if (answer.fatal && !error.empty() && error != nsq::kClosing) nsq::log_closing_error(env_.host, remote_, error);
+    log_refusal(env_.host, answer.error.key);
     if (phase_ != Phase::commands) continue;
     last_done_ = now.mono;
     if (answer.ok) {
       respond(nsq::FrameType::response, nsq::kOk);
-    } else if (!answer.error.empty()) {
-      respond(nsq::FrameType::error, answer.error);
+    } else if (!error.empty()) {
+      respond(nsq::FrameType::error, error);
     }
     if (!answer.fatal) continue;
     RQ_SOMETIMES(answers_owed() > 0, "broker.fatal_answer_before_pipelined_publishes");

@@ -21,14 +21,14 @@ std::string unauthorized_text(std::string_view command, std::string_view topic, 
 
 void Session::run_auth(Slice body, Now now) {
   if (auth_) return auth_failed("E_INVALID AUTH already set", now);
-  if (!env_.auth.enabled()) return auth_failed("E_AUTH_DISABLED AUTH disabled", now);
+  if (!env_.auth.enabled()) return auth_failed({"E_AUTH_DISABLED AUTH disabled", kAuthKeys}, now);
   secret_ = text_of(body.bytes());
   ask_auth(AuthWait::command, now);
 }
 
-void Session::auth_failed(std::string text, Now now) {
+void Session::auth_failed(ErrorFrame error, Now now) {
   ++env_.counters.auth_failures;
-  fail(std::move(text), now);
+  fail(std::move(error), now);
 }
 
 void Session::ask_auth(AuthWait wait, Now now) {
@@ -96,7 +96,7 @@ bool Session::authorized(AuthGrants::Permission permission, std::string_view top
   if (!env_.auth.enabled()) return true;
   if (!auth_) {
     note_refusal(access::Blame::client, "the client sent no secret");
-    fail(fmt::format("E_AUTH_FIRST AUTH required before {}", parser_.command().name), now);
+    fail({fmt::format("E_AUTH_FIRST AUTH required before {}", parser_.command().name), kAuthKeys}, now);
     return false;
   }
   if (auth_.expires() <= now.mono) {

@@ -13,6 +13,26 @@
 #include "core/nsq/numbers.h"
 
 namespace rq::broker {
+namespace {
+
+std::string_view keys_of(nsq::IdentifyError::Limit limit) {
+  using Limit = nsq::IdentifyError::Limit;
+  switch (limit) {
+    case Limit::heartbeat:
+      return "limits.max_heartbeat_interval_ms";
+    case Limit::output_buffer_timeout:
+      return "limits.min_output_buffer_timeout_ms,limits.max_output_buffer_timeout_ms";
+    case Limit::output_buffer_size:
+      return "limits.max_output_buffer_size";
+    case Limit::msg_timeout:
+      return "queue.max_message_timeout_ms";
+    case Limit::none:
+      break;
+  }
+  return {};
+}
+
+}  // namespace
 
 nsq::IdentifyLimits identify_limits(const Config& config) {
   const auto& limits = config.limits;
@@ -47,7 +67,7 @@ void Session::run_line(Now now) {
   const std::string_view name = command.name;
   if (env_.config.security.tls.required && !peer_.tls && name != "IDENTIFY") {
     note_refusal(access::Blame::client, "the client does not use TLS, which security.tls.required demands");
-    fail(fmt::format("E_INVALID cannot {} in current state (TLS required)", name), now);
+    fail({fmt::format("E_INVALID cannot {} in current state (TLS required)", name), "security.tls.required"}, now);
     return;
   }
   if (is_barrier(name) && answers_owed() > 0) {
@@ -146,16 +166,17 @@ void Session::on_subscribed(const queue::SubscribeDone& done, Now now) {
     answer.fatal = true;
     switch (done.outcome.code) {
       case Code::consumer_limit:
-        answer.error = fmt::format("E_SUB_FAILED SUB failed consumers for {}:{} exceeds limit of {}", topic_, channel_,
+        answer.error.text = fmt::format("E_SUB_FAILED SUB failed consumers for {}:{} exceeds limit of {}", topic_, channel_,
                                    env_.config.limits.max_channel_consumers);
         break;
       case Code::topic_retiring:
-        answer.error = "E_SUB_FAILED SUB failed to deleted topic/channel";
+        answer.error.text = "E_SUB_FAILED SUB failed to deleted topic/channel";
         break;
       default:
-        answer.error = fmt::format("E_SUB_FAILED SUB failed {}", reason_text(done.outcome));
+        answer.error.text = fmt::format("E_SUB_FAILED SUB failed {}", reason_text(done.outcome));
         break;
     }
+    answer.error.key = key_of(done.outcome.limit, env_.gates);
     note_failure(subscription_to(topic_, channel_), answer.error, cause_of(done.outcome.code));
     ++env_.counters.protocol_errors;
   }
@@ -175,7 +196,8 @@ void Session::run_ready(Now now) {
   }
   const std::uint64_t most = env_.config.limits.max_rdy_count;
   if (count > most) {
-    return fail(fmt::format("E_INVALID RDY count {} out of range 0-{}", static_cast<std::int64_t>(count), most), now);
+    const auto shown = static_cast<std::int64_t>(count);
+    return fail({fmt::format("E_INVALID RDY count {} out of range 0-{}", shown, most), "limits.max_rdy_count"}, now);
   }
   env_.engine.set_ready(consumer_, static_cast<std::uint32_t>(std::min<std::uint64_t>(count, 0xffffffff)));
   complete(now);
@@ -270,15 +292,15 @@ void Session::run_close_wait(Now now) {
 
 void Session::finish_identify(Slice body, Now now) {
   nsq::Identify wish;
-  const auto turn_away = [&](std::string error) {
-    note_refusal(access::Blame::client, error);
+  const auto turn_away = [&](ErrorFrame error) {
+    note_refusal(access::Blame::client, error.text);
     fail(std::move(error), now);
   };
   if (!nsq::decode_identify(text_of(body.bytes()), wish)) return turn_away("E_BAD_BODY IDENTIFY failed to decode JSON body");
   nsq::IdentifyLimits limits = env_.identify;
   if (upgraded_) limits.tls_available = limits.snappy_enabled = limits.deflate_enabled = false;
   auto granted = nsq::negotiate(wish, settings_, limits);
-  if (!granted) return turn_away(std::move(granted.error()));
+  if (!granted) return turn_away({std::move(granted.error().text), keys_of(granted.error().limit)});
   settings_ = *granted;
   proxied_ = wish.via_proxy && (!settings_.tls || settings_.followed) && !settings_.snappy && !settings_.deflate;
   via_proxy_ |= wish.via_proxy;

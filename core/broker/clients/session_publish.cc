@@ -96,8 +96,10 @@ void Session::run_publish_line(Kind kind, Now now) {
     if (!defer)
       return fail_request(publish_to(topic), fmt::format("E_INVALID DPUB could not parse timeout {}", command.params[1]), now);
     const auto most = static_cast<std::uint64_t>(env_.engine.defer_ms_max(topic));
-    if (*defer > most)
-      return fail_request(publish_to(topic), fmt::format("E_INVALID DPUB timeout {} out of range 0-{}", *defer, most), now);
+    if (*defer > most) {
+      std::string text = fmt::format("E_INVALID DPUB timeout {} out of range 0-{}", *defer, most);
+      return fail_request(publish_to(topic), {std::move(text), "queue.max_defer_ms,max_defer_seconds"}, now);
+    }
     defer_ms = static_cast<std::int64_t>(*defer);
   }
   if (!authorized(AuthGrants::Permission::publish, topic, "", now)) return;
@@ -114,7 +116,7 @@ void Session::run_size(Now now) {
     const std::uint64_t most = env_.config.queue.max_message_bytes;
     if (size <= 0) return fail(fmt::format("E_BAD_MESSAGE {} invalid message body size {}", name, size), now);
     if (static_cast<std::uint64_t>(size) > most) {
-      return fail(fmt::format("E_BAD_MESSAGE {} message too big {} > {}", name, size, most), now);
+      return fail({fmt::format("E_BAD_MESSAGE {} message too big {} > {}", name, size, most), kMessageBytesKey}, now);
     }
     return run_publish_size();
   }
@@ -122,7 +124,8 @@ void Session::run_size(Now now) {
   const std::uint64_t most = kind_ == Kind::mpub ? env_.config.limits.max_body_bytes : kControlBodyBytesMax;
   if (size <= 0) return fail(fmt::format("E_BAD_BODY {} invalid body size {}", name, size), now);
   if (static_cast<std::uint64_t>(size) > most) {
-    return fail(fmt::format("E_BAD_BODY {} body too big {} > {}", name, size, most), now);
+    const std::string_view key = kind_ == Kind::mpub ? kBodyBytesKey : "";
+    return fail({fmt::format("E_BAD_BODY {} body too big {} > {}", name, size, most), key}, now);
   }
   kind_ == Kind::mpub ? frame_batch() : run_control_size(now);
 }
@@ -132,6 +135,13 @@ void Session::frame_batch() {
   parser_.frame_batch({.messages_max = nsq::mpub_messages_max(body_bytes_max),
                        .message_bytes_max = env_.config.queue.max_message_bytes,
                        .body_bytes_max = body_bytes_max});
+}
+
+ErrorFrame Session::bad_batch() const {
+  using Defect = nsq::MpubScanner::Defect;
+  const Defect defect = parser_.batch().defect();
+  if (defect == Defect::message_too_big) return {parser_.batch().error(), kMessageBytesKey};
+  return {parser_.batch().error(), defect == Defect::too_big ? kBodyBytesKey : ""};
 }
 
 std::uint64_t Session::body_charge() const {
@@ -163,7 +173,7 @@ bool Session::charge_control(std::uint32_t room, Now now) {
   const bool leaves_room = held + more + kAdmissionUnitBytes <= env_.config.limits.node_publish_inflight_bytes;
   if ((held > 0 && !leaves_room) || !env_.node_budget.take_control(more)) {
     note_refusal(access::Blame::server, "limits.node_publish_inflight_bytes is used up");
-    fail(fmt::format("E_THROTTLED {} publish budget", name_of(kind_)), now);
+    fail({fmt::format("E_THROTTLED {} publish budget", name_of(kind_)), kPublishBudgetKey}, now);
     return false;
   }
   charge_ += more;
@@ -171,11 +181,11 @@ bool Session::charge_control(std::uint32_t room, Now now) {
   return true;
 }
 
-std::optional<std::string> Session::refusal() const {
+std::optional<ErrorFrame> Session::check_gates(std::uint64_t charge) {
   const std::uint64_t surplus =
       kind_ == Kind::mpub ? charge_beyond_record(charge_, parser_.batch().bytes_max(), parser_.batch().count()) : 0;
   if (env_.gates.lacks_space(env_.counters, env_.node_budget.used() - surplus))
-    return fmt::format("E_THROTTLED {} disk pressure", name_of(kind_));
+    return throttle("disk pressure", env_.gates.disk_key, charge);
   if (!env_.gates.accepting()) return fmt::format("E_DRAINING {} broker is draining", name_of(kind_));
   return std::nullopt;
 }
@@ -187,14 +197,13 @@ void Session::run_publish_size() {
     held_ = Held::size;
     return;
   }
-  auto refused = refusal();
+  auto refused = check_gates(charge);
   refused_for_ = refused ? access::Cause::covered : access::Cause::other;
   const bool intrudes = intrudes_on_reserve(charge, env_.node_budget.used(), env_.config.limits.node_publish_inflight_bytes);
   if (!refused && (intrudes || !env_.node_budget.take(charge)))
-    refused = fmt::format("E_THROTTLED {} publish budget", name_of(kind_));
+    refused = throttle("publish budget", kPublishBudgetKey, charge);
   if (refused) {
     RQ_SOMETIMES(true, "broker.publish_refused_before_its_body");
-    count_refusal(*refused, charge);
     refused_ = std::move(*refused);
     parser_.skip_body();
     return;
@@ -234,8 +243,7 @@ void Session::run_body(Now now) {
 
 void Session::publish(Slice body, Now now) {
   const Kind kind = kind_;
-  if (auto refused = refusal()) {  // the gate closed while the body was read
-    count_refusal(*refused, charge_);
+  if (auto refused = check_gates(charge_)) {  // the gate closed while the body was read
     release_body();
     return refuse(std::move(*refused), access::Cause::covered, now);
   }
@@ -257,7 +265,7 @@ void Session::publish(Slice body, Now now) {
   if (outcome.ok()) return env_.access.requests().succeeded(publish_to(topic_of_publish()));
   settle_publish(answer, outcome, true);
   // With limits.disconnect_on_retriable_publish_error, the client gets no frame.
-  note_failure(publish_to(topic_of_publish()), answer.error.empty() ? reason_text(outcome) : answer.error,
+  note_failure(publish_to(topic_of_publish()), answer.error.text.empty() ? ErrorFrame(reason_text(outcome)) : answer.error,
                cause_of(outcome.code));
   if (ends_at_publish_error()) stop_taking();
   pop_answers(now);
@@ -285,8 +293,9 @@ void Session::settle_publish(Answer& answer, const queue::Outcome& outcome, bool
   }
   const std::string_view name = name_of(answer.kind);
   const std::string reason = reason_text(outcome);
+  const std::string_view key = key_of(outcome.limit, env_.gates);
   if (outcome.code == Code::topic_full) {  // Proxies retry only the codes that they know.
-    reject(answer, fmt::format("E_THROTTLED {} {}", name, reason));
+    reject(answer, {fmt::format("E_THROTTLED {} {}", name, reason), key});
     if (answer.fatal) ++env_.counters.protocol_errors;
     return;
   }
@@ -314,24 +323,24 @@ void Session::settle_publish(Answer& answer, const queue::Outcome& outcome, bool
       break;
   }
   if (!retriable) {
-    answer.error = fmt::format("E_{0}_FAILED {0} failed {1}", name, reason);
+    answer.error = {fmt::format("E_{0}_FAILED {0} failed {1}", name, reason), key};
   } else {
-    reject(answer, fmt::format("E_PUB_RETRY {} not stored: {}", name, reason));
+    reject(answer, {fmt::format("E_PUB_RETRY {} not stored: {}", name, reason), key});
   }
   if (answer.fatal) ++env_.counters.protocol_errors;
 }
 
-void Session::count_refusal(std::string_view text, std::uint64_t charge) {
-  if (!text.starts_with("E_THROTTLED")) return;
+ErrorFrame Session::throttle(std::string_view why, std::string_view key, std::uint64_t charge) {
   ++env_.counters.publish_throttled_requests;
   env_.counters.publish_throttled_bytes += charge;
+  return {fmt::format("E_THROTTLED {} {}", name_of(kind_), why), key};
 }
 
-void Session::refuse(std::string text, access::Cause cause, Now now) {
-  note_failure(publish_to(topic_of_publish()), text, cause);
+void Session::refuse(ErrorFrame error, access::Cause cause, Now now) {
+  note_failure(publish_to(topic_of_publish()), error, cause);
   complete(now);
   Answer answer;
-  reject(answer, std::move(text));
+  reject(answer, std::move(error));
   if (ends_at_publish_error()) stop_taking();
   answer_ready(std::move(answer.error), answer.fatal, now);
 }
@@ -343,14 +352,15 @@ bool Session::ends_at_publish_error() const {
 }
 
 // A proxy needs the frame to know that nothing was stored, so it is asked to disconnect its client instead.
-void Session::reject(Answer& answer, std::string text) const {
+void Session::reject(Answer& answer, ErrorFrame error) const {
   answer.fatal |= ends_at_publish_error();
   if (!env_.config.limits.disconnect_on_retriable_publish_error) {
-    answer.error = std::move(text);
+    answer.error = std::move(error);
   } else if (proxied_) {
-    answer.error = text.append(nsq::kDisconnectSuffix);
+    answer.error = std::move(error);
+    answer.error.text += nsq::kDisconnectSuffix;
   } else {
-    log_refusal(env_.host, key_behind(text, env_.gates));
+    log_refusal(env_.host, error.key);
     answer.fatal = true;
   }
 }

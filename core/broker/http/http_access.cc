@@ -116,7 +116,7 @@ void HttpApi::check_user_again(Exchange& exchange) {
 }
 
 // A 5xx has a finding of its own, and so has a publish without a valid token.
-void HttpApi::note_response(const Exchange& exchange, const http::Response& response) {
+void HttpApi::note_response(const Exchange& exchange, const http::Response& response, std::string_view setting) {
   if (!exchange.operation_kind || response.status >= 500) return;
   const bool publishes = exchange.operation_kind == access::Request::Operation::publish, failed = response.status >= 400;
   if (failed ? publishes && response.status == 401 : env_.access.requests().idle()) return;
@@ -131,7 +131,7 @@ void HttpApi::note_response(const Exchange& exchange, const http::Response& resp
                                 exchange.is_watch};
   if (!failed) return env_.access.requests().succeeded(request);
   const bool denied = response.status == 401 || response.status == 403;
-  record_failure(env_.access, request, denied ? access::Cause::denied : exchange.cause, response.body, env_.gates, now_.mono);
+  record_failure(env_.access, request, denied ? access::Cause::denied : exchange.cause, response.body, setting, now_.mono);
 }
 
 void HttpApi::act_users(Exchange& exchange) {

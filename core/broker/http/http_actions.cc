@@ -157,7 +157,7 @@ void HttpApi::act_publish(Exchange& exchange) {
   const std::uint64_t surplus = charge_beyond_record(exchange.charge, body.size(), request.bodies.size());
   if (env_.gates.lacks_space(env_.counters, env_.node_budget.used() - surplus)) {
     exchange.cause = access::Cause::covered;
-    return respond(exchange, disk_pressure_response(env_.gates));
+    return respond(exchange, disk_pressure_refusal(env_.gates));
   }
   Waiter waiter;
   waiter.messages = request.bodies.size();
@@ -167,7 +167,7 @@ void HttpApi::act_publish(Exchange& exchange) {
   if (outcome.ok()) return;
   take_waiter(id, outcome);  // refused at once: no event follows
   exchange.cause = cause_of(outcome.code);
-  respond(exchange, outcome_response(outcome));
+  refuse(exchange, outcome);
 }
 
 void HttpApi::on_done(const queue::PublishDone& done) {
@@ -179,7 +179,7 @@ void HttpApi::on_done(const queue::PublishDone& done) {
   Exchange* exchange = find_alive(waiter.exchange);
   if (exchange == nullptr) return;
   exchange->cause = cause_of(done.outcome.code);
-  if (!done.outcome.ok()) return respond(*exchange, outcome_response(done.outcome));
+  if (!done.outcome.ok()) return refuse(*exchange, done.outcome);
   respond(*exchange, published_response(exchange->routed->target.query, done.first_id, waiter.messages));
 }
 
@@ -215,14 +215,14 @@ void HttpApi::on_done(const queue::AdminDone& done) {
   if (exchange->routed->route == Route::channel_rewind && done.outcome.ok())
     return respond(*exchange, http::json_response(wire::json_of(done.rewound)));
   if (exchange->routed->route == Route::fences_sync)
-    return respond(*exchange, done.outcome.ok() ? http::json_response(R"({"status":"ok"})") : native_outcome(done.outcome));
-  respond(*exchange, done.outcome.ok() ? http::empty_response() : outcome_response(done.outcome));
+    return respond(*exchange, done.outcome.ok() ? http::json_response(R"({"status":"ok"})") : native_outcome(done.outcome), key_of(done.outcome.limit, env_.gates));
+  done.outcome.ok() ? respond(*exchange, http::empty_response()) : refuse(*exchange, done.outcome);
 }
 
 void HttpApi::on_done(const queue::ScrubDone& done) {
   Exchange* exchange = find_alive(take_waiter(done.waiter, done.outcome).exchange);
   if (exchange == nullptr) return;
-  if (!done.outcome.ok()) return respond(*exchange, outcome_response(done.outcome));
+  if (!done.outcome.ok()) return refuse(*exchange, done.outcome);
   std::string body;
   JsonWriter json(body);
   json.begin_object().key("status").value("ok").key("records_checked").value(done.records).end_object();
@@ -295,7 +295,7 @@ void HttpApi::on_done(const queue::ManagedDone& done) {
   note_removal(waiter, done.outcome);
   Exchange* exchange = find_alive(waiter.exchange);
   if (exchange == nullptr) return;
-  if (!done.outcome.ok()) return respond(*exchange, native_outcome(done.outcome));
+  if (!done.outcome.ok()) return respond(*exchange, native_outcome(done.outcome), key_of(done.outcome.limit, env_.gates));
   env_.host.log.log(io::Level::info, "management_applied",
                     fmt::format("target={} action={} changed={} revision={}", exchange->operation, exchange->routed->argument,
                                 done.changed, done.revision));
@@ -321,7 +321,7 @@ void HttpApi::act_live_feed(Exchange& exchange) {
     ++env_.counters.websocket_capacity_rejections;
     http::Response response = http::error_response(429, "E_WS_CAPACITY", "no room for another live feed");
     response.nsq_header = false;
-    return respond(exchange, std::move(response));
+    return respond(exchange, std::move(response), "websocket.max_connections,websocket.max_connections_per_topic");
   }
   std::optional<std::string> secret;
   if (env_.feeds.auth_enabled() && request.headers.find("Authorization") != nullptr) {

@@ -31,11 +31,15 @@ http::Response no_connection_left() {
   return response;
 }
 
+HttpRefusal over_budget() {
+  return {http::error_response(429, "E_THROTTLED", fmt::format("publish budget ({})", kPublishBudgetKey)), kPublishBudgetKey};
+}
+
 // The text is that of nsqd, blanks included.
-http::Response tls_required(std::uint16_t https_port) {
+HttpRefusal tls_required(std::uint16_t https_port) {
   http::Response response = http::error_response(403, "TLS_REQUIRED");
   response.body = fmt::format(R"({{"message": "TLS_REQUIRED", "https_port": {}}})", https_port);
-  return response;
+  return {std::move(response), "security.tls.required_for_http"};
 }
 
 // A proxy may check a new connection with /info before it sends a receipt.
@@ -44,7 +48,7 @@ bool serves_while_stopping(Route route) {
   return verb ? !pull::waits(*verb) : route == Route::info;
 }
 
-http::Response too_long(Route route) {
+HttpRefusal too_long(Route route) {
   if (is_json(route)) return json_body_too_long();
   if (route == Route::config_put) return http::error_response(413, "INVALID_VALUE");
   return body_too_long(route == Route::mpub);
@@ -250,11 +254,9 @@ bool HttpApi::charge_body(Exchange& exchange, std::uint64_t bytes) {
   ++env_.counters.publish_throttled_requests;
   env_.counters.publish_throttled_bytes += charge;
   if (env_.gates.disk_pressure) exchange.cause = access::Cause::covered;
-  http::Response response = env_.gates.disk_pressure
-                                ? disk_pressure_response(env_.gates)
-                                : http::error_response(429, "E_THROTTLED", "publish budget (limits.node_publish_inflight_bytes)");
-  response.close = server_.request(exchange.id).has_body();  // at once, and not when the body has gone
-  respond(exchange, std::move(response));
+  HttpRefusal throttled = env_.gates.disk_pressure ? disk_pressure_refusal(env_.gates) : over_budget();
+  throttled.response.close = server_.request(exchange.id).has_body();  // at once, and not when the body has gone
+  respond(exchange, std::move(throttled));
   return false;
 }
 
@@ -268,7 +270,7 @@ void HttpApi::on_bad_head(http::ExchangeId id, int status) {
 
 // A body that nobody wanted changes nothing about the answer, unless it takes too long.
 void HttpApi::on_bad_body(Exchange& exchange, int status) {
-  if (status == 408) return respond_closing(exchange, http::error_response(408, "E_BODY_TIMEOUT"));
+  if (status == 408) return respond_closing(exchange, {http::error_response(408, "E_BODY_TIMEOUT"), "limits.http_body_timeout_ms"});
   if (status == 413) return respond_closing(exchange, too_long(exchange.routed->route));
   if (!exchange.routed) return respond_closing(exchange, std::move(*exchange.refusal));
   const bool wanted = takes_body(exchange.routed->route);
@@ -285,9 +287,9 @@ HttpApi::Exchange* HttpApi::find(http::ExchangeId id) {
 // Its connection may have ended since the engine was asked, and `gone` not have been told yet.
 HttpApi::Exchange* HttpApi::find_alive(http::ExchangeId id) { return server_.alive(id) ? find(id) : nullptr; }
 
-void HttpApi::respond_closing(Exchange& exchange, http::Response response) {
-  response.close = true;
-  respond(exchange, std::move(response));
+void HttpApi::respond_closing(Exchange& exchange, HttpRefusal refusal) {
+  refusal.response.close = true;
+  respond(exchange, std::move(refusal));
 }
 
 // /lookup can be read by pages of other origins, also while the live feed itself is disabled.
@@ -298,10 +300,16 @@ void HttpApi::allow_origin(const Exchange& exchange, http::Response& response) c
     http::allow_origin(response, request, env_.config.websocket.allowed_origins);
 }
 
-void HttpApi::respond(Exchange& exchange, http::Response response) {
+void HttpApi::refuse(Exchange& exchange, const queue::Outcome& outcome) {
+  respond(exchange, outcome_response(outcome), key_of(outcome.limit, env_.gates));
+}
+
+void HttpApi::respond(Exchange& exchange, HttpRefusal refusal) { respond(exchange, std::move(refusal.response), refusal.key); }
+
+void HttpApi::respond(Exchange& exchange, http::Response response, std::string_view key) {
   if (exchange.audit) env_.audit.record(*exchange.audit, response.status, now_.mono);
-  if (response.status >= 400) log_refusal(env_.host, key_behind(response.body, env_.gates));
-  note_response(exchange, response);
+  log_refusal(env_.host, key);
+  note_response(exchange, response, key);
   allow_origin(exchange, response);
   server_.answer(exchange.id, std::move(response));
   end(exchange);

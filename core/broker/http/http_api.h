@@ -28,6 +28,7 @@
 #include "core/broker/node/client_row.h"
 #include "core/broker/node/disk_guard.h"
 #include "core/broker/node/node_view.h"
+#include "core/broker/node/refusals.h"
 #include "core/broker/node/server_view.h"
 #include "core/broker/node/topics_file.h"
 #include "core/broker/node/vitals_watch.h"
@@ -113,7 +114,7 @@ class HttpApi {
   struct Exchange {
     http::ExchangeId id = http::ExchangeId::none;  // none: it is over
     std::optional<Routed> routed;                  // nothing: `refusal` is the answer
-    std::optional<http::Response> refusal;         // once the unwanted body is gone
+    std::optional<HttpRefusal> refusal;         // once the unwanted body is gone
     std::uint64_t charge = 0;                      // of the node's budget, for its body
     std::string operation;                         // for the log: what the management operation under way concerns
     std::uint64_t users_generation = 0;            // of the users that admitted it; 0 if it is not a user's
@@ -151,8 +152,10 @@ class HttpApi {
   Exchange* find(http::ExchangeId id);
   Exchange* find_alive(http::ExchangeId id);
   void allow_origin(const Exchange& exchange, http::Response& response) const;
-  void respond(Exchange& exchange, http::Response response);
-  void respond_closing(Exchange& exchange, http::Response response);
+  void respond(Exchange& exchange, http::Response response, std::string_view key = {});  // `key`: of a refusal's setting
+  void respond(Exchange& exchange, HttpRefusal refusal);
+  void refuse(Exchange& exchange, const queue::Outcome& outcome);  // what the Engine has refused
+  void respond_closing(Exchange& exchange, HttpRefusal refusal);
   void respond(Exchange& exchange, std::unique_ptr<http::Rendering> text, std::string_view content_type,
                std::uint64_t source_bytes);
   void end(Exchange& exchange);
@@ -162,7 +165,7 @@ class HttpApi {
   std::optional<http::Response> check_credential(Exchange& exchange);
   std::optional<http::Response> check_user(Exchange& exchange, const AuthGrants& grants);
   void check_user_again(Exchange& exchange);
-  void note_response(const Exchange& exchange, const http::Response& response);
+  void note_response(const Exchange& exchange, const http::Response& response, std::string_view setting = {});
   void act_users(Exchange& exchange);
 
   // http_actions.cc: what each route does
@@ -193,7 +196,7 @@ class HttpApi {
 
   // http_pull.cc: workers that pull
   void act_pull(Exchange& exchange);
-  std::optional<http::Response> refuse_pull(const Exchange& exchange, const pull::Request& request);
+  std::optional<HttpRefusal> refuse_pull(const Exchange& exchange, const pull::Request& request);
   void send_messages(Exchange* exchange, const Pulls::Reply& reply);
   void send_batch(Exchange& exchange, const Pulls::Reply& reply);
   void send_alone(Exchange& exchange, const Pulls::Reply& reply);

@@ -28,7 +28,7 @@ void HttpApi::act_find(Exchange& exchange) {
 void HttpApi::on_done(queue::FindDone& done) {
   Exchange* exchange = find_alive(take_waiter(done.waiter, done.outcome).exchange);
   if (exchange == nullptr) return;
-  if (!done.outcome.ok()) return respond(*exchange, outcome_response(done.outcome));
+  if (!done.outcome.ok()) return refuse(*exchange, done.outcome);
   if (server_.output_bytes() > kOutputBytesMax) return respond(*exchange, peeks_unread());
   for (std::size_t i = 0; i < done.holders.size(); ++i) {
     const std::optional<ClientRow> client = client_of(done.holders[i]);
@@ -59,7 +59,7 @@ void HttpApi::on_done(queue::PeekDone& done) {
   const Waiter waiter = take_waiter(done.waiter, done.outcome);
   Exchange* exchange = find_alive(waiter.exchange);
   if (exchange == nullptr) return;
-  if (!done.outcome.ok()) return respond(*exchange, outcome_response(done.outcome));
+  if (!done.outcome.ok()) return refuse(*exchange, done.outcome);
   if (server_.output_bytes() > kOutputBytesMax) return respond(*exchange, peeks_unread());  // many may have asked at once
   std::uint64_t bytes = 0;
   std::vector<queue::ConsumerId> holders;
@@ -95,8 +95,8 @@ void HttpApi::on_done(const queue::TransferDone& done) {
   Exchange* exchange = find_alive(take_waiter(done.waiter, done.outcome).exchange);
   if (exchange == nullptr) return;
   if (exchange->routed->route == Route::letters_move && done.outcome.code == queue::Code::busy && env_.gates.disk_pressure)
-    return respond(*exchange, disk_pressure_response(env_.gates));
-  if (!done.outcome.ok()) return respond(*exchange, outcome_response(done.outcome));
+    return respond(*exchange, disk_pressure_refusal(env_.gates));
+  if (!done.outcome.ok()) return refuse(*exchange, done.outcome);
   std::string body;
   JsonWriter json(body);
   json.begin_object().key("dead_letter_topic").value(done.dead_letter_topic).key("tail").value(hex16(done.tail));
@@ -130,7 +130,7 @@ void HttpApi::on_done(queue::CancelDone& done) {
   if (const auto& audit = waiters_.at(waiter_number(done.waiter)).audit) audit->cancelled = done.cancelled;
   Exchange* exchange = find_alive(take_waiter(done.waiter, outcome).exchange);
   if (exchange == nullptr) return;
-  if (!done.outcome.ok()) return respond(*exchange, outcome_response(done.outcome));
+  if (!done.outcome.ok()) return refuse(*exchange, done.outcome);
   if (none_known) {
     answer.message = wire::kNoneKnown;
     answer.detail = "the Topic has no message with such an id on this Broker, or no longer stores it";
@@ -159,7 +159,7 @@ void HttpApi::act_policy(Exchange& exchange) {
 }
 
 void HttpApi::answer_policy(Exchange& exchange, const queue::AdminDone& done) {
-  if (!done.outcome.ok()) return respond(exchange, outcome_response(done.outcome));
+  if (!done.outcome.ok()) return refuse(exchange, done.outcome);
   if (done.changed) env_.host.log.log(io::Level::info, "policy_set", exchange.operation);
   respond(exchange, http::json_response(done.changed ? R"({"changed":true})" : R"({"changed":false})"));
 }

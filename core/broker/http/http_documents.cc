@@ -114,7 +114,7 @@ void HttpApi::act_registry(Exchange& exchange) {
 void HttpApi::on_done(queue::StatsDone& done) {
   Exchange* exchange = find_alive(take_waiter(done.waiter, done.outcome).exchange);
   if (exchange == nullptr) return;
-  if (!done.outcome.ok()) return respond(*exchange, outcome_response(done.outcome));
+  if (!done.outcome.ok()) return refuse(*exchange, done.outcome);
   const Route route = exchange->routed->route;
   if (is_lookup(route) || route == Route::registry) drop_provisional(done.topics);
   const std::uint64_t bytes = memory_of(done.topics);

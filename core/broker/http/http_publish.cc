@@ -54,7 +54,7 @@ PublishParse split_lines(PublishRequest request, const Slice& body, const Publis
     std::size_t end = text.find('\n', at);
     if (end == std::string_view::npos) end = text.size();
     const std::size_t length = end - at;
-    if (length > limits.message_bytes_max) return publish_refused(413, "MSG_TOO_BIG");
+    if (length > limits.message_bytes_max) return {body_too_long(false), {}};
     if (length > 0) {
       if (request.bodies.size() == storage::kBatchMessagesMax)
         return publish_refused(400, "E_BAD_BODY", "more than 65536 messages");
@@ -137,7 +137,9 @@ PublishParse parse_mpub(std::string_view query, const Slice& body, const Publish
   return text_mode ? split_lines(std::move(request), body, limits) : split_binary(std::move(request), body, limits);
 }
 
-http::Response body_too_long(bool batch) { return http::error_response(413, batch ? "BODY_TOO_BIG" : "MSG_TOO_BIG"); }
+HttpRefusal body_too_long(bool batch) {
+  return {http::error_response(413, batch ? "BODY_TOO_BIG" : "MSG_TOO_BIG"), batch ? kBodyBytesKey : kMessageBytesKey};
+}
 
 http::Response outcome_response(const queue::Outcome& outcome) {
   using queue::Code;

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "core/base/slice.h"
+#include "core/broker/node/refusals.h"
 #include "core/http/response.h"
 #include "core/queue/api/engine.h"
 
@@ -28,7 +29,7 @@ struct PublishRequest {
 };
 // Either a refusal or a request.
 struct PublishParse {
-  std::optional<http::Response> refusal;
+  std::optional<HttpRefusal> refusal;
   PublishRequest request;
 };
 PublishParse parse_pub(std::string_view query, const Slice& body, const PublishLimits& limits);
@@ -39,7 +40,7 @@ std::optional<http::Response> mpub_topic_refusal(std::string_view query);
 // "OK", or with ids=true a JSON object, for clients that cannot read the header with the first id.
 http::Response published_response(std::string_view query, std::uint64_t first_id, std::uint64_t count);
 // The body of a request is longer than its route allows.
-http::Response body_too_long(bool batch);
+HttpRefusal body_too_long(bool batch);
 http::Response outcome_response(const queue::Outcome& outcome);  // of a failed engine call
 
 }  // namespace rq::broker

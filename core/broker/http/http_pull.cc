@@ -64,7 +64,6 @@ http::Response short_response(const Pulls::Reply& reply, Route route) {
   using Kind = Pulls::Reply::Kind;
   if (reply.kind == Kind::results)
     return reply.is_batch ? pull::receipts_response(reply.results) : pull::receipt_response(reply.results.front());
-  if (reply.kind == Kind::refused) return outcome_response(reply.outcome);
   if (reply.kind == Kind::retry) return pull::unavailable(reply.outcome.detail);
   return route == Route::watch ? pull::watch_response(reply.waiting, reply.lacks_topic) : pull::no_message(reply.lacks_topic);
 }
@@ -90,13 +89,13 @@ void HttpApi::act_pull(Exchange& exchange) {
                   now_);
 }
 
-std::optional<http::Response> HttpApi::refuse_pull(const Exchange& exchange, const pull::Request& request) {
+std::optional<HttpRefusal> HttpApi::refuse_pull(const Exchange& exchange, const pull::Request& request) {
   const std::int64_t lease_ms_max = env_.engine.lease_ms_max(request.topic);
   if (request.lease_ms > lease_ms_max) {
-    return http::error_response(
-        400, "E_BAD_ARGUMENT",
+    const std::string detail =
         fmt::format("lease must be at most {} milliseconds (the Topic's max_lease_seconds, or else queue.max_message_timeout_ms)",
-                    lease_ms_max));
+                    lease_ms_max);
+    return HttpRefusal(http::error_response(400, "E_BAD_ARGUMENT", detail), "queue.max_message_timeout_ms,max_lease_seconds");
   }
   if (!pull::waits(request.verb) || request.wait_ms == 0) return std::nullopt;
   // Waiting requests must lock out neither publishers nor NSQ clients. Watches can fill their share, so receives get a tenth
@@ -105,7 +104,7 @@ std::optional<http::Response> HttpApi::refuse_pull(const Exchange& exchange, con
   const std::uint64_t share = all / 2 + (request.verb == pull::Verb::receive ? all / 20 : 0);
   if (server_.set_apart(exchange.id, std::min(share, all - std::min<std::uint64_t>(all, env_.sessions.size()))))
     return std::nullopt;
-  return http::error_response(429, "E_THROTTLED", "too many requests wait for messages (limits.max_connections)");
+  return HttpRefusal(http::error_response(429, "E_THROTTLED", "too many requests wait for messages (limits.max_connections)"), "limits.max_connections");
 }
 
 void HttpApi::answer_pulls(Now now) {
@@ -118,6 +117,8 @@ void HttpApi::answer_pulls(Now now) {
       } else if (exchange != nullptr && reply.kind == Pulls::Reply::Kind::cut) {
         server_.cut(exchange->id);
         end(*exchange);
+      } else if (exchange != nullptr && reply.kind == Pulls::Reply::Kind::refused) {
+        refuse(*exchange, reply.outcome);
       } else if (exchange != nullptr) {
         respond(*exchange, short_response(reply, exchange->routed->route));
       }

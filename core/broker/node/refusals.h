@@ -1,7 +1,10 @@
-// Tells which setting is behind a refusal. Clients compare the texts of NSQ's errors, so those cannot name it, and the log does.
+// A refusal carries the key of the setting that is behind it. Clients compare the texts of NSQ's errors, so those cannot name it,
+// and the log does. A key is a literal, or several of them between commas. It is empty if no setting would change the response.
 #pragma once
 
+#include <string>
 #include <string_view>
+#include <utility>
 
 #include "core/access/watch.h"
 #include "core/broker/node/admission.h"
@@ -11,19 +14,39 @@
 
 namespace rq::broker {
 
-// The key behind an error frame, or behind the body of an HTTP error. It is empty if no setting would change the answer.
-std::string_view key_behind(std::string_view error, const Gates& gates);
+inline constexpr std::string_view kMessageBytesKey = "queue.max_message_bytes", kBodyBytesKey = "limits.max_body_bytes";
+inline constexpr std::string_view kPublishBudgetKey = "limits.node_publish_inflight_bytes";
+inline constexpr std::string_view kAuthKeys = "security.auth_http_addresses,security.users_file";
+
+// Most errors have no key, so a text or a response converts to these two.
+struct ErrorFrame {
+  ErrorFrame() = default;
+  ErrorFrame(const char* literal) : text(literal) {}
+  ErrorFrame(std::string whole, std::string_view setting = {}) : text(std::move(whole)), key(setting) {}
+
+  std::string text;
+  std::string_view key;
+};
+
+struct HttpRefusal {
+  HttpRefusal(http::Response error, std::string_view setting = {}) : response(std::move(error)), key(setting) {}
+
+  http::Response response;
+  std::string_view key;
+};
+
+// Both are about a request that the Engine has refused.
+std::string_view key_of(queue::Limit limit, const Gates& gates);
+access::Cause cause_of(queue::Code code);
 
 // Logs `refused_by_setting` unless `key` is empty. The log throttles it, like every warning.
 void log_refusal(io::Host& host, std::string_view key);
 
-access::Cause cause_of(queue::Code code);  // of a request that the Engine has refused
-
 // Adds a refused publish or subscription to the record that `doctor` reads. `error` is a frame or the body of an HTTP error. It
-// is only shown, with the key that the log names.
+// is only shown, with its key.
 void record_failure(access::Watch& watch, const access::Request& request, access::Cause cause, std::string_view error,
-                    const Gates& gates, Instant now);
+                    std::string_view key, Instant now);
 
-http::Response disk_pressure_response(const Gates& gates);
+HttpRefusal disk_pressure_refusal(const Gates& gates);
 
 }  // namespace rq::broker

@@ -37,7 +37,7 @@ void Pulls::wait(Ticket ticket, const pull::Request& request, Worker worker, Now
   const std::size_t taken = channel.watcher == ConsumerId::none ? channel.receives.size() : channel.leases.size();
   if (receives && taken >= config_.limits.max_rdy_count) {
     const std::string why = fmt::format("the Channel has {} leases on this Broker (limits.max_rdy_count)", taken);
-    return replies_.push_back(refusal(ticket, {queue::Code::busy, why}));
+    return replies_.push_back(refusal(ticket, {queue::Code::busy, why, queue::Limit::leases}));
   }
   channel.latest_worker = worker;
   const std::int64_t lease_ms = request.lease_ms.value_or(config_.queue.message_timeout_ms);
@@ -129,7 +129,7 @@ void Pulls::on_subscribed(Channel& channel, const queue::SubscribeDone& done, No
     wake_watches(channel, UINT64_MAX, 1, now);  // The receive that follows creates it.
   } else if (done.outcome.code == queue::Code::consumer_limit) {
     const std::string why = fmt::format("the Channel has {} consumers (limits.max_channel_consumers)", done.outcome.detail);
-    end_all_waits(channel, refusal(Ticket::none, {done.outcome.code, why}), now);
+    end_all_waits(channel, refusal(Ticket::none, {done.outcome.code, why, done.outcome.limit}), now);
   } else if (done.outcome.code != queue::Code::topic_not_found) {
     end_all_waits(channel, refusal(Ticket::none, done.outcome), now);
   }

@@ -61,9 +61,13 @@ enum class Code : std::uint8_t {
   storage,         // fault; `detail` has the reason
 };
 
+// What a refused request has run into, where the code doesn't say or a setting could change it.
+enum class Limit : std::uint8_t { none, topics, workers, consumers, leases, backlog, delays, disk_pressure, room_for_copies };
+
 struct Outcome {
   Code code = Code::ok;
   std::string detail;  // free text for logs and messages
+  Limit limit = Limit::none;
   bool ok() const { return code == Code::ok; }
 };
 

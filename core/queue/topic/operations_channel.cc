@@ -117,7 +117,7 @@ Operations::Progress Operations::enter_channel(const Operation& operation, Chann
   if (!operation.subscribe) return answer(operation);
   const std::uint64_t limit = shared_.options.max_channel_consumers;
   if (limit > 0 && lane.consumers.size() - lane.pulls.leases >= limit)
-    return answer(operation, {Code::consumer_limit, std::to_string(limit)});
+    return answer(operation, {Code::consumer_limit, std::to_string(limit), Limit::consumers});
   const Consumer& consumer = topic_.dispatcher.attach(lane, operation.options);
   shared_.events.subscribed.push_back({operation.reply.waiter(), {}, consumer.id});
   return Progress::done;

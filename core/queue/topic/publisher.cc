@@ -98,13 +98,13 @@ bool Publisher::publish_one(Publish& request, Now now) {
   }
   if (topic_.declared.holds_publishes()) return false;
   if (request.delay_ms > 0 && !topic_.delays.admit(now)) {
-    refuse(request, {Code::topic_full, std::string(nsq::kTooManyDelays)});
+    refuse(request, {Code::topic_full, std::string(nsq::kTooManyDelays), Limit::delays});
     return true;
   }
   const SizeLimit::Verdict verdict = topic_.limit.judge(request);
   if (verdict == SizeLimit::Verdict::wait) return false;
   if (verdict == SizeLimit::Verdict::refuse) {
-    refuse(request, {Code::topic_full, std::string(nsq::kTopicFull)});
+    refuse(request, {Code::topic_full, std::string(nsq::kTopicFull), Limit::backlog});
     return true;
   }
   early_.consider(now);
