@@ -9,6 +9,7 @@
 #include "core/base/host_port.h"
 #include "core/ctl/common/holding.h"
 #include "core/ctl/common/table.h"
+#include "core/wire/error_body.h"
 #include "core/wire/producers.h"
 
 namespace rq::ctl {
@@ -184,7 +185,7 @@ std::string Lookup::doubt_of(const Found& found, const http::CallEvent& event) {
 Lookup::Result Lookup::read(const http::CallEvent& event) {
   const Slice body = http_.body(event.id);
   const std::string_view text = text_of(body.bytes());
-  if (step_ == Step::owners && text.find("TOPIC_NOT_FOUND") != text.npos && http_.head(event.id).status == 404)
+  if (step_ == Step::owners && http_.head(event.id).status == 404 && wire::read_error_body(text).code == "TOPIC_NOT_FOUND")
     return Found{.owners_only = true};
   if (const int status = http_.head(event.id).status; status != 200)
     return tl::unexpected(fmt::format("{} {}", status, printable(text.substr(0, std::min<std::size_t>(text.find('\n'), 200)))));

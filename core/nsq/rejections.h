@@ -2,6 +2,7 @@
 // another Broker.
 #pragma once
 
+#include <cstdint>
 #include <string_view>
 
 namespace rq::nsq {
@@ -11,8 +12,7 @@ inline constexpr std::string_view kClosing = "E_DRAINING closing";
 // Ends a rejection sent to a proxy when the Broker is configured to disconnect producers instead of sending them the error.
 inline constexpr std::string_view kDisconnectSuffix = " [disconnect]";
 
-// The detail of an HTTP 503 E_STORAGE that precedes every write. Released proxies know it only by this text, so it cannot change.
-inline constexpr const char* kStillOpening = "the data directory is being opened";
+inline std::string_view code_of(std::string_view error) { return error.substr(0, error.find(' ')); }
 
 // The Broker is going away, so the rejection says nothing about the other Brokers.
 inline bool is_departure(std::string_view error) { return error.starts_with("E_DRAINING") || error.starts_with("E_CLOSING"); }
@@ -20,18 +20,18 @@ inline bool is_rejection(std::string_view error) {
   return is_departure(error) || error.starts_with("E_THROTTLED") || error.starts_with("E_PUB_RETRY");
 }
 
-// The Topic has reached its size limit on this Broker, which still accepts every other Topic. It ends an E_THROTTLED frame, and
-// is the detail of an HTTP 429.
-inline constexpr std::string_view kTopicFull = "topic is full";
-// Likewise, but the Broker refuses only the delayed publishes of this Topic.
-inline constexpr std::string_view kTooManyDelays = "too many delayed messages";
+// What an error's code leaves open, and another program needs to know.
+enum class Subcode : std::uint8_t {
+  none,
+  topic_full,       // of E_THROTTLED. The Topic is at its size limit on this Broker, which still accepts every other Topic.
+  too_many_delays,  // Likewise, but the Broker refuses only the delayed publishes of this Topic.
+  fenced,           // of E_PUB_FAILED and its like. The publish is not stored, but every other Broker would refuse it too.
+  opening,          // of an HTTP 503 E_STORAGE that precedes every write
+};
 
-// The Topic is fenced. The publish is not stored either, but every other Broker would refuse it too.
-inline constexpr std::string_view kTopicFenced = "topic is tombstoned";
-inline bool is_fence(std::string_view error) {
-  const bool failed =
-      error.starts_with("E_PUB_FAILED ") || error.starts_with("E_MPUB_FAILED ") || error.starts_with("E_DPUB_FAILED ");
-  return failed && error.ends_with(kTopicFenced);
-}
+// A 0.16.0 proxy knows these cases only by their words, so those cannot change.
+inline constexpr std::string_view kTopicFull = "topic is full", kTooManyDelays = "too many delayed messages";
+inline constexpr std::string_view kTopicFenced = "topic is tombstoned", kStillOpening = "the data directory is being opened";
+Subcode subcode_by_words(std::string_view error);
 
 }  // namespace rq::nsq

@@ -11,12 +11,17 @@
 #include "core/nsq/rejections.h"
 #include "core/proxy/forwarder.h"
 #include "core/pull/response.h"
+#include "core/wire/error_body.h"
 
 namespace rq::proxy {
 namespace {
 
 constexpr std::string_view kResponseTooLong = "the response exceeds 16 MiB";
 constexpr std::string_view kResponseOverBudget = "proxy response byte budget is exhausted";
+
+bool is_draining(const http::Response& response) {
+  return response.status == 503 && wire::read_error_body(response.body).code == "E_DRAINING";
+}
 
 }  // namespace
 
@@ -209,23 +214,23 @@ void Forwarder::on_response(Exchange& exchange, std::size_t number, http::Respon
   }
   if (exchange.route == HttpRoute::receipt) return on_receipt_response(exchange, std::move(response));
   // A stopping Broker keeps its port open for receipts, and turns everything else away unread.
-  if (exchange.route == HttpRoute::any_broker && exchange.safe && rejection_of(response) == "E_DRAINING") {
+  if (exchange.route == HttpRoute::any_broker && exchange.safe && is_draining(response)) {
     exchange.last_word = std::move(response);
     return dispatch_or_wait(exchange, now);
   }
   if (exchange.route != HttpRoute::publish) return respond(exchange, std::move(response));
-  const std::string_view rejection = rejection_of(response);
-  if (rejection.empty() || response.body.size() > kSmallAnswerBytes) {
+  const std::optional<Rejection> rejection = rejection_of(response);
+  if (!rejection || response.body.size() > kSmallAnswerBytes) {
     if (response.status >= 500) balancer_.on_failure(Port::http, broker, "it has failed a publish", now.mono);
     if (response.status == 200)
       balancer_.on_stored(Port::http, broker, {exchange.topic, exchange.body.size(), exchange.attempted_at}, now.mono);
     return respond(exchange, std::move(response));
   }
-  if (rejection == nsq::kTopicFull) {
+  if (rejection->subcode == nsq::Subcode::topic_full) {
     balancer_.on_topic_full(broker, exchange.topic, now.mono);
     exchange.met_full_topic = true;
-  } else if (response.body.find(nsq::kTooManyDelays) == std::string::npos) {
-    balancer_.on_failure(Port::http, broker, rejection, now.mono);
+  } else if (rejection->subcode != nsq::Subcode::too_many_delays) {
+    balancer_.on_failure(Port::http, broker, rejection->cause, now.mono);
   }
   if (response.status != 503) exchange.worth_waiting = false;
   exchange.last_word = std::move(response);

@@ -8,9 +8,9 @@
 
 #include "core/base/check.h"
 #include "core/base/text.h"
-#include "core/nsq/rejections.h"
 #include "core/pull/request.h"
 #include "core/wire/cancellation.h"
+#include "core/wire/error_body.h"
 
 namespace rq::proxy {
 namespace {
@@ -114,17 +114,19 @@ std::string topic_of(const http::Target& target) {
   return topic != nullptr ? *topic : std::string();
 }
 
-std::string_view rejection_of(const http::Response& response) {
-  if (response.status == 404 || response.status == 405 || response.status == 501) return "the server there is not a Broker";
-  if (response.status == 508) return "its advertised address leads back to this proxy";
-  if (response.status == 429) return response.body.find(nsq::kTopicFull) != std::string::npos ? nsq::kTopicFull : "E_THROTTLED";
-  if (response.status != 503) return {};
+std::optional<Rejection> rejection_of(const http::Response& response) {
+  using nsq::Subcode;
+  if (response.status == 404 || response.status == 405 || response.status == 501)
+    return Rejection{"the server there is not a Broker"};
+  if (response.status == 508) return Rejection{"its advertised address leads back to this proxy"};
+  if (response.status != 429 && response.status != 503) return std::nullopt;
+  const wire::ErrorBody error = wire::read_error_body(response.body);
+  if (response.status == 429) return Rejection{"E_THROTTLED", error.subcode};
+  if (error.subcode == Subcode::opening) return Rejection{nsq::kStillOpening, error.subcode};
   // Other 503s, such as a plain E_STORAGE, can follow a write.
-  for (const std::string_view text :
-       {"E_DRAINING", "E_THROTTLED", "E_MANAGEMENT_UNAVAILABLE", "E_CONNECTION_LIMIT", "E_NO_BROKER", nsq::kStillOpening}) {
-    if (response.body.find(text) != std::string::npos) return text;
-  }
-  return {};
+  for (const std::string_view code : {"E_DRAINING", "E_THROTTLED", "E_MANAGEMENT_UNAVAILABLE", "E_CONNECTION_LIMIT", "E_NO_BROKER"})
+    if (error.code == code) return Rejection{code};
+  return std::nullopt;
 }
 
 http::Response proxy_error(int status, std::string_view text) {
@@ -137,7 +139,7 @@ http::Response proxy_error(int status, std::string_view text) {
 
 void put_error_in_json(http::Response& response) {
   if (response.status < 400 || response.headers.find(kBrokerHeader) != nullptr || !response.body.starts_with("E_")) return;
-  const std::string_view text = response.body, code = text.substr(0, text.find(' '));
+  const std::string_view text = response.body, code = nsq::code_of(text);
   http::Response json = http::error_response(response.status, code, text.substr(std::min(text.size(), code.size() + 1)));
   response.content_type = json.content_type;
   response.body = std::move(json.body);

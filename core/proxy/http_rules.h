@@ -10,6 +10,7 @@
 #include "core/base/bytes.h"
 #include "core/http/query.h"
 #include "core/http/response.h"
+#include "core/nsq/rejections.h"
 #include "core/wire/proxy_status.h"
 
 namespace rq::proxy {
@@ -45,9 +46,12 @@ bool has_long_message(const http::Target& target, ConstBuf body, std::uint64_t b
 
 std::string topic_of(const http::Target& target);  // of a publish; empty if it names none
 
-// Non-empty if this response to a publish proves that nothing was stored and that another Broker may accept it. The text is the
-// cause for the log, or nsq::kTopicFull.
-std::string_view rejection_of(const http::Response& response);
+struct Rejection {
+  std::string_view cause;  // for the log; a literal
+  nsq::Subcode subcode = nsq::Subcode::none;
+};
+// Whether this response to a publish proves that nothing was stored and that another Broker may accept it.
+std::optional<Rejection> rejection_of(const http::Response& response);
 
 http::Response proxy_error(int status, std::string_view text);  // plain text, with Retry-After where waiting helps
 void put_error_in_json(http::Response& response);  // Gives a proxy_error() the form of a Broker's, and leaves any other.

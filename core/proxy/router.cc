@@ -140,7 +140,11 @@ void Router::answer(Publish& publish, Outcome::Kind kind, std::string text) {
   publish.pieces.clear();
 }
 
-void Router::give_up(Publish& publish) { answer(publish, Outcome::Kind::not_stored, std::move(publish.outcome.text)); }
+void Router::give_up(Publish& publish) {
+  const nsq::Subcode subcode = publish.outcome.subcode;
+  answer(publish, Outcome::Kind::not_stored, std::move(publish.outcome.text));
+  publish.outcome.subcode = subcode;
+}
 
 void Router::drop_front(std::size_t count) {
   for (std::size_t i = 0; i < count; ++i) context_.budget.give(queue_[i].charge);

@@ -50,6 +50,7 @@ struct Outcome {
   };
   Kind kind = Kind::not_stored;
   std::string text;  // of the error frame; empty for not_stored if no Broker rejected the publish
+  nsq::Subcode subcode = nsq::Subcode::none;  // of that rejection
 };
 
 class Router {
@@ -135,7 +136,7 @@ class Router {
 
   // router_replies.cc: what the current Broker says, and its loss
   void take_replies(Instant now);
-  bool take_error(Publish& publish, std::string text, Instant now);
+  bool take_error(Publish& publish, Upstream::Reply reply, Instant now);
   void retry(Publish& publish, const wire::Producer& broker);
   void slow_a_flood(const Publish& refused, Instant now);
   void lose(Loss loss, std::string_view text);

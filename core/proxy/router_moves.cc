@@ -61,7 +61,7 @@ bool Router::is_first_refusal() {
   const Upstream::Reply& reply = next_->greeting();
   if ((required_ || gave_up_) && !greeting_ && reply.error && !nsq::is_rejection(reply.text)) {
     greeting_ = reply;
-    for (Publish& publish : queue_) publish.outcome.text = reply.text;
+    for (Publish& publish : queue_) publish.outcome = {.text = reply.text};
     return true;
   }
   if (auth_reply_ || !next_->auth_reply().error || next_->how() == Upstream::End::failed) return false;
@@ -100,7 +100,7 @@ void Router::adopt_next(Instant now) {
   if (voluntary_) ++context_.counters.rotations;
   retire(current_);
   current_ = std::move(next_);
-  handshake_.auth_required = context_.auth_required = current_->turns_on("auth_required");
+  handshake_.auth_required = context_.auth_required = current_->auth_required();
   if (handshake_.tls) context_.agreement.renew(wish_, current_->greeting().text);
   if (!handshake_.auth.empty() && !auth_reply_) auth_reply_ = current_->auth_reply();
   handshake_.auth_ns = kRepeatedAuthNs;

@@ -15,15 +15,8 @@ constexpr std::string_view kConnectionFailed = "E_AMBIGUOUS Broker connection fa
 constexpr std::string_view kInvalidResponse = "E_AMBIGUOUS Broker returned an invalid publish response";
 constexpr std::string_view kResponseTimedOut = "E_AMBIGUOUS Broker publish response timed out";
 
-std::string_view code_of(std::string_view error) { return error.substr(0, error.find(' ')); }
-
 // A Broker reads nothing beyond a command that it cannot parse. After any other fatal error, it may have taken later publishes.
 bool stops_the_parser(std::string_view error) { return error.starts_with("E_BAD_") || error.starts_with("E_INVALID"); }
-
-bool is_full_topic(std::string_view rejection) {
-  if (rejection.ends_with(nsq::kDisconnectSuffix)) rejection.remove_suffix(nsq::kDisconnectSuffix.size());
-  return rejection.ends_with(nsq::kTopicFull);
-}
 
 }  // namespace
 
@@ -41,7 +34,7 @@ void Router::take_replies(Instant now) {
     if (oldest == queue_.end()) return lose(Loss::unknown, kInvalidResponse);
     progress_at_ = now;
     if (reply.error) {
-      if (!take_error(*oldest, std::move(reply.text), now)) return;
+      if (!take_error(*oldest, std::move(reply), now)) return;
       continue;
     }
     if (reply.text != nsq::kOk || current_->socket.offered() < oldest->offset + oldest->bytes)
@@ -66,17 +59,18 @@ void Router::note_stored(const Publish& publish, Instant now) {
 }
 
 // False: the connection is gone.
-bool Router::take_error(Publish& publish, std::string text, Instant now) {
+bool Router::take_error(Publish& publish, Upstream::Reply reply, Instant now) {
+  std::string& text = reply.text;
   const bool whole = current_->socket.offered() >= publish.offset + publish.bytes;
-  if (whole && nsq::is_fence(text)) {
+  if (whole && reply.subcode == nsq::Subcode::fenced) {
     RQ_SOMETIMES(outstanding_ > 1, "proxy.publishes_behind_a_fence");
     answer(publish, Outcome::Kind::fenced, std::move(text));
     return true;
   }
   if (!nsq::is_rejection(text)) {
     // A Broker whose storage has failed goes on answering for a moment, and the client is about to connect again.
-    if (policy_.halt_on_failure && code_of(text).ends_with("PUB_FAILED"))
-      context_.balancer.on_failure(Port::tcp, current_->broker(), code_of(text), now);
+    if (policy_.halt_on_failure && nsq::code_of(text).ends_with("PUB_FAILED"))
+      context_.balancer.on_failure(Port::tcp, current_->broker(), nsq::code_of(text), now);
     const bool unread = stops_the_parser(text);
     answer(publish, Outcome::Kind::failed, std::move(text));
     if (policy_.halt_on_failure) halt();
@@ -84,16 +78,16 @@ bool Router::take_error(Publish& publish, std::string text, Instant now) {
     return false;
   }
   // A retry would move the connection, and with it the ordinary publishes that this Broker still takes.
-  if (whole && text.find(nsq::kTooManyDelays) != std::string::npos) {
+  if (whole && reply.subcode == nsq::Subcode::too_many_delays) {
     answer(publish, Outcome::Kind::not_stored, std::move(text));
     return true;
   }
-  if (!is_full_topic(text)) {
-    context_.balancer.on_failure(Port::tcp, current_->broker(), code_of(text), now);
+  if (reply.subcode != nsq::Subcode::topic_full) {
+    context_.balancer.on_failure(Port::tcp, current_->broker(), nsq::code_of(text), now);
   } else if (publish.kept) {
     context_.balancer.on_topic_full(current_->broker(), publish.topic(), now);
   }
-  publish.outcome.text = std::move(text);
+  publish.outcome = {.text = std::move(text), .subcode = reply.subcode};
   retry(publish, current_->broker());
   if (!whole) lose(Loss::unread, {});  // the Broker would take the next command for the rest of the body
   return whole;
@@ -109,7 +103,7 @@ void Router::retry(Publish& publish, const wire::Producer& broker) {
 }
 
 void Router::slow_a_flood(const Publish& refused, Instant now) {
-  if (!is_full_topic(refused.outcome.text)) return;
+  if (refused.outcome.subcode != nsq::Subcode::topic_full) return;
   if (!flooding_since_) flooding_since_ = now;
   if (now - *flooding_since_ >= kFloodNs) paused_until_ = now + kFloodPauseNs;
 }
@@ -130,7 +124,7 @@ void Router::lose(Loss loss, std::string_view text) {
   for (Publish& publish : queue_) {
     if (publish.state != State::sent) continue;
     const bool begun = offered > publish.offset, whole = offered >= publish.offset + publish.bytes;
-    if (loss == Loss::rejected) publish.outcome.text = text;
+    if (loss == Loss::rejected) publish.outcome = {.text = std::string(text)};
     if (loss == Loss::unknown && whole) {
       RQ_SOMETIMES(true, "proxy.tcp_ambiguous");
       ++context_.counters.ambiguous;

@@ -57,7 +57,7 @@ void Session::turn_away(Instant now) {
   for (const auto* reply : {&router_.greeting(), &router_.auth_reply()}) {
     if (!*reply || !(*reply)->error) continue;
     const std::string& error = (*reply)->text;
-    const std::string code = error.substr(0, error.find(' '));
+    const std::string code(nsq::code_of(error));
     const std::string peer = context_.host.net.info(client_.socket.stream()).address;
     const std::string cause = code == "E_UNAUTHORIZED" ? "the client's secret was denied" : "a Broker answered " + code;
     const bool of_broker = code == "E_AUTH_FAILED" || nsq::is_rejection(code);

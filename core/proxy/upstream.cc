@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/base/host_port.h"
+#include "core/base/json_reader.h"
 #include "core/base/probe.h"
 #include "core/io/error_text.h"
 #include "core/nsq/frames.h"
@@ -12,6 +13,25 @@
 #include "core/nsq/rejections.h"
 
 namespace rq::proxy {
+namespace {
+
+struct Granted {
+  bool tls = false, snappy = false, deflate = false, auth_required = false, followed = false;
+};
+
+// A reply that is not JSON, such as "OK", turns nothing on.
+Granted read_granted(std::string_view greeting) {
+  Granted granted;
+  JsonObject document;
+  document.add("tls_v1", granted.tls, JsonObject::Need::optional);
+  document.add("snappy", granted.snappy, JsonObject::Need::optional);
+  document.add("deflate", granted.deflate, JsonObject::Need::optional);
+  document.add("auth_required", granted.auth_required, JsonObject::Need::optional);
+  document.add("followed", granted.followed, JsonObject::Need::optional);
+  return read_json(bytes_of(greeting), document) ? Granted{} : granted;
+}
+
+}  // namespace
 
 Upstream::Upstream(TcpContext& context, Wakeup& wakeup, wire::Producer broker, Handshake handshake, Instant now)
     : socket(context.host, wakeup), context_(context), broker_(std::move(broker)), handshake_(std::move(handshake)), began_(now) {
@@ -59,7 +79,7 @@ void Upstream::on_frame(const nsq::Frame& frame, Instant now) {
     garbled_ = true;
   } else if (state_ == State::identifying) {
     greeting_ = {error, std::string(text)};
-    error ? end("IDENTIFY refused with " + std::string(text.substr(0, text.find(' '))), now) : on_greeting(now);
+    error ? end("IDENTIFY refused with " + std::string(nsq::code_of(text)), now) : on_greeting(now);
   } else if (state_ == State::securing) {
     socket.has_tls() && text == nsq::kOk ? send_auth(now) : end("it did not confirm TLS", now);
   } else if (!error && text == nsq::kHeartbeat && handshake_.heartbeats) {
@@ -69,23 +89,20 @@ void Upstream::on_frame(const nsq::Frame& frame, Instant now) {
     auth_reply_ = {error, std::string(text)};
     on_auth_reply(now);
   } else {
-    replies.push_back({error, std::string(text)});
+    replies.push_back({error, std::string(text), error ? nsq::subcode_by_words(text) : nsq::Subcode::none});
   }
 }
 
-// Brokers write their reply to IDENTIFY without blanks.
-bool Upstream::turns_on(std::string_view key) const {
-  return greeting_.text.find(fmt::format(R"("{}":true)", key)) != std::string::npos;
-}
-
 void Upstream::on_greeting(Instant now) {
-  const std::size_t agreement = greeting_.text.find(nsq::kFollowed);
-  followed_ = agreement != std::string::npos;
-  if (followed_) greeting_.text.erase(agreement, nsq::kFollowed.size());  // The client gets the rest.
-  const bool tls = turns_on("tls_v1"), auth_required = turns_on("auth_required");
-  if ((tls && !handshake_.tls) || turns_on("snappy") || turns_on("deflate")) return end("it turns on TLS or compression", now);
-  if (handshake_.auth_required.value_or(auth_required) != auth_required)
-    return end(auth_required ? "it requires AUTH" : "it does not require AUTH", now, End::mismatch);
+  const Granted granted = read_granted(greeting_.text);
+  const bool tls = granted.tls;
+  followed_ = granted.followed;
+  auth_required_ = granted.auth_required;
+  if (const std::size_t at = greeting_.text.find(nsq::kFollowed); at != std::string::npos)
+    greeting_.text.erase(at, nsq::kFollowed.size());  // The client gets the rest as the Broker wrote it.
+  if ((tls && !handshake_.tls) || granted.snappy || granted.deflate) return end("it turns on TLS or compression", now);
+  if (handshake_.auth_required.value_or(auth_required_) != auth_required_)
+    return end(auth_required_ ? "it requires AUTH" : "it does not require AUTH", now, End::mismatch);
   if (tls != handshake_.tls || (!followed_ && (tls || !handshake_.auth.empty())))
     return end("it does not let the proxy follow TLS or AUTH", now, End::mismatch);
   if (!tls) return send_auth(now);
@@ -112,7 +129,7 @@ void Upstream::send_auth(Instant now) {
 
 void Upstream::on_auth_reply(Instant now) {
   if (!auth_reply_.error) return become_ready(now);
-  const std::string code = auth_reply_.text.substr(0, auth_reply_.text.find(' '));
+  const std::string code(nsq::code_of(auth_reply_.text));
   End how = End::mismatch;  // It requires TLS, for example.
   if (code == "E_UNAUTHORIZED") how = End::denied;
   if (code == "E_AUTH_FAILED" || nsq::is_rejection(code)) how = nsq::is_departure(code) ? End::failed : End::auth_failed;

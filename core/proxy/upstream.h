@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "core/nsq/frame_reader.h"
+#include "core/nsq/rejections.h"
 #include "core/proxy/socket.h"
 #include "core/proxy/tcp_context.h"
 
@@ -36,6 +37,7 @@ class Upstream {
   struct Reply {
     bool error = false;
     std::string text;
+    nsq::Subcode subcode = nsq::Subcode::none;  // of an error that answers a publish
   };
 
   enum class End : std::uint8_t {
@@ -63,7 +65,7 @@ class Upstream {
   const Reply& greeting() const { return greeting_; }  // the reply to IDENTIFY; without text if there was none
   const Reply& auth_reply() const { return auth_reply_; }
   bool followed() const { return followed_; }  // The Broker has agreed to that.
-  bool turns_on(std::string_view key) const;   // in the greeting
+  bool auth_required() const { return auth_required_; }  // by its greeting
   bool mid_frame() const { return frames_.mid_frame(); }
 
   Socket socket;
@@ -90,7 +92,7 @@ class Upstream {
   Reply greeting_, auth_reply_;
   std::string cause_;
   End how_ = End::failed;
-  bool garbled_ = false, followed_ = false;
+  bool garbled_ = false, followed_ = false, auth_required_ = false;
   std::optional<TlsHandshakes::Running> tls_dial_;  // from the connect to the end of the TLS handshake
 };
 

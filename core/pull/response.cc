@@ -2,15 +2,20 @@
 
 #include <fmt/format.h>
 
-#include <charconv>
+#include <algorithm>
+#include <vector>
 
+#include "core/base/json_reader.h"
 #include "core/base/json_writer.h"
 #include "core/pull/request.h"
 
 namespace rq::pull {
 namespace {
 
-constexpr std::string_view kWatchPrefix = R"({"waiting":)";
+struct ListedResult {
+  std::uint64_t status = 0;
+};
+void add_members(JsonObject& object, ListedResult& result) { object.add("status", result.status); }
 
 struct EndingRow {
   std::string_view reason, detail;
@@ -71,10 +76,11 @@ http::Response receipts_response(std::span<const Result> results) {
 }
 
 std::uint64_t successes_in(std::string_view results) {
-  constexpr std::string_view kSuccess = R"({"status":200)";
-  std::uint64_t count = 0;
-  for (std::size_t at = results.find(kSuccess); at != results.npos; at = results.find(kSuccess, at + 1)) ++count;
-  return count;
+  std::vector<ListedResult> list;
+  JsonObject document;
+  document.add("results", list);
+  if (read_json(bytes_of(results), document)) return 0;
+  return static_cast<std::uint64_t>(std::ranges::count(list, 200u, &ListedResult::status));
 }
 
 http::Response unavailable(std::string_view why) {
@@ -84,17 +90,16 @@ http::Response unavailable(std::string_view why) {
 }
 
 http::Response watch_response(std::uint64_t waiting, bool lacks_topic) {
-  http::Response response = http::json_response(fmt::format("{}{}}}", kWatchPrefix, waiting));
+  http::Response response = http::json_response(fmt::format(R"({{"waiting":{}}})", waiting));
   if (lacks_topic) response.headers.add(kNoTopicHeader, "true");
   return response;
 }
 
-// A later release may add members behind the first.
 std::optional<std::uint64_t> waiting_of(std::string_view watch_body) {
-  if (!watch_body.starts_with(kWatchPrefix)) return std::nullopt;
   std::uint64_t waiting = 0;
-  const auto result = std::from_chars(watch_body.data() + kWatchPrefix.size(), watch_body.data() + watch_body.size(), waiting);
-  return result.ec == std::errc() ? std::optional(waiting) : std::nullopt;
+  JsonObject document;
+  document.add("waiting", waiting);
+  return read_json(bytes_of(watch_body), document) ? std::nullopt : std::optional(waiting);
 }
 
 }  // namespace rq::pull

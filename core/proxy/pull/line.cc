@@ -6,6 +6,7 @@
 
 #include "core/base/check.h"
 #include "core/pull/response.h"
+#include "core/wire/error_body.h"
 
 namespace rq::proxy {
 
@@ -128,7 +129,7 @@ void Line::on_head(Broker& broker, std::int64_t took_ns) {
 
 // A Broker that is full of watches closes idle connections to admit new ones, and a request can cross that close.
 bool Line::lost_its_connection(const http::Response& response) {
-  return response.status == 503 && response.body.find("E_CONNECTION_LIMIT") != std::string::npos;
+  return response.status == 503 && wire::read_error_body(response.body).code == "E_CONNECTION_LIMIT";
 }
 
 void Line::on_error(Broker& broker, http::Response response, Instant now) {
