@@ -7,6 +7,10 @@
 
 namespace rq::io {
 
+// The causes of a failed handshake for which a caller has advice. The real and the simulated ports both use these constants.
+inline constexpr const char* kServerLacksTls = "tls: the server does not speak TLS on this port";
+inline constexpr const char* kServerUntrusted = "tls: the server's certificate is not signed by a trusted CA";
+
 // TLS and connects can explain a failure behind the call's name. The result is part of a literal.
 inline std::string_view cause_of(const Error& error) {
   constexpr std::string_view kConnect = "connect: ";

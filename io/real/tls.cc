@@ -5,6 +5,7 @@
 
 #include "core/base/check.h"
 #include "core/base/free_buffer.h"
+#include "core/io/error_text.h"
 
 namespace rq::real {
 namespace {
@@ -16,7 +17,7 @@ const char* explain_client_failure(const SSL& ssl) {
     case SSL_R_CERTIFICATE_VERIFY_FAILED:
       break;
     case SSL_R_WRONG_VERSION_NUMBER:
-      return "tls: the server does not speak TLS on this port";
+      return io::kServerLacksTls;
     case SSL_R_TLSV13_ALERT_CERTIFICATE_REQUIRED:
       return "tls: the server requires a client certificate";
     case SSL_R_SSLV3_ALERT_CERTIFICATE_EXPIRED:
@@ -36,7 +37,7 @@ const char* explain_client_failure(const SSL& ssl) {
     case X509_V_ERR_CERT_NOT_YET_VALID:
       return "tls: the server's certificate has expired or is not valid yet";
     default:
-      return "tls: the server's certificate is not signed by a trusted CA";
+      return io::kServerUntrusted;
   }
 }
 

@@ -9,6 +9,7 @@
 #include <algorithm>
 
 #include "core/base/check.h"
+#include "core/io/error_text.h"
 #include "core/io/turn.h"
 #include "io/sim/sim_net.h"
 
@@ -16,7 +17,6 @@ namespace rq::sim {
 namespace {
 
 constexpr std::string_view kHello = "\x16TLS from ", kReady = "TLS ready\n", kAlert = "TLS alert\n";
-constexpr const char* kNoTls = "tls: the server does not speak TLS on this port";  // It has responded in HTTP.
 constexpr std::size_t kLineBytesMax = 256;
 
 // A certificate is the common name in it, as text; one that is in a file is called like the file.
@@ -34,7 +34,7 @@ std::optional<Rejection> verify(const std::optional<Certificate>& shown, const s
                                 WallTime now) {
   if (!shown) return std::nullopt;
   if (shown->ca != trusted_ca)
-    return Rejection{"tls: the server's certificate is not signed by a trusted CA",
+    return Rejection{io::kServerUntrusted,
                      "tls: the client does not trust the CA of the server's certificate"};
   if (shown->validity.expires <= now)
     return Rejection{"tls: the server's certificate has expired or is not valid yet",
@@ -100,7 +100,8 @@ void SimNet::try_handshake(Endpoint& endpoint) {
     endpoint.common_name = arrived.substr(kHello.size(), feed - kHello.size());
   }
   const bool nameless = endpoint.asks_for_certificate && kernel_.net.tls_name_needed && endpoint.common_name.empty();
-  if (endpoint.tls_client && arrived.starts_with('H')) return finish_handshake(endpoint, io::Errc::tls, kNoTls);
+  // The server has responded in HTTP.
+  if (endpoint.tls_client && arrived.starts_with('H')) return finish_handshake(endpoint, io::Errc::tls, io::kServerLacksTls);
   if (wrong || feed == std::string_view::npos || nameless) {
     if (!endpoint.tls_client) say(endpoint, kAlert);
     return finish_handshake(endpoint, io::Errc::tls, endpoint.rejection != nullptr ? endpoint.rejection : "tls");

@@ -155,27 +155,32 @@ kube::Config from_pod(const KubeSources& sources) {
   return config;
 }
 
-kube::Config search(const KubeSources& sources) {
-  KubeFiles files;
-  if (!sources.file.empty()) {
-    add_file(files, sources.file);
-    return from_files(files, sources);
-  }
+fs::path file_in_home(const KubeSources& sources) { return fs::path(sources.home) / ".kube" / "config"; }
+
+// A file that the command line names counts even if it is missing, so that its absence is the error.
+std::vector<fs::path> kubeconfigs(const KubeSources& sources) {
+  if (!sources.file.empty()) return {sources.file};
+  std::vector<fs::path> found;
   std::string_view rest = sources.files;
   while (!rest.empty()) {
     const std::size_t end = std::min(rest.find(':'), rest.size());
     const fs::path file(rest.substr(0, end));
-    if (!file.empty() && fs::exists(file)) add_file(files, file);
+    if (!file.empty() && fs::exists(file)) found.push_back(file);
     rest.remove_prefix(std::min(end + 1, rest.size()));
   }
-  const fs::path own = fs::path(sources.home) / ".kube" / "config";
-  if (sources.files.empty() && !sources.home.empty() && fs::exists(own)) add_file(files, own);
+  if (sources.files.empty() && !sources.home.empty() && fs::exists(file_in_home(sources))) found.push_back(file_in_home(sources));
+  return found;
+}
+
+kube::Config search(const KubeSources& sources) {
+  KubeFiles files;
+  for (const fs::path& file : kubeconfigs(sources)) add_file(files, file);
   if (!files.names.empty()) return from_files(files, sources);
   if (!sources.pod_host.empty()) return from_pod(sources);
   refuse("no Kubernetes configuration: no kubeconfig was found ({}) and this process is not running in a Pod",
          !sources.files.empty() ? "KUBECONFIG=" + sources.files
          : sources.home.empty() ? "KUBECONFIG is not set"
-                                : own.string());
+                                : file_in_home(sources).string());
 }
 
 std::string variable(const char* name) {
@@ -198,6 +203,14 @@ KubeSources KubeSources::from_environment() {
           .proxies = {.https = variable_in_either_case("HTTPS_PROXY"),
                       .http = variable_in_either_case("HTTP_PROXY"),
                       .except = variable_in_either_case("NO_PROXY")}};
+}
+
+bool lacks_kube_config(const KubeSources& sources) {
+  try {
+    return sources.pod_host.empty() && kubeconfigs(sources).empty();
+  } catch (const fs::filesystem_error&) {
+    return false;  // find_kube_config() reports it.
+  }
 }
 
 tl::expected<kube::Config, std::string> find_kube_config(const KubeSources& sources) {

@@ -29,5 +29,6 @@ struct KubeSources {
 
 // An error is one line that names the file, where in it, and what to do where that is not plain.
 tl::expected<kube::Config, std::string> find_kube_config(const KubeSources& sources);
+bool lacks_kube_config(const KubeSources& sources);  // There is none at all, not even a broken one.
 
 }  // namespace rq::service

@@ -32,17 +32,19 @@ void print(std::FILE* to, const std::string& text) {
   std::fflush(to);
 }
 
-tl::expected<kube::Config, std::string> find_cluster(const service::CtlLine& line) {
-  if (line.server) return kube::Config{.server = *line.server};
+service::KubeSources kube_sources(const service::CtlLine& line) {
   service::KubeSources sources = service::KubeSources::from_environment();
   sources.file = line.kubeconfig;
   sources.context = line.context;
-  return service::find_kube_config(sources);
+  return sources;
 }
 
-bool lacks_kubeconfig(const tl::expected<kube::Config, std::string>& found) {
-  return !found && found.error().starts_with("no Kubernetes");
+tl::expected<kube::Config, std::string> find_cluster(const service::CtlLine& line) {
+  if (line.server) return kube::Config{.server = *line.server};
+  return service::find_kube_config(kube_sources(line));
 }
+
+bool lacks_kubeconfig(const service::CtlLine& line) { return !line.server && service::lacks_kube_config(kube_sources(line)); }
 
 std::string advice_without_kubernetes(const ctl::Command& command) {
   std::string advice = "; without Kubernetes, use --brokers, --lookup or RUSTQUEUE_LOOKUP";
@@ -58,7 +60,7 @@ std::variant<service::CtlLine, int> parse(std::string_view called, std::vector<s
   auto parsed = service::parse_ctl_line(called, arguments, terminal);
   const auto* line = std::get_if<service::CtlLine>(&parsed);
   if (line == nullptr || line->names_target || !ctl::on_kubernetes(line->command) ||
-      !ctl::only_reads_brokers(line->command.action) || !lacks_kubeconfig(find_cluster(*line)))
+      !ctl::only_reads_brokers(line->command.action) || !lacks_kubeconfig(*line))
     return parsed;
   const std::vector<std::string> local = service::local_cluster_flags();
   if (local.empty()) return parsed;
@@ -81,7 +83,7 @@ tl::expected<ctl::Ctl*, std::string> make(const service::CtlLine& line) {
   kube::Config config;
   if (ctl::on_kubernetes(command)) {
     auto found = find_cluster(line);
-    if (!found) return tl::unexpected(found.error() + (lacks_kubeconfig(found) ? advice_without_kubernetes(command) : ""));
+    if (!found) return tl::unexpected(found.error() + (lacks_kubeconfig(line) ? advice_without_kubernetes(command) : ""));
     config = std::move(*found);
     if (!line.name_space_given) command.name_space = config.name_space;
     if (const std::string wrong = ctl::check(command); !wrong.empty()) return tl::unexpected("the kubeconfig's " + wrong);

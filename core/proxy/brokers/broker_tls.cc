@@ -8,6 +8,7 @@
 #include "core/base/check.h"
 #include "core/base/host_port.h"
 #include "core/base/json_writer.h"
+#include "core/io/error_text.h"
 
 namespace rq::proxy {
 namespace {
@@ -22,8 +23,8 @@ void use_tls(http::Call& call, std::string_view name) {
 }
 
 std::string_view likely_cause(std::string_view reason) {
-  if (reason.ends_with("does not speak TLS on this port")) return "; that Broker has no certificate";
-  if (reason.ends_with("trusted CA")) return "; check the proxy's --broker-ca-file, and the Broker's intermediate certificates";
+  if (reason == io::kServerLacksTls) return "; that Broker has no certificate";
+  if (reason == io::kServerUntrusted) return "; check the proxy's --broker-ca-file, and the Broker's intermediate certificates";
   return {};
 }
 
