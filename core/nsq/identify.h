@@ -23,6 +23,7 @@ struct Identify {
   bool reject = false;             // The client wants to use REJ.
   std::int64_t rate_per_hour = 0;  // The consumer starts at most so many jobs. It only informs `doctor`; 0 = no limit.
   bool via_proxy = false;          // the peer is a proxy or Gateway, and understands the frames of core/nsq/rejections.h
+  bool reads_subcodes = false;     // That proxy removes the subcode from an error frame.
   bool follows_auth = false;       // That proxy would go on reading the responses after AUTH.
   bool follows_tls = false;        // It would do so inside TLS too, and wants TLS only on that condition.
   // The client fails all its pending publishes at an error frame and gives later responses to newer publishes, so nothing may

@@ -48,6 +48,7 @@ constexpr std::array kFields = {
     flag_field("reject", &Identify::reject),
     integer_field("rate_per_hour", &Identify::rate_per_hour),
     flag_field("via_proxy", &Identify::via_proxy),
+    flag_field("reads_subcodes", &Identify::reads_subcodes),
     flag_field("follows_auth", &Identify::follows_auth),
     flag_field("follows_tls", &Identify::follows_tls),
     flag_field("fails_all_on_error", &Identify::fails_all_on_error),

@@ -1,6 +1,35 @@
 #include "core/nsq/rejections.h"
 
+#include <fmt/format.h>
+
+#include <algorithm>
+
 namespace rq::nsq {
+namespace {
+
+// In the order of Subcode.
+constexpr std::string_view kSubcodeNames[] = {"", "topic_full", "too_many_delays", "fenced", "opening", "no_room_for_copies"};
+
+}  // namespace
+
+std::string_view name_of(Subcode subcode) { return kSubcodeNames[static_cast<std::size_t>(subcode)]; }
+
+Subcode subcode_named(std::string_view name) {
+  const auto* row = std::ranges::find(kSubcodeNames, name);
+  return row == std::end(kSubcodeNames) ? Subcode::none : static_cast<Subcode>(row - kSubcodeNames);
+}
+
+std::string with_subcode(Subcode subcode, std::string_view error) {
+  return subcode == Subcode::none ? std::string(error) : fmt::format("[{}] {}", name_of(subcode), error);
+}
+
+Subcode take_subcode(std::string_view& frame) {
+  const std::size_t end = frame.starts_with('[') ? frame.find("] ") : frame.npos;
+  if (end == frame.npos) return subcode_by_words(frame);
+  const Subcode subcode = subcode_named(frame.substr(1, end - 1));
+  frame.remove_prefix(end + 2);
+  return subcode;
+}
 
 Subcode subcode_by_words(std::string_view error) {
   if (error.find(kTopicFull) != error.npos) return Subcode::topic_full;

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 #include <string_view>
 
 namespace rq::nsq {
@@ -23,13 +24,21 @@ inline bool is_rejection(std::string_view error) {
 // What an error's code leaves open, and another program needs to know.
 enum class Subcode : std::uint8_t {
   none,
-  topic_full,       // of E_THROTTLED. The Topic is at its size limit on this Broker, which still accepts every other Topic.
-  too_many_delays,  // Likewise, but the Broker refuses only the delayed publishes of this Topic.
-  fenced,           // of E_PUB_FAILED and its like. The publish is not stored, but every other Broker would refuse it too.
-  opening,          // of an HTTP 503 E_STORAGE that precedes every write
+  topic_full,          // of E_THROTTLED. The Topic is at its size limit on this Broker, which still accepts every other Topic.
+  too_many_delays,     // Likewise, but the Broker refuses only the delayed publishes of this Topic.
+  fenced,              // of E_PUB_FAILED and its like. The publish is not stored, but every other Broker would refuse it too.
+  opening,             // of an HTTP 503 E_STORAGE that precedes every write
+  no_room_for_copies,  // of E_THROTTLED, for a move or a redrive of dead letters
 };
+std::string_view name_of(Subcode subcode);     // empty for none
+Subcode subcode_named(std::string_view name);  // none for an unknown one
 
-// A 0.16.0 proxy knows these cases only by their words, so those cannot change.
+// Only a proxy that has asked with `reads_subcodes` gets a subcode before an error frame, as in "[topic_full] E_THROTTLED ...".
+// It removes that, so an NSQ client never sees one.
+std::string with_subcode(Subcode subcode, std::string_view error);
+Subcode take_subcode(std::string_view& frame);  // leaves the frame that the client gets
+
+// 0.16.0 has no subcodes. Its proxies know these cases by their words, and its Brokers send nothing else.
 inline constexpr std::string_view kTopicFull = "topic is full", kTooManyDelays = "too many delayed messages";
 inline constexpr std::string_view kTopicFenced = "topic is tombstoned", kStillOpening = "the data directory is being opened";
 Subcode subcode_by_words(std::string_view error);

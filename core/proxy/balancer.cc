@@ -26,8 +26,7 @@ bool Balancer::meets(const Record& record, Port port, const Wish& wish, Instant 
   const bool avoided = record.state > best_;
   // The pause after a timeout outlasts most of its causes. A Broker that says that its disk works takes what the others reject.
   const Checked& checked = record.checked;
-  const bool is_back =
-      record.state == State::timed_out && checked.answered_since_timeout && checked.failures == 0;
+  const bool is_back = record.state == State::timed_out && checked.answered_since_timeout && checked.failures == 0;
   if (wish.need >= Need::responsive && avoided && record.is().may_hang && !is_back) return false;
   if (wish.need >= Need::promising && record.in_backoff(port, now)) return false;
   return wish.need < Need::healthy || (!avoided && !record.lags);

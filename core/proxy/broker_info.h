@@ -13,7 +13,7 @@ namespace rq::proxy {
 struct BrokerInfo {
   std::string name;  // empty: the document is not a Broker's
   std::uint64_t node_id = 0, start_seconds = 0;
-  std::optional<std::uint64_t> stalled_ms;        // while it is stalled: for how long its commit has made no progress
+  std::optional<std::uint64_t> stalled_ms;  // while it is stalled: for how long its commit has made no progress
   std::uint64_t committing_bytes = 0;
 
   static http::Call call(std::string address, std::int64_t limit_ns);

@@ -124,7 +124,8 @@ std::optional<Rejection> rejection_of(const http::Response& response) {
   if (response.status == 429) return Rejection{"E_THROTTLED", error.subcode};
   if (error.subcode == Subcode::opening) return Rejection{nsq::kStillOpening, error.subcode};
   // Other 503s, such as a plain E_STORAGE, can follow a write.
-  for (const std::string_view code : {"E_DRAINING", "E_THROTTLED", "E_MANAGEMENT_UNAVAILABLE", "E_CONNECTION_LIMIT", "E_NO_BROKER"})
+  for (const std::string_view code :
+       {"E_DRAINING", "E_THROTTLED", "E_MANAGEMENT_UNAVAILABLE", "E_CONNECTION_LIMIT", "E_NO_BROKER"})
     if (error.code == code) return Rejection{code};
   return std::nullopt;
 }

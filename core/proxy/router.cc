@@ -14,7 +14,7 @@ Router::~Router() = default;
 
 // Feature negotiation is always on, because only then does the reply say whether the Broker requires AUTH.
 void Router::identify(nsq::Identify wish, std::optional<bool> auth_required) {
-  wish.feature_negotiation = wish.via_proxy = true;
+  wish.feature_negotiation = wish.via_proxy = wish.reads_subcodes = true;
   const std::string body = nsq::encode_plain_identify(wish);
   std::string bytes = std::string(nsq::kMagic) + "IDENTIFY\n";
   put32(bytes, static_cast<std::uint32_t>(body.size()));

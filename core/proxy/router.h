@@ -49,7 +49,7 @@ struct Outcome {
     ambiguous,
   };
   Kind kind = Kind::not_stored;
-  std::string text;  // of the error frame; empty for not_stored if no Broker rejected the publish
+  std::string text;                           // of the error frame; empty for not_stored if no Broker rejected the publish
   nsq::Subcode subcode = nsq::Subcode::none;  // of that rejection
 };
 

@@ -47,7 +47,7 @@ class Sources {
   struct Source {
     http::Url url;
     std::uint64_t head = 0;  // revision that it told in this round
-    Instant head_at;                    // what comes behind it is no newer
+    Instant head_at;         // what comes behind it is no newer
     wire::Producers publishers;
     bool has_publishers = false;  // in its latest list
     std::string trouble;          // that was logged

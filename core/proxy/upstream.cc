@@ -74,7 +74,7 @@ void Upstream::time_out(const char* cause, Instant now) {
 void Upstream::on_frame(const nsq::Frame& frame, Instant now) {
   if (state_ == State::ended || garbled_) return;
   const bool error = frame.type == static_cast<std::uint32_t>(nsq::FrameType::error);
-  const std::string_view text = text_of(frame.payload);
+  std::string_view text = text_of(frame.payload);
   if (text.empty() || frame.type > static_cast<std::uint32_t>(nsq::FrameType::error)) {
     garbled_ = true;
   } else if (state_ == State::identifying) {
@@ -89,7 +89,8 @@ void Upstream::on_frame(const nsq::Frame& frame, Instant now) {
     auth_reply_ = {error, std::string(text)};
     on_auth_reply(now);
   } else {
-    replies.push_back({error, std::string(text), error ? nsq::subcode_by_words(text) : nsq::Subcode::none});
+    const nsq::Subcode subcode = error ? nsq::take_subcode(text) : nsq::Subcode::none;
+    replies.push_back({error, std::string(text), subcode});
   }
 }
 

@@ -64,7 +64,7 @@ class Upstream {
   bool garbled() const { return garbled_; }            // it ended because the Broker broke the protocol
   const Reply& greeting() const { return greeting_; }  // the reply to IDENTIFY; without text if there was none
   const Reply& auth_reply() const { return auth_reply_; }
-  bool followed() const { return followed_; }  // The Broker has agreed to that.
+  bool followed() const { return followed_; }            // The Broker has agreed to that.
   bool auth_required() const { return auth_required_; }  // by its greeting
   bool mid_frame() const { return frames_.mid_frame(); }
 

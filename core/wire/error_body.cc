@@ -1,15 +1,18 @@
 #include "core/wire/error_body.h"
 
+#include <utility>
+
 #include "core/base/json_reader.h"
 
 namespace rq::wire {
 
 ErrorBody read_error_body(std::string_view body) {
-  ErrorBody error{.code = {}, .subcode = nsq::subcode_by_words(body)};
+  std::string code, subcode;
   JsonObject document;
-  document.add("message", error.code);
-  if (read_json(bytes_of(body), document)) error.code = nsq::code_of(body);
-  return error;
+  document.add("message", code);
+  document.add("subcode", subcode, JsonObject::Need::optional);
+  if (read_json(bytes_of(body), document)) code = nsq::code_of(body);
+  return {std::move(code), subcode.empty() ? nsq::subcode_by_words(body) : nsq::subcode_named(subcode)};
 }
 
 }  // namespace rq::wire

@@ -991,6 +991,7 @@ components:
       properties:
         message: {type: string, description: "A stable code, such as `E_THROTTLED`."}
         detail: {type: string, description: An explanation for people.}
+        subcode: {type: string, description: "With a few errors, a stable name for the case, such as `topic_full`."}
         https_port: {type: integer, format: int64, description: "With `TLS_REQUIRED`, the port to use."}
         reason: {$ref: "#/components/schemas/LeaseEnding"}
     LeaseEnding:
@@ -1171,6 +1172,7 @@ components:
         purged_refused: {type: integer, format: int64, description: Refused messages that were discarded.}
         remaining: {type: integer, format: int64}
         stopped: {type: string, description: Why it ended early.}
+        subcode: {type: string, description: "With some reasons in `stopped`, a stable name as in an error."}
         not_found: {type: array, description: The IDs that name no dead letter., items: {$ref: "#/components/schemas/MessageId"}}
     Statistics:
       type: object

@@ -34,8 +34,7 @@ std::optional<Rejection> verify(const std::optional<Certificate>& shown, const s
                                 WallTime now) {
   if (!shown) return std::nullopt;
   if (shown->ca != trusted_ca)
-    return Rejection{io::kServerUntrusted,
-                     "tls: the client does not trust the CA of the server's certificate"};
+    return Rejection{io::kServerUntrusted, "tls: the client does not trust the CA of the server's certificate"};
   if (shown->validity.expires <= now)
     return Rejection{"tls: the server's certificate has expired or is not valid yet",
                      "tls: the client says that the server's certificate has expired"};

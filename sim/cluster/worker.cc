@@ -75,8 +75,7 @@ std::string PullWorker::begin_receipts() {
   std::string query = receipts_query(receipts, listed_);
   if (deed_ == Deed::requeue) query += fmt::format("&defer={}", up_to(2'000));
   if (deed_ == Deed::give_back && uses_batches()) query += "&attempt=false";
-  if (deed_ == Deed::extend && uses_batches() && chance(512))
-    query += fmt::format("&lease={}", 2 * kLeaseNs / kMillisecond);
+  if (deed_ == Deed::extend && uses_batches() && chance(512)) query += fmt::format("&lease={}", 2 * kLeaseNs / kMillisecond);
   return query;
 }
 

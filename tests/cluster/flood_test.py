@@ -88,7 +88,8 @@ def test_a_flood_fills_every_broker(cluster, flooder):
     assert reply == FULL, "after %d publishes: %r" % (accepted, reply)
     assert stored(cluster, "flood") == [LIMIT // FILLER] * 3 and accepted == 3 * LIMIT // FILLER, \
         "%d accepted, and %s stored" % (accepted, stored(cluster, "flood"))
-    assert (answer := post(cluster, "flood")) == (429, {"message": "E_THROTTLED", "detail": "topic is full"}), str(answer)
+    full = {"message": "E_THROTTLED", "detail": "topic is full", "subcode": "topic_full"}
+    assert (answer := post(cluster, "flood")) == (429, full), str(answer)
 
 
 def test_it_leaves_others_alone(cluster, flooder, options):

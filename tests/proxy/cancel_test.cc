@@ -42,8 +42,8 @@ TEST_F(Cancelling, OnlyTheBrokersOfTheIdsAreAskedAndEachForItsOwn) {
 }
 
 TEST_F(Cancelling, AnIdWhoseBrokerCannotAnswerIsUnresolved) {
-  for (const std::string& answer : {reply(503, R"({"message":"E_DRAINING"})"),
-                                    reply(200, "OK"), cancelled(7, kOfSecond), cancelled(2, kOfFirst)}) {
+  for (const std::string& answer :
+       {reply(503, R"({"message":"E_DRAINING"})"), reply(200, "OK"), cancelled(7, kOfSecond), cancelled(2, kOfFirst)}) {
     says[1] = answer;
     EXPECT_EQ(cancel(both), "503 E_UNRESOLVED cancelled unresolved") << answer;
   }

@@ -59,6 +59,32 @@ TEST_F(FullAtTheProxy, ARefusedDelayMovesNoOrdinaryPublish) {
   EXPECT_EQ(avoided_brokers(), 0u);
 }
 
+TEST_F(FullAtTheProxy, ASubcodeDecidesWhateverTheWordsAndNeverReachesTheClient) {
+  start(3, "[topic_full] E_THROTTLED PUB other words");
+  EXPECT_EQ(flood(connect()), "E_THROTTLED PUB other words");
+  EXPECT_EQ(avoided_brokers(), 0u);
+}
+
+TEST_F(FullAtTheProxy, AnUnknownSubcodeIsRemovedToo) {
+  start(3, "[of_a_later_release] E_THROTTLED PUB other words");
+  EXPECT_EQ(flood(connect()), "E_THROTTLED PUB other words");
+  EXPECT_GT(avoided_brokers(), 0u);
+}
+
+TEST(HttpRejection, IsReadFromTheCodesAndNotFromTheDetail) {
+  const auto read = [](int status, const char* body) {
+    http::Response response = http::json_response(body);
+    response.status = status;
+    return rejection_of(response);
+  };
+  EXPECT_EQ(read(429, R"({"message":"E_THROTTLED","detail":"other words","subcode":"topic_full"})").value().subcode,
+            nsq::Subcode::topic_full);
+  EXPECT_TRUE(read(503, R"({"message":"E_STORAGE","detail":"other words","subcode":"opening"})"));
+  EXPECT_TRUE(read(503, R"({"message":"E_STORAGE","detail":"the data directory is being opened"})")) << "as 0.16.0 says it";
+  EXPECT_TRUE(read(503, "E_NO_BROKER no publish-ready broker"));
+  EXPECT_FALSE(read(503, R"({"message":"E_STORAGE","detail":"/data/E_DRAINING: fsync: io"})")) << "it may follow a write";
+}
+
 TEST_F(FullAtTheProxy, ARefusalThatAsksForACloseCountsToo) {
   start(2, std::string(kFullFrame) + " [disconnect]");
   EXPECT_EQ(flood(connect()), "OK");

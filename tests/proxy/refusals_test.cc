@@ -125,6 +125,18 @@ TEST_F(ProxyRefusal, AFenceFailsOnlyItsOwnPublish) {
   EXPECT_EQ(around(direct(), fenced), (Answers{"OK", kTombstoned, "closed"}));
 }
 
+// A 0.16.0 proxy would pass a subcode on to its client, and so would a tunnel.
+TEST_F(ProxyRefusal, OnlyAProxyThatAsksAndStillReadsTheResponsesGetsASubcode) {
+  start();
+  constexpr const char* kAsks = R"({"via_proxy":true,"reads_subcodes":true})";
+  EXPECT_EQ(around(identified(direct(), kAsks), fenced)[1], std::string("[fenced] ") + kTombstoned);
+  EXPECT_EQ(around(identified(direct(), R"({"via_proxy":true})"), fenced)[1], kTombstoned);
+  sim::Client& tunnel = identified(connect(), kGoNsq);
+  tunnel.send("SUB other c\n");
+  EXPECT_EQ(tunnel.answer().payload, "OK");
+  EXPECT_EQ(around(tunnel, fenced)[1], kTombstoned);
+}
+
 TEST_F(ProxyRefusal, WithoutAnyBrokerIdentifyIsAnsweredAndTheConnectionServesLater) {
   start();
   list({});

@@ -47,13 +47,14 @@ int offer_status(const http::Headers& headers, std::string_view protocols) {
 }  // namespace
 
 std::optional<HttpRefusal> refuse_live_feed(const http::Request& request, std::string_view topic, const NodeView& node,
-                                               BrokerCounters& counters) {
+                                            BrokerCounters& counters) {
   if (request.method != "GET") return not_an_upgrade(405);
   const std::string protocols = request.headers.joined("Sec-WebSocket-Protocol");
   const int status = request.version < 11 ? 426 : offer_status(request.headers, protocols);
   if (status != 0) return not_an_upgrade(status);
   if (request.target.find('?') != std::string::npos) return refusal(400, "E_WS_QUERY_FORBIDDEN", "a query is not accepted");
-  if (!origin_allowed(request, node.config.websocket)) return HttpRefusal(refusal(403, "E_WS_ORIGIN", "the origin is not allowed"), "websocket.allowed_origins");
+  if (!origin_allowed(request, node.config.websocket))
+    return HttpRefusal(refusal(403, "E_WS_ORIGIN", "the origin is not allowed"), "websocket.allowed_origins");
   if (!ws::list_has(protocols, kLiveProtocol, false))
     return refusal(400, "E_WS_SUBPROTOCOL", "rustqueue.live.v1 must be offered");
   if (!nsq::valid_name(topic)) return refusal(400, "E_BAD_TOPIC", "the name is not valid");

@@ -13,6 +13,6 @@ namespace rq::broker {
 
 // Rows 1 to 7: the refusal, or nothing. Counts what row 6 counts.
 std::optional<HttpRefusal> refuse_live_feed(const http::Request& request, std::string_view topic, const NodeView& node,
-                                               BrokerCounters& counters);
+                                            BrokerCounters& counters);
 
 }  // namespace rq::broker

@@ -94,7 +94,7 @@ class Session {
     bool ready = false;
     bool ok = false;     // frame is OK
     bool fatal = false;  // close behind it
-    ErrorFrame error;   // frame unless ok; empty with `fatal`: silent close
+    ErrorFrame error;    // frame unless ok; empty with `fatal`: silent close
     std::uint64_t charge = 0;
     std::uint64_t body_bytes = 0;
     std::uint32_t messages = 0;
@@ -190,9 +190,9 @@ class Session {
   void publish(Slice body, Now now);
   void frame_batch();
   std::string truncated_body();
-  void release_body();                         // the body being received is given up
+  void release_body();  // the body being received is given up
   ErrorFrame bad_batch() const;
-  std::optional<ErrorFrame> check_gates(std::uint64_t charge);  // refuses for disk pressure or a drain
+  std::optional<ErrorFrame> check_gates(std::uint64_t charge);                            // refuses for disk pressure or a drain
   ErrorFrame throttle(std::string_view why, std::string_view key, std::uint64_t charge);  // counts the refusal
   // The publish is certainly not stored. The connection goes on unless configured otherwise.
   void refuse(ErrorFrame error, access::Cause cause, Now now);
@@ -236,9 +236,10 @@ class Session {
   bool cut_ = false;
   bool taking_ = true;  // false after a fatal error or the end of input
   bool subscribing_ = false;
-  bool proxied_ = false;    // the peer is a proxy that reads the responses itself; a tunnel ends that
-  bool via_proxy_ = false;  // The connection passes through a proxy, perhaps as a tunnel.
-  bool fails_all_ = false;  // the client's fails_all_on_error; also when a proxy stands before it
+  bool proxied_ = false;         // the peer is a proxy that reads the responses itself; a tunnel ends that
+  bool via_proxy_ = false;       // The connection passes through a proxy, perhaps as a tunnel.
+  bool fails_all_ = false;       // the client's fails_all_on_error; also when a proxy stands before it
+  bool reads_subcodes_ = false;  // It counts only while `proxied_`.
   bool admission_noted_ = false;
   bool first_done_ = false;                                                     // a first command was completed
   bool stage_fresh_ = true;                                                     // the next wait for bytes begins a new stage
@@ -251,7 +252,7 @@ class Session {
   std::string topic_of_publish_;     // when it has no row
   std::int64_t defer_ms_ = 0;
   std::uint64_t charge_ = 0;  // taken for the body being received
-  ErrorFrame refused_;       // the answer when the body is being discarded
+  ErrorFrame refused_;        // the answer when the body is being discarded
   access::Cause refused_for_ = access::Cause::other;
 
   nsq::Negotiated settings_;

@@ -167,7 +167,7 @@ void Session::on_subscribed(const queue::SubscribeDone& done, Now now) {
     switch (done.outcome.code) {
       case Code::consumer_limit:
         answer.error.text = fmt::format("E_SUB_FAILED SUB failed consumers for {}:{} exceeds limit of {}", topic_, channel_,
-                                   env_.config.limits.max_channel_consumers);
+                                        env_.config.limits.max_channel_consumers);
         break;
       case Code::topic_retiring:
         answer.error.text = "E_SUB_FAILED SUB failed to deleted topic/channel";
@@ -304,6 +304,7 @@ void Session::finish_identify(Slice body, Now now) {
   settings_ = *granted;
   proxied_ = wish.via_proxy && (!settings_.tls || settings_.followed) && !settings_.snappy && !settings_.deflate;
   via_proxy_ |= wish.via_proxy;
+  reads_subcodes_ = wish.reads_subcodes;
   fails_all_ |= wish.fails_all_on_error;
   client_id_ = std::move(wish.client_id);
   hostname_ = std::move(wish.hostname);

@@ -200,8 +200,7 @@ void Session::run_publish_size() {
   auto refused = check_gates(charge);
   refused_for_ = refused ? access::Cause::covered : access::Cause::other;
   const bool intrudes = intrudes_on_reserve(charge, env_.node_budget.used(), env_.config.limits.node_publish_inflight_bytes);
-  if (!refused && (intrudes || !env_.node_budget.take(charge)))
-    refused = throttle("publish budget", kPublishBudgetKey, charge);
+  if (!refused && (intrudes || !env_.node_budget.take(charge))) refused = throttle("publish budget", kPublishBudgetKey, charge);
   if (refused) {
     RQ_SOMETIMES(true, "broker.publish_refused_before_its_body");
     refused_ = std::move(*refused);
@@ -295,7 +294,7 @@ void Session::settle_publish(Answer& answer, const queue::Outcome& outcome, bool
   const std::string reason = reason_text(outcome);
   const std::string_view key = key_of(outcome.limit, env_.gates);
   if (outcome.code == Code::topic_full) {  // Proxies retry only the codes that they know.
-    reject(answer, {fmt::format("E_THROTTLED {} {}", name, reason), key});
+    reject(answer, {fmt::format("E_THROTTLED {} {}", name, reason), key, subcode_of(outcome)});
     if (answer.fatal) ++env_.counters.protocol_errors;
     return;
   }
@@ -323,7 +322,7 @@ void Session::settle_publish(Answer& answer, const queue::Outcome& outcome, bool
       break;
   }
   if (!retriable) {
-    answer.error = {fmt::format("E_{0}_FAILED {0} failed {1}", name, reason), key};
+    answer.error = {fmt::format("E_{0}_FAILED {0} failed {1}", name, reason), key, subcode_of(outcome)};
   } else {
     reject(answer, {fmt::format("E_PUB_RETRY {} not stored: {}", name, reason), key});
   }

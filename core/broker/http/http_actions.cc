@@ -215,7 +215,8 @@ void HttpApi::on_done(const queue::AdminDone& done) {
   if (exchange->routed->route == Route::channel_rewind && done.outcome.ok())
     return respond(*exchange, http::json_response(wire::json_of(done.rewound)));
   if (exchange->routed->route == Route::fences_sync)
-    return respond(*exchange, done.outcome.ok() ? http::json_response(R"({"status":"ok"})") : native_outcome(done.outcome), key_of(done.outcome.limit, env_.gates));
+    return respond(*exchange, done.outcome.ok() ? http::json_response(R"({"status":"ok"})") : native_outcome(done.outcome),
+                   key_of(done.outcome.limit, env_.gates));
   done.outcome.ok() ? respond(*exchange, http::empty_response()) : refuse(*exchange, done.outcome);
 }
 

@@ -20,7 +20,7 @@ namespace rq::broker {
 namespace {
 
 http::Response still_opening() {
-  http::Response response = http::error_response(503, "E_STORAGE", nsq::kStillOpening);
+  http::Response response = error_with_subcode(503, "E_STORAGE", nsq::kStillOpening, nsq::Subcode::opening);
   response.headers.add("Retry-After", "1");
   return response;
 }
@@ -270,7 +270,8 @@ void HttpApi::on_bad_head(http::ExchangeId id, int status) {
 
 // A body that nobody wanted changes nothing about the answer, unless it takes too long.
 void HttpApi::on_bad_body(Exchange& exchange, int status) {
-  if (status == 408) return respond_closing(exchange, {http::error_response(408, "E_BODY_TIMEOUT"), "limits.http_body_timeout_ms"});
+  if (status == 408)
+    return respond_closing(exchange, {http::error_response(408, "E_BODY_TIMEOUT"), "limits.http_body_timeout_ms"});
   if (status == 413) return respond_closing(exchange, too_long(exchange.routed->route));
   if (!exchange.routed) return respond_closing(exchange, std::move(*exchange.refusal));
   const bool wanted = takes_body(exchange.routed->route);

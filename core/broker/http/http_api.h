@@ -114,7 +114,7 @@ class HttpApi {
   struct Exchange {
     http::ExchangeId id = http::ExchangeId::none;  // none: it is over
     std::optional<Routed> routed;                  // nothing: `refusal` is the answer
-    std::optional<HttpRefusal> refusal;         // once the unwanted body is gone
+    std::optional<HttpRefusal> refusal;            // once the unwanted body is gone
     std::uint64_t charge = 0;                      // of the node's budget, for its body
     std::string operation;                         // for the log: what the management operation under way concerns
     std::uint64_t users_generation = 0;            // of the users that admitted it; 0 if it is not a user's

@@ -105,6 +105,8 @@ void HttpApi::on_done(const queue::TransferDone& done) {
   json.key("remaining").value(done.remaining);
   if (!done.stopped_by.ok())
     json.key("stopped").value(done.stopped_by.detail.empty() ? "the next batch was refused" : done.stopped_by.detail);
+  if (const nsq::Subcode subcode = subcode_of(done.stopped_by); subcode != nsq::Subcode::none)
+    json.key("subcode").value(nsq::name_of(subcode));
   if (!done.not_found.empty()) {
     json.key("not_found").begin_array();
     for (const storage::MessageId id : done.not_found) json.value(hex16(id));

@@ -158,7 +158,7 @@ http::Response outcome_response(const queue::Outcome& outcome) {
     case Code::consumer_limit:
     case Code::topic_full:
     case Code::busy:
-      return http::error_response(429, "E_THROTTLED", outcome.detail);
+      return error_with_subcode(429, "E_THROTTLED", outcome.detail, subcode_of(outcome));
     case Code::manifest_lost:
       return http::error_response(429, "E_THROTTLED", queue::kManifestLost);
     case Code::topic_retiring:

@@ -104,7 +104,8 @@ std::optional<HttpRefusal> HttpApi::refuse_pull(const Exchange& exchange, const 
   const std::uint64_t share = all / 2 + (request.verb == pull::Verb::receive ? all / 20 : 0);
   if (server_.set_apart(exchange.id, std::min(share, all - std::min<std::uint64_t>(all, env_.sessions.size()))))
     return std::nullopt;
-  return HttpRefusal(http::error_response(429, "E_THROTTLED", "too many requests wait for messages (limits.max_connections)"), "limits.max_connections");
+  return HttpRefusal(http::error_response(429, "E_THROTTLED", "too many requests wait for messages (limits.max_connections)"),
+                     "limits.max_connections");
 }
 
 void HttpApi::answer_pulls(Now now) {

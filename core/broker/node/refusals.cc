@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "core/base/json_writer.h"
+
 namespace rq::broker {
 
 std::string_view key_of(queue::Limit limit, const Gates& gates) {
@@ -27,6 +29,16 @@ std::string_view key_of(queue::Limit limit, const Gates& gates) {
   return {};
 }
 
+nsq::Subcode subcode_of(const queue::Outcome& outcome) {
+  using nsq::Subcode;
+  using queue::Limit;
+  if (outcome.code == queue::Code::topic_tombstoned) return Subcode::fenced;
+  if (outcome.limit == Limit::backlog) return Subcode::topic_full;
+  if (outcome.limit == Limit::delays) return Subcode::too_many_delays;
+  const bool lacks_room = outcome.limit == Limit::disk_pressure || outcome.limit == Limit::room_for_copies;
+  return lacks_room ? Subcode::no_room_for_copies : Subcode::none;
+}
+
 void log_refusal(io::Host& host, std::string_view key) {
   if (!key.empty()) host.log.log(io::Level::warn, "refused_by_setting", fmt::format("key={}", key));
 }
@@ -42,6 +54,16 @@ void record_failure(access::Watch& watch, const access::Request& request, access
                     std::string_view key, Instant now) {
   if (key.empty() || error.find(key) != std::string_view::npos) return watch.requests().failed(request, error, cause, now);
   watch.requests().failed(request, fmt::format("{} ({})", error, key), cause, now);
+}
+
+http::Response error_with_subcode(int status, std::string_view code, std::string_view detail, nsq::Subcode subcode) {
+  http::Response response = http::error_response(status, code, detail);
+  if (subcode == nsq::Subcode::none) return response;
+  response.body.clear();
+  JsonWriter json(response.body);
+  json.begin_object().key("message").value(code).key("detail").value(detail);
+  json.key("subcode").value(nsq::name_of(subcode)).end_object();
+  return response;
 }
 
 HttpRefusal disk_pressure_refusal(const Gates& gates) {

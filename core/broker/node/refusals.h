@@ -10,6 +10,7 @@
 #include "core/broker/node/admission.h"
 #include "core/http/response.h"
 #include "core/io/ports.h"
+#include "core/nsq/rejections.h"
 #include "core/queue/api/events.h"
 
 namespace rq::broker {
@@ -22,10 +23,12 @@ inline constexpr std::string_view kAuthKeys = "security.auth_http_addresses,secu
 struct ErrorFrame {
   ErrorFrame() = default;
   ErrorFrame(const char* literal) : text(literal) {}
-  ErrorFrame(std::string whole, std::string_view setting = {}) : text(std::move(whole)), key(setting) {}
+  ErrorFrame(std::string whole, std::string_view setting = {}, nsq::Subcode code = nsq::Subcode::none)
+      : text(std::move(whole)), key(setting), subcode(code) {}
 
   std::string text;
   std::string_view key;
+  nsq::Subcode subcode = nsq::Subcode::none;
 };
 
 struct HttpRefusal {
@@ -35,8 +38,9 @@ struct HttpRefusal {
   std::string_view key;
 };
 
-// Both are about a request that the Engine has refused.
+// These are about a request that the Engine has refused.
 std::string_view key_of(queue::Limit limit, const Gates& gates);
+nsq::Subcode subcode_of(const queue::Outcome& outcome);
 access::Cause cause_of(queue::Code code);
 
 // Logs `refused_by_setting` unless `key` is empty. The log throttles it, like every warning.
@@ -47,6 +51,7 @@ void log_refusal(io::Host& host, std::string_view key);
 void record_failure(access::Watch& watch, const access::Request& request, access::Cause cause, std::string_view error,
                     std::string_view key, Instant now);
 
+http::Response error_with_subcode(int status, std::string_view code, std::string_view detail, nsq::Subcode subcode);
 HttpRefusal disk_pressure_refusal(const Gates& gates);
 
 }  // namespace rq::broker

@@ -18,8 +18,7 @@ namespace rq::ctl {
 namespace {
 
 // A move and a redrive involve two Topics, and the Broker does not say which one is full.
-std::string cure_of_full_target(const Command& command, std::string_view failure) {
-  if (failure.find(nsq::kTopicFull) == failure.npos) return {};
+std::string cure_of_full_target(const Command& command) {
   if (command.action == Action::letters_move)
     return fmt::format("; the dead-letter Topic of {}/{} has no room, so raise its max_backlog_bytes", command.argument,
                        command.channel);
@@ -27,12 +26,13 @@ std::string cure_of_full_target(const Command& command, std::string_view failure
                      command.argument);
 }
 
-std::string_view cure_of_full_volume(const Command& command, std::string_view failure) {
-  if (failure.find("disk pressure") == failure.npos && failure.find("no room for the copies") == failure.npos) return {};
-  if (command.action != Action::letters_redrive) return {};
+std::string cure_of(const Command& command, const Answer& answer, std::string_view failure) {
+  const std::string_view name = kube::text_at(answer.document, {"subcode"});
+  const nsq::Subcode subcode = name.empty() ? nsq::subcode_by_words(failure) : nsq::subcode_named(name);
+  if (subcode == nsq::Subcode::topic_full) return cure_of_full_target(command);
+  if (subcode != nsq::Subcode::no_room_for_copies || command.action != Action::letters_redrive) return {};
   return "; redrives have no free space left to use, so let the consumers finish, wait for the bootstrap window (90 s by "
-         "default) "
-         "and repeat; if no space returns, `doctor` says what keeps it";
+         "default) and repeat; if no space returns, `doctor` says what keeps it";
 }
 
 }  // namespace
@@ -75,8 +75,6 @@ void Operation::on_answer(Answer answer, Now now) {
 }
 
 void Operation::fail(Share& share, std::string why) {
-  why += cure_of_full_target(command_, why);
-  why += cure_of_full_volume(command_, why);
   share.holding.failure = std::move(why);
   session_.terminal.complain(share.holding.broker + ": " + share.holding.failure);
 }
@@ -176,8 +174,10 @@ void Operation::take_result(Share& share, const Answer& answer, Now now) {
   const bool gone_anyway = answer.target_missing() && (command_.action == Action::remove || command_.action == Action::empty);
   const bool none_of_batch = command_.ids && answer.code == "E_MESSAGE_NOT_FOUND";
   if (command_.ids) note_missing(answer, share.requests[share.done]);
-  if (!answer.failure.empty() && !gone_anyway && !none_of_batch)
-    return fail(share, answer.failure + (answer.may_have_happened ? "; the change may have been applied" : ""));
+  if (!answer.failure.empty() && !gone_anyway && !none_of_batch) {
+    const char* doubt = answer.may_have_happened ? "; the change may have been applied" : "";
+    return fail(share, answer.failure + doubt + cure_of(command_, answer, answer.failure));
+  }
   if (share.holding.rewound) take_rewound(share, answer);
   const std::uint64_t in_place = count_at(answer.document, "revived") + count_at(answer.document, "purged_refused");
   const std::uint64_t moved = count_at(answer.document, "moved") + count_at(answer.document, "purged") + in_place;
@@ -193,7 +193,7 @@ void Operation::take_result(Share& share, const Answer& answer, Now now) {
   // After a refusal, a repeated request would revive once more what has failed again meanwhile.
   if (const std::string_view why = kube::text_at(answer.document, {"stopped"});
       (redrives_some(command_) || takes_by_id(command_) || share.in_place > 0) && !why.empty())
-    return fail(share, printable(why));
+    return fail(share, printable(why) + cure_of(command_, answer, why));
   if (remaining == 0 || redrives_some(command_)) ++share.done;
   if (share.done < share.requests.size()) send(share, share.requests[share.done], now);
 }

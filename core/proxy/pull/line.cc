@@ -138,7 +138,8 @@ void Line::on_error(Broker& broker, http::Response response, Instant now) {
     return;
   }
   // A 404 comes from a server that is not a Broker, and says nothing about the worker's request.
-  if (response.status < 400 || response.status == 404) response = pull::unavailable(broker.address + " has sent an unusable response");
+  if (response.status < 400 || response.status == 404)
+    response = pull::unavailable(broker.address + " has sent an unusable response");
   on_refusal(broker, std::move(response), now);
 }
 

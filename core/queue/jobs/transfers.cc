@@ -101,7 +101,8 @@ bool Transfers::select(Now now) {
   const bool move = is(TransferRequest::Kind::move);
   const tl::expected<Backlog, Outcome> from = source(now);
   if (!from) return !move && from.error().code == Code::topic_not_found ? end_without_any() : end(from.error());
-  if (move && task.request.disk_pressure && !keeps_mostly_finished(*from)) return end({Code::busy, "disk pressure", Limit::disk_pressure});
+  if (move && task.request.disk_pressure && !keeps_mostly_finished(*from))
+    return end({Code::busy, "disk pressure", Limit::disk_pressure});
   if (task.search) {
     const std::optional<Position> found = task.search->advance(from->log());
     if (!found) return false;
@@ -184,8 +185,10 @@ bool Transfers::copy(Now now) {
   if (Outcome refused = refusal(now); !refused.ok()) return end(std::move(refused));
   publish.bytes = storage::TopicLog::encoded_bytes(publish.bodies);
   publish.returns = is(TransferRequest::Kind::redrive);
-  if (publish.returns && publish.bytes > shared_.copies.for_redrives()) return end({Code::busy, "disk pressure", Limit::disk_pressure});
-  if (!shared_.copies.fits(publish.bytes)) return end({Code::busy, "the volume has no room for the copies", Limit::room_for_copies});
+  if (publish.returns && publish.bytes > shared_.copies.for_redrives())
+    return end({Code::busy, "disk pressure", Limit::disk_pressure});
+  if (!shared_.copies.fits(publish.bytes))
+    return end({Code::busy, "the volume has no room for the copies", Limit::room_for_copies});
   Code why = Code::ok;
   Topic* target = topics_.target(is(TransferRequest::Kind::move) ? task.done.dead_letter_topic : task.request.topic, why);
   if (why == Code::topic_limit) return end({why, "the dead-letter Topic would exceed queue.max_topics", Limit::topics});

@@ -38,7 +38,8 @@ Topic& TopicTable::add_recovered(storage::TopicImage image) {
 // A creation sets aside the files that have no manifest. Only a client may cause that, and only for a Topic that is not declared.
 Outcome TopicTable::check_creation(std::string_view name, bool by_client) const {
   const std::size_t of_its_kind = nsq::ephemeral_name(name) ? in_memory_.size() : size() - in_memory_.size();
-  if (of_its_kind >= shared_.options.max_topics) return {Code::topic_limit, "the Broker has queue.max_topics Topics", Limit::topics};
+  if (of_its_kind >= shared_.options.max_topics)
+    return {Code::topic_limit, "the Broker has queue.max_topics Topics", Limit::topics};
   if (std::ranges::find(without_manifest_, name) == without_manifest_.end()) return {};
   if (by_client && shared_.entry_of(name) == nullptr) return {};
   return {Code::manifest_lost, kManifestLost};
