@@ -66,6 +66,7 @@ struct Negotiated {
   bool followed = false;  // The Broker agrees to follows_auth, or to follows_tls.
 };
 inline constexpr std::string_view kFollowed = R"(,"followed":true)";  // That is then a part of its reply.
+inline constexpr std::int32_t kFollowedBodyBytesMax = 16 * 1024;      // A proxy tunnels a longer IDENTIFY or AUTH instead.
 
 struct IdentifyError {
   enum class Limit : std::uint8_t { none, heartbeat, output_buffer_timeout, output_buffer_size, msg_timeout };

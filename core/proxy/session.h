@@ -30,8 +30,8 @@ class Session {
  public:
   static constexpr std::size_t kPipelineMax = 128;  // twice what a Broker works on, so that it never waits for the proxy
   static constexpr std::uint64_t kBacklogBytesMax = 256 * 1024;  // not yet written to a Broker; beyond it the client is not read
-  static constexpr std::int32_t kIdentifyBytesMax = 16 * 1024;   // a longer one, or AUTH, is tunnelled instead of buffered
-  static constexpr std::int64_t kGreetingNs = 3'500 * kMillisecond;  // nsqjs gives up after 5 s and never reconnects
+  static constexpr std::int32_t kIdentifyBytesMax = nsq::kFollowedBodyBytesMax;  // also of an AUTH
+  static constexpr std::int64_t kGreetingNs = 3'500 * kMillisecond;              // nsqjs gives up after 5 s and never reconnects
   static constexpr RoutePolicy kPolicy{.identify_ns = 3 * kSecond,
                                        .write_ns = 60 * kSecond,
                                        .reply_ns = 60 * kSecond,

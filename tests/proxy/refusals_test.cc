@@ -137,6 +137,16 @@ TEST_F(ProxyRefusal, OnlyAProxyThatAsksAndStillReadsTheResponsesGetsASubcode) {
   EXPECT_EQ(around(tunnel, fenced)[1], kTombstoned);
 }
 
+TEST_F(ProxyRefusal, TheBrokerKnowsThatALongSecretMakesATunnel) {
+  start(true);
+  sim::Client& client = identified(connect(), kGoNsq);
+  std::string command = "AUTH\n";
+  put32(command, nsq::kFollowedBodyBytesMax + 1);
+  client.send(command + std::string(nsq::kFollowedBodyBytesMax + 1, 's'));
+  EXPECT_EQ(client.answer().type, 0);
+  EXPECT_EQ(around(client, fenced), (Answers{"OK", kTombstoned, "closed"}));
+}
+
 TEST_F(ProxyRefusal, WithoutAnyBrokerIdentifyIsAnsweredAndTheConnectionServesLater) {
   start();
   list({});

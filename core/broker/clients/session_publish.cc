@@ -156,6 +156,7 @@ bool Session::budget_allows(std::uint64_t charge) const {
 
 // Charged in pieces, each before its bytes are taken: whoever announces a large secret and sends none of it holds one unit.
 void Session::run_control_size(Now now) {
+  if (parser_.size() > nsq::kFollowedBodyBytesMax) proxied_ = false;  // The proxy has become a tunnel.
   const std::uint32_t room = std::min(static_cast<std::uint32_t>(parser_.size()), kControlRoomBytes);
   if (charge_control(room, now)) parser_.take_body(room);
 }
