@@ -175,7 +175,7 @@ std::string Migration::Impl::explain(const storage::Fault& failed) const {
   if (failed.errc == io::Errc::locked) return "nsqd or another Broker is using it. Stop that process first";
   if (failed.errc == io::Errc::no_space)
     return fmt::format("{}, after {} bytes. {}", failed.message(), job_.tally.written_bytes, kWayOutOfSpace);
-  if (storage::is_on_read_only_volume(failed)) return failed.message() + ". Mount the volume for writing";
+  if (failed.read_only) return failed.message() + ". Mount the volume for writing";
   if (failed.errc == io::Errc::denied) return failed.message() + ". Run the Broker as the user who ran nsqd";
   return failed.message();
 }

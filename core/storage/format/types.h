@@ -51,6 +51,7 @@ struct Fault {
   std::optional<std::uint64_t> offset;
   std::string what;
   io::Errc errc = io::Errc::ok;  // of the system call that an opening, a check, a script or a salvage has failed on
+  bool read_only = false;        // of the volume, which the ports class with missing permissions
   std::string message() const;   // "<file> at offset <n>: <what>"
 };
 template <class T>

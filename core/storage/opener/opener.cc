@@ -130,7 +130,7 @@ namespace {
 
 // A salvage gives up data, so it is named only where the call may have met damage.
 const char* advice_for_call(const Fault& fault) {
-  if (is_on_read_only_volume(fault))
+  if (fault.read_only)
     return "The volume is read-only. Mount it for writing. If the kernel has remounted it after an error, check the device first";
   if (fault.errc == io::Errc::denied) return "Check the owner and the permissions of the path";
   if (fault.errc == io::Errc::no_space) return "Free some space, and check the volume's inodes and quotas";

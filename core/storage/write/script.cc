@@ -10,24 +10,17 @@
 #include "core/storage/write/committer.h"
 
 namespace rq::storage {
-namespace {
-constexpr std::string_view kReadOnlyVolume = "read-only file system";  // The ports class it with missing permissions.
-}  // namespace
 
 std::string describe(const io::Error& error) {
-  const std::string_view reason = error.os == EROFS ? kReadOnlyVolume : io::errc_name(error.code);
+  const std::string_view reason = error.os == EROFS ? "read-only file system" : io::errc_name(error.code);
   if (error.os != 0) return fmt::format("{}: {} (errno {})", error.op, reason, error.os);
   return fmt::format("{}: {}", error.op, reason);
-}
-
-bool is_on_read_only_volume(const Fault& fault) {
-  return fault.errc == io::Errc::denied && fault.what.find(kReadOnlyVolume) != std::string::npos;
 }
 
 // A short read or a wrong checksum has no errno. It is a defect of the file, so its Fault has no Errc.
 Fault fault_of(std::string path, const io::Error& error, std::optional<std::uint64_t> offset) {
   const bool of_system = error.os != 0 || error.code == io::Errc::no_space;
-  return {std::move(path), offset, describe(error), of_system ? error.code : io::Errc::ok};
+  return {std::move(path), offset, describe(error), of_system ? error.code : io::Errc::ok, error.os == EROFS};
 }
 
 Script::Script(io::Host& host, void* self, Done done, ScriptRetries* retries)

@@ -190,7 +190,6 @@ class Script {
 
 // Text for a Fault: "<call>: <reason>", with errno where there is one.
 std::string describe(const io::Error& error);
-bool is_on_read_only_volume(const Fault& fault);
 Fault fault_of(std::string path, const io::Error& error, std::optional<std::uint64_t> offset = std::nullopt);
 
 }  // namespace rq::storage
