@@ -88,6 +88,7 @@ struct CallFailure {
   enum class Stage : std::uint8_t { connecting, securing, sending, head, body } stage = Stage::connecting;
   std::string_view reason;          // a literal
   std::uint64_t request_bytes = 0;  // that the network took, or may have taken, of the request and its head
+  io::Errc errc = io::Errc::ok;     // if a call to the network has failed
   bool may_have_arrived() const { return request_bytes > 0; }
 };
 

@@ -199,10 +199,10 @@ Slice ClientCall::take_part() {
   return part;
 }
 
-void ClientCall::fail(std::string_view why) {
+void ClientCall::fail(std::string_view why, io::Errc errc) {
   RQ_CHECK(!over_);
   over_ = true;
-  events_.push_back({CallEvent::What::failed, id_, {stage(), why, taken_ + unknown_}});
+  events_.push_back({CallEvent::What::failed, id_, {stage(), why, taken_ + unknown_, errc}});
 }
 
 CallFailure::Stage ClientCall::stage() const {

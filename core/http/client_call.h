@@ -62,7 +62,7 @@ class ClientCall final : public DeadlineNode, private BodySink {
   // --- the answer
   bool take(const Slice& input);  // false: more came than the answer
   void end_of_input();
-  void fail(std::string_view why);
+  void fail(std::string_view why, io::Errc errc = io::Errc::ok);
   bool over() const { return over_; }  // nothing more comes from its server; the owner may not know it yet
   bool complete() const { return over_ && answer_.stage() == ResponseParser::Stage::complete; }
   bool listens() const { return !over_ && part_.empty(); }

@@ -172,7 +172,7 @@ void ClientConnection::lose(const io::Error& error) {
   if (used_ && call.can_be_sent_again()) {
     returned_ = call.id();
   } else {
-    call.fail(io::cause_of(error));
+    call.fail(io::cause_of(error), error.code);
   }
   close();
 }

@@ -155,7 +155,7 @@ class Forwarder {
   http::Response response_of(const Exchange& exchange, http::CallId call, Attempt&& attempt) const;
   void on_response(Exchange& exchange, std::size_t number, http::Response response, Now now);
   void on_failure(Exchange& exchange, std::size_t number, const http::CallFailure& failure, Now now);
-  void on_failed_handshake(Exchange& exchange, std::size_t number, std::string_view reason, Now now);
+  void on_failed_handshake(Exchange& exchange, std::size_t number, const http::CallFailure& failure, Now now);
   void conclude_fan_out(Exchange& exchange);
 
   io::Host& host_;

@@ -164,7 +164,7 @@ void Forwarder::serve_calls(Now now) {
     if (event->what == What::end) {
       on_response(exchange, number, response_of(exchange, event->id, std::move(attempt)), now);
     } else if (event->failure.stage == http::CallFailure::Stage::securing && !event->failure.may_have_arrived()) {
-      on_failed_handshake(exchange, number, event->failure.reason, now);
+      on_failed_handshake(exchange, number, event->failure, now);
     } else {
       on_failure(exchange, number, event->failure, now);
     }
@@ -272,13 +272,13 @@ void Forwarder::on_failure(Exchange& exchange, std::size_t number, const http::C
 }
 
 // The balancer isn't told, because plain requests may still get through. A check finds out whether a silent Broker hangs.
-void Forwarder::on_failed_handshake(Exchange& exchange, std::size_t number, std::string_view reason, Now now) {
+void Forwarder::on_failed_handshake(Exchange& exchange, std::size_t number, const http::CallFailure& failure, Now now) {
   RQ_SOMETIMES(true, "proxy.https: a handshake with a Broker fails");
   const wire::Producer& broker = exchange.tried[number];
-  const std::string cause = broker_tls_.on_failure(join_host_port(broker.address, broker.http_port), reason, now.mono);
-  if (reason == http::kTimedOut) balancer_.suspect(broker);
+  const std::string cause = broker_tls_.on_failure(join_host_port(broker.address, broker.http_port), failure, now.mono);
+  if (failure.reason == http::kTimedOut) balancer_.suspect(broker);
   if (!exchange.results.empty()) {
-    exchange.results[number].failure = reason;
+    exchange.results[number].failure = failure.reason;
     return conclude_fan_out(exchange);
   }
   if (exchange.route == HttpRoute::receipt) return respond(exchange, pull::unavailable(cause));

@@ -48,7 +48,8 @@ TEST_F(SecondHop, OnlyLastingFailuresOfTlsItselfAreReported) {
   list(first, "q-0.brokers");
   const auto fail_at = [&](std::int64_t seconds, std::string_view reason) {
     const Instant now{seconds * kSecond};
-    tls.on_failure(kAddress, reason, now);
+    const io::Errc errc = reason == http::kTimedOut ? io::Errc::timed_out : io::Errc::tls;
+    tls.on_failure(kAddress, {.stage = http::CallFailure::Stage::securing, .reason = reason, .errc = errc}, now);
     EXPECT_EQ(tls.paused(now).size(), 1u);
     EXPECT_TRUE(tls.paused(now + BrokerTls::kPauseNs).empty());
     return tls.report(first, now).has_value();

@@ -34,12 +34,12 @@ void BrokerTls::secure(http::Call& call, const wire::Producer& broker) const { u
 
 void BrokerTls::secure(http::Call& call) const { use_tls(call, inventory_.name_at(std::string(host_of(call.origin.address)))); }
 
-std::string BrokerTls::on_failure(const std::string& address, std::string_view reason, Instant now) {
+std::string BrokerTls::on_failure(const std::string& address, const http::CallFailure& failure, Instant now) {
   std::erase_if(failures_, [&](const auto& entry) { return now - entry.second.latest >= kMemoryNs; });
   const std::string name = inventory_.name_at(std::string(host_of(address)));
-  std::string cause = fmt::format("{}{}", reason, likely_cause(reason));
+  std::string cause = fmt::format("{}{}", failure.reason, likely_cause(failure.reason));
   Series& series = failures_.try_emplace(address, Series{.began = now}).first->second;
-  const bool is_about_tls = reason.starts_with("tls");
+  const bool is_about_tls = failure.errc == io::Errc::tls;
   if (is_about_tls != series.is_about_tls) series.began = now;
   if (series.cause != cause)
     log_.log(io::Level::warn, "broker_tls_failed",

@@ -32,7 +32,7 @@ class BrokerTls {
   void secure(http::Call& call) const;  // for the Broker that is, or last was, at its address
 
   // `address` is "host:port" here. A failure must be one of Stage::securing, and the result explains it to the client.
-  std::string on_failure(const std::string& address, std::string_view reason, Instant now);
+  std::string on_failure(const std::string& address, const http::CallFailure& failure, Instant now);
   void on_response(const std::string& address);
 
   std::vector<wire::Producer> paused(Instant now) const;

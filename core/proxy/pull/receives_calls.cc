@@ -211,7 +211,7 @@ void Receives::on_failure(http::CallId id, const http::CallFailure& failure, Now
   }
   if (call.has_head) give_backs_.give_back(source_of(call), client_.head(id), now);
   if (failure.stage != http::CallFailure::Stage::securing) return on_no_response(call, failure.reason, now);
-  const std::string cause = broker_tls_.on_failure(call.broker, failure.reason, now.mono);
+  const std::string cause = broker_tls_.on_failure(call.broker, failure, now.mono);
   if (failure.reason == http::kTimedOut) return on_no_response(call, failure.reason, now);
   Line::on_refusal(call.queue->line.broker(call.broker), pull::unavailable(cause), now.mono);
   if (call.kind == Call::Kind::receive) put_back(call.receive, now);
