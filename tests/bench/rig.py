@@ -99,7 +99,6 @@ class Site:
         return self.workspace.folder / name
 
     def broker(self, path: Path, config: Config | None = None, unsynced: int = UNSYNCED_FINISHES, **env: str) -> Broker:
-        """An earlier release would refuse the key of the unsynced FINs, but ignores the variable."""
         return self.workspace.broker(config, data=self.directory("data"), program=path, level=LEVEL, base={},
                                      env={"RUSTQUEUE_UNSYNCED_FINISHES": str(unsynced), **env}).wait_healthy()
 

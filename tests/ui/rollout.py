@@ -7,7 +7,7 @@ from tests.ui.world import Console
 LABELS = {"app.kubernetes.io/instance": "shop", "app.kubernetes.io/component": "broker"}
 ROLLOUT = {"id": "rollout-7", "kind": "Rollout", "phase": "Progressing", "target": "shop-1", "revision": "shop-6c9f", "message": "waits for shop-1 to be ready",
            "startedAt": "2026-03-02T09:00:00Z", "updatedAt": "2026-03-02T09:01:00Z", "currentBroker": "shop-1"}
-SPEC = {"image": "rustqueue:0.10.1", "replicas": 2, "storageSize": "100Gi", "storageClassName": "fast", "tolerations": [{"key": "queue", "operator": "Exists"}],
+SPEC = {"image": "rustqueue:0.17.0", "replicas": 2, "storageSize": "100Gi", "storageClassName": "fast", "tolerations": [{"key": "queue", "operator": "Exists"}],
         "resources": {"requests": {"cpu": "500m", "memory": "1Gi"}}}
 
 

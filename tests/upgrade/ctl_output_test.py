@@ -11,8 +11,10 @@ from tests.upgrade.versions import nothing_lost, shape
 
 pytestmark = pytest.mark.namespaces("--net")
 
-COMMANDS = ("status", "brokers", "topics", "topics --backlog", "topics events", "stats", "scrub", "rollout pause", "rollout resume", "rollout retry", "rollout restart",
-            "rollout rollback rustqueue:older", "rollout forward", "maintenance rustqueue-0 enable", "maintenance rustqueue-0 disable", "storage 200Gi")
+READS = ("status", "brokers", "topics", "topics --backlog", "topics events", "stats", "scrub")
+# Their plain output is a sentence, whose wording is no promise.
+CHANGES = ("rollout pause", "rollout resume", "rollout retry", "rollout restart", "rollout rollback rustqueue:older", "rollout forward",
+           "maintenance rustqueue-0 enable", "maintenance rustqueue-0 disable", "storage 200Gi")
 
 
 def facts(text, output):
@@ -40,8 +42,7 @@ def world(shared, options):
     return world
 
 
-@pytest.mark.parametrize("output", ["plain", "json"])
-@pytest.mark.parametrize("command", COMMANDS)
+@pytest.mark.parametrize("command, output", [(each, "plain") for each in READS] + [(each, "json") for each in READS + CHANGES])
 def test_output(world, options, command, output):
     old, new = (world.ctl(*command.split(), "-o", output, program=program) for program in (options.older / "rustqueuectl", None))
     nothing_lost(facts(old, output), facts(new, output), "parts of the output")
