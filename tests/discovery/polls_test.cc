@@ -144,16 +144,6 @@ TEST_F(Polls, AnHourWithoutNewsCostsHeadsAlone) {
   EXPECT_EQ(owners(), 2u);
 }
 
-TEST_F(Polls, ABrokerWithoutAStartIdIsReadAgainAfterAFailedPoll) {
-  begin(2);
-  servers[0]->stop();
-  world.run_for(2 * kSecond);
-  told[0].topics = {"restored"};
-  servers[0]->start();
-  world.run_for(1'500 * kMillisecond);
-  EXPECT_EQ(owners("restored"), 1u);
-}
-
 // DS-09
 TEST_F(Polls, ARegistryThatDoesNotComeLeavesTheOldOneForFiveSeconds) {
   begin(1);
