@@ -13,7 +13,8 @@ namespace rq::proxy::test {
 
 inline std::string frame_of(std::string_view text) {
   std::string out;
-  nsq::put_frame(out, text.starts_with("E_") ? nsq::FrameType::error : nsq::FrameType::response, text);
+  const bool error = text.starts_with("E_") || text.starts_with('[');  // perhaps behind a subcode
+  nsq::put_frame(out, error ? nsq::FrameType::error : nsq::FrameType::response, text);
   return out;
 }
 
