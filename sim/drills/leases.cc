@@ -87,7 +87,7 @@ void a_restored_lease_ends_on_time(BrokerScene& s) {
   worker.send("finish", again);
 }
 
-// A stale file is what a rollback leaves, because the older release neither reads nor removes it.
+// A stale file is one that an earlier stop wrote, and that the run since then has not removed.
 void a_bad_lease_file_causes_only_redelivery(BrokerScene& s) {
   Worker worker(s, "broker");
   Jobs jobs = lease_jobs(s, worker, s.draw(2, 6));

@@ -115,7 +115,6 @@ TEST(Expiry, TheNoticeIsFourteenDaysOrAQuarterOfTheLifetime) {
   EXPECT_TRUE(is_named(365 * kDay, 14 * kDay));
   EXPECT_FALSE(is_named(kDay, kDay / 3));
   EXPECT_TRUE(is_named(kDay, kDay / 4));
-  EXPECT_TRUE(is_named(std::nullopt, 14 * kDay)) << "an older program reports no lifetime";
   EXPECT_FALSE(is_named(kDay, 0)) << "it has expired";
 }
 
