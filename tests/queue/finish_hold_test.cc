@@ -127,10 +127,10 @@ TEST_F(FinishHoldAmongManyFiles, AFinWaitsAtMostAMillisecondAndJoinsAnEarlierGro
   EXPECT_EQ(w.engine().metrics().journal.groups, groups + 1);
 }
 
-TEST_F(FinishHoldAmongManyFiles, OnlyUnsyncedFinishesAllowALongerWait) {
+TEST_F(FinishHoldAmongManyFiles, UnsyncedFinishesAllowNoLongerWait) {
   begin_with(64);
   finish(1);
-  EXPECT_GT(settle(), 5 * kHold);
+  EXPECT_LT(settle(), kHold + kHold / 2);
 }
 
 }  // namespace

@@ -142,25 +142,19 @@ void ChannelLane::append_group(Now now) {
   }
   append_finishes(run, end);
   if (urgent) return shared_.committer.want_barrier(wal_);
-  if (shared_.options.unsynced_finishes == 0 && shared_.committer.journaled_files() > 0) {
-    // The commands join a group that starts within their kHoldNs. Among few files one is unlikely, so a lone FIN does not wait.
-    // After its last commit the lane rests for half that time, or on a fast disk every group would write every busy WAL.
-    const Instant first = pending_.front().since;
-    const Instant latest = (hold_ns() > kHoldNs ? first : std::min(first, answered_)) + kHoldNs;
-    return shared_.committer.want_barrier(wal_, std::min(answered_ + kHoldNs / 2, latest), latest);
-  }
-  // With many Channels, some hold ends all the time. Each of them would take an fsync that the next publish has anyway.
-  const Instant held_until = answered_ + hold_ns();
-  const std::int64_t patience_ns = std::min(hold_ns() - kHoldNs, kPatienceMaxNs);
-  shared_.committer.want_barrier(wal_, held_until, std::max(held_until, now.mono) + patience_ns);
+  if (shared_.committer.journaled_files() == 0)
+    return shared_.committer.want_barrier(wal_, answered_ + kHoldNs, std::max(answered_ + kHoldNs, now.mono));
+  // The commands join a group that starts within their kHoldNs. Among few files one is unlikely, so a lone FIN does not wait.
+  // After its last commit the lane rests for half that time, or on a fast disk every group would write every busy WAL.
+  const Instant first = pending_.front().since;
+  const Instant latest = (among_many_files() ? first : std::min(first, answered_)) + kHoldNs;
+  shared_.committer.want_barrier(wal_, std::min(answered_ + kHoldNs / 2, latest), latest);
 }
 
-std::int64_t ChannelLane::hold_ns() const {
-  return std::clamp(static_cast<std::int64_t>(shared_.committer.journaled_files()) * kHoldPerFileNs, kHoldNs, kHoldMaxNs);
-}
+bool ChannelLane::among_many_files() const { return shared_.committer.journaled_files() > kFewFiles; }
 
 void ChannelLane::on_delivery(const Consumer& consumer) {
-  if (consumer.finishing == 0 || group_ == 0 || hold_ns() == kHoldNs || shared_.committer.in_barrier(wal_)) return;
+  if (consumer.finishing == 0 || group_ == 0 || !among_many_files() || shared_.committer.in_barrier(wal_)) return;
   if (short_of_credit(consumer) || !shared_.slot_left()) shared_.committer.want_barrier(wal_);
 }
 
@@ -221,7 +215,7 @@ bool ChannelLane::holds_up(const Done& done) const {
   if (done.id == 0) return true;
   const Consumer* consumer = finishing(done);
   if (consumer == nullptr || !short_of_credit(*consumer)) return false;
-  return consumer->is_lease() || 2 * consumer->finishing >= consumer->outstanding || hold_ns() > kHoldNs;
+  return consumer->is_lease() || 2 * consumer->finishing >= consumer->outstanding || among_many_files();
 }
 
 bool ChannelLane::checkpoint_due(Now now) const {

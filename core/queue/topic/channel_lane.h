@@ -36,11 +36,9 @@ namespace rq::queue {
 class ChannelLane {
  public:
   static constexpr std::uint32_t kGroupMax = 1'024;  // commands in one barrier
-  // How long after a barrier the next one waits for more commands, unless that holds somebody up. With the journal, each file
-  // in a group costs a system call and little else, so the wait grows with the number of files. That longer wait applies
-  // only if queue.unsynced_finishes is set.
-  static constexpr std::int64_t kHoldNs = kMillisecond, kHoldPerFileNs = 200 * kMicrosecond, kHoldMaxNs = 250 * kMillisecond;
-  static constexpr std::int64_t kPatienceMaxNs = 5 * kMillisecond;  // after a long hold, for a group that starts anyway
+  // The longest that a command waits for others to share its barrier. It doesn't wait if that would hold somebody up.
+  static constexpr std::int64_t kHoldNs = kMillisecond;
+  static constexpr std::size_t kFewFiles = 5;  // With more in the journal, some other commit is likely to start within kHoldNs.
   // What comes while a checkpoint is due and not begun still fits into the WAL.
   static constexpr std::uint32_t kFramesMax = storage::kWalCheckpointCommands + 2 * kGroupMax;
   static_assert(kFramesMax <= storage::kWalCommandsMax, "every released reader refuses a longer WAL");
@@ -223,7 +221,7 @@ class ChannelLane {
   void append_frames(storage::WalCommand command, std::uint32_t count = 1);
   void answer_first(Now now);
   Kept now_kept() const;
-  std::int64_t hold_ns() const;
+  bool among_many_files() const;
   bool holds_up(const Done& done) const;
   Consumer* finishing(const Done& done) const;  // null: nobody's, or gone
   void report(const Done& done, Instant since, Now now);
@@ -248,8 +246,8 @@ class ChannelLane {
   Checkpoint checkpoint_ = Checkpoint::none;
   std::unique_ptr<Tail> tail_;  // only for a large checkpoint
   Kept kept_;
-  Kept checkpoint_kept_;           // by the checkpoint being written
-  Instant answered_{-kHoldMaxNs};  // the last barrier over the WAL ended
+  Kept checkpoint_kept_;        // by the checkpoint being written
+  Instant answered_{-kHoldNs};  // the last barrier over the WAL ended
   Instant last_checkpoint_{-kCounterCheckpointNs};
   std::unique_ptr<CheckpointEncoder> encoder_;  // until script_ has the content
   std::unique_ptr<storage::Script> script_;
