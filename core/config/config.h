@@ -85,7 +85,7 @@ struct Config {
     std::uint64_t maintenance_startup_delay_seconds = 30;
     std::uint64_t disk_high_watermark_percent = 85;
     std::uint64_t disk_low_watermark_percent = 75;
-    std::uint64_t min_free_bytes = 10'737'418'240;
+    std::uint64_t min_free_bytes = 10'737'418'240;  // at most; see fit_to_volume()
     std::uint64_t max_reserve_bytes = 83'886'080;
     bool protective_eviction_enabled = false;
     std::uint64_t disk_pressure_grace_seconds = 60;

@@ -7,6 +7,18 @@
 #include <fstream>
 
 namespace rq::service {
+namespace {
+
+// The volume on which `path` is, or will be.
+std::optional<std::filesystem::space_info> volume_of(const std::string& path) {
+  std::error_code error;
+  std::filesystem::path existing = std::filesystem::absolute(path, error);
+  while (!std::filesystem::exists(existing, error) && existing.has_relative_path()) existing = existing.parent_path();
+  const std::filesystem::space_info volume = std::filesystem::space(existing, error);
+  return error || volume.capacity == 0 ? std::nullopt : std::optional(volume);
+}
+
+}  // namespace
 
 // A container may see its own cgroup at the top of the mount, under a longer name. The walk upwards ends there too.
 std::optional<std::uint64_t> memory_limit() {
@@ -26,13 +38,16 @@ std::optional<std::uint64_t> memory_limit() {
   return lowest < kNoLimit ? std::optional(lowest) : std::nullopt;
 }
 
+std::optional<std::uint64_t> volume_bytes(const std::string& path) {
+  const auto volume = volume_of(path);
+  return volume ? std::optional<std::uint64_t>(volume->capacity) : std::nullopt;
+}
+
 std::optional<std::uint64_t> space_for(const std::string& path, std::uint64_t enough) {
+  const auto volume = volume_of(path);
+  if (!volume) return std::nullopt;
+  std::uint64_t bytes = volume->available;
   std::error_code error;
-  std::filesystem::path existing = std::filesystem::absolute(path, error);
-  while (!std::filesystem::exists(existing, error) && existing.has_relative_path()) existing = existing.parent_path();
-  const std::filesystem::space_info volume = std::filesystem::space(existing, error);
-  if (error || volume.capacity == 0) return std::nullopt;
-  std::uint64_t bytes = volume.available;
   std::filesystem::recursive_directory_iterator entry(path, std::filesystem::directory_options::skip_permission_denied, error);
   for (; !error && entry != end(entry) && bytes < enough; entry.increment(error)) {
     struct stat status = {};

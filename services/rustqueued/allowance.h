@@ -13,4 +13,7 @@ std::optional<std::uint64_t> memory_limit();
 // The free space at `path`, which need not exist yet, plus what the files below it take. Counting stops at `enough`.
 std::optional<std::uint64_t> space_for(const std::string& path, std::uint64_t enough);
 
+// The size of the volume that holds `path`, which need not exist yet.
+std::optional<std::uint64_t> volume_bytes(const std::string& path);
+
 }  // namespace rq::service

@@ -12,6 +12,7 @@
 #include "core/config/config_sizes.h"
 #include "core/config/memory_fit.h"
 #include "core/config/throwaway.h"
+#include "core/config/volume_fit.h"
 #include "core/flags/table.h"
 #include "io/real/process.h"
 #include "services/program/run.h"
@@ -96,6 +97,7 @@ int run(int argc, char** argv) {
   loaded->memory_limit = service::memory_limit();
   if (loaded->memory_limit) loaded->lowered_keys = broker::fit_to_memory(loaded->config, *loaded->memory_limit);
   if (line.dev) return serve_throwaway(*loaded);
+  if (const auto bytes = service::volume_bytes(loaded->config.storage.data_path)) broker::fit_to_volume(loaded->config, *bytes);
   if (const auto wrong = service::wrong_directory(loaded->config.storage.data_path, environment)) return fail(*wrong);
   if (!line.import_path.empty()) return service::import_nsqd(loaded->config, line.import_path);
   return serve_until_stopped(*loaded);

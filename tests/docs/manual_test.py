@@ -96,7 +96,8 @@ def test_production_limits(tree):
     broker = "env RUSTQUEUE_DATA_PATH=example-data $PROGRAMS/rustqueued --config rustqueued.example.toml"
     with sandbox.terminal(broker, tree, "disk_pressure_on"):
         disk = json.loads(request(4151, "GET", "/v1/observe/head")[1])["disk"]
-        assert (disk["high_watermark_percent"], disk["low_watermark_percent"], disk["min_free_bytes"]) == (85, 75, 10 << 30), disk
+        assert (disk["high_watermark_percent"], disk["low_watermark_percent"], disk["min_free_bytes"]) == (
+            85, 75, min(disk["total_bytes"] // 10, 10 << 30)), disk
     with sandbox.terminal(broker, tree, "serving", **sandbox.relaxed_disk_limits()):
         has_development_disk_limits(4151)
         assert sandbox.paste("curl -d hello 'http://127.0.0.1:4151/pub?topic=greetings'", tree) == "OK", "the publish failed"
