@@ -87,6 +87,7 @@ RealDisk::RealDisk(io::Turn& turn, Pool& pool, DiskOptions options)
       journal_(options.journal),
       paces_appends_(options.paces_appends),
       tries_both_(options.barrier == BarrierStrategy::automatic),
+      data_root_(options.data_path.substr(0, options.data_path.find_last_not_of('/') + 1)),
       gate_(tries_both_ && journal_ ? BarrierStrategy::fdatasync : options.barrier, std::move(options.data_path)) {}
 
 RealDisk::~RealDisk() {

@@ -31,7 +31,7 @@ namespace rq::real {
 
 struct DiskOptions {
   BarrierStrategy barrier = BarrierStrategy::automatic;
-  std::string data_path;  // for syncfs
+  std::string data_path;  // for syncfs, and to create that directory for its owner alone
   // Commits go through a journal, and other files are synced in the background. `automatic` then never takes syncfs, which would
   // write every Topic's files at once, and a background sync leaves threads to the journal.
   bool journal = false;
@@ -116,6 +116,7 @@ class RealDisk final : public io::Disk {
   io::Turn& turn_;
   Pool& pool_;
   const bool journal_, paces_appends_, tries_both_;
+  const std::string data_root_;  // without a trailing slash
   SyncfsGate gate_;
   BarrierTrial trial_;
   StallGuard stalls_;

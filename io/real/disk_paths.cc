@@ -55,7 +55,9 @@ void RealDisk::unlink(io::Op& op, std::string_view path) {
   call_path({.kind = PathKind::unlink, .op = &op, .path = std::string(path), .to = {}}, Lane::slow);
 }
 void RealDisk::make_dir(io::Op& op, std::string_view path) {
-  call_path({.kind = PathKind::make_dir, .op = &op, .path = std::string(path), .to = {}}, Lane::quick);
+  // An import creates the data directory under a longer name, and renames it.
+  const bool is_root = !data_root_.empty() && path.starts_with(data_root_) && path.find('/', data_root_.size()) == path.npos;
+  call_path({.kind = PathKind::make_dir, .op = &op, .path = std::string(path), .to = {}, .is_private = is_root}, Lane::quick);
 }
 void RealDisk::remove_dir(io::Op& op, std::string_view path) {
   call_path({.kind = PathKind::remove_dir, .op = &op, .path = std::string(path), .to = {}}, Lane::quick);

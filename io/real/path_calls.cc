@@ -21,6 +21,8 @@ namespace rq::real {
 namespace {
 
 constexpr int kFlags = O_CLOEXEC | O_NOCTTY | O_NONBLOCK;  // a FIFO in the data directory must not hang the open
+// Other users must not read messages. The group is left to the umask, because a Pod's fsGroup needs it.
+constexpr mode_t kFileMode = 0660, kDirectoryMode = 0770, kPrivateDirectoryMode = 0700;
 
 int flags_of(io::OpenMode mode) {
   switch (mode) {
@@ -41,7 +43,7 @@ int flags_of(io::OpenMode mode) {
 
 int open_retried(const char* path, int flags) {
   int fd = 0;
-  do fd = ::open(path, flags | kFlags, 0666);  // the rest is the umask's
+  do fd = ::open(path, flags | kFlags, kFileMode);
   while (fd < 0 && errno == EINTR);
   return fd;
 }
@@ -157,7 +159,7 @@ void sync_directory(PathCall& call) {
 }
 
 void make_directory(PathCall& call) {
-  if (::mkdir(call.path.c_str(), 0777) == 0) return;
+  if (::mkdir(call.path.c_str(), call.is_private ? kPrivateDirectoryMode : kDirectoryMode) == 0) return;
   const int os = errno;
   struct stat facts {};
   if (os == EEXIST && ::stat(call.path.c_str(), &facts) == 0 && S_ISDIR(facts.st_mode)) return;

@@ -20,6 +20,7 @@ struct PathCall {
   std::string path, to;
   io::OpenMode mode = io::OpenMode::read;
   bool follow = false;
+  bool is_private = false;  // make_dir: closed to the group too
   io::Stat* stat = nullptr;
   std::vector<io::DirEntry>* entries = nullptr;
   io::DiskUsage* usage = nullptr;

@@ -7,6 +7,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <filesystem>
 #include <vector>
@@ -15,6 +16,7 @@
 #include "core/config/config_notes.h"
 #include "core/flags/translate.h"
 #include "core/storage/foreign_data.h"
+#include "core/storage/format/paths.h"
 
 namespace rq::service {
 namespace {
@@ -39,6 +41,17 @@ std::optional<std::string> left_behind(const std::string& path, const broker::En
       "storage.data_path is {0}, but {1} holds a Broker's data, which would be left behind. "
       "Set storage.data_path to {1}, or move everything from there to {0}. If it is an old copy, move it elsewhere",
       path, usual->second);
+}
+
+// Closing a directory such as /srv or /tmp would lock other programs out of their own files.
+bool is_shared(const storage::DataPaths& data) {
+  namespace fs = std::filesystem;
+  std::error_code error;
+  if ((fs::status(data.root(), error).permissions() & fs::perms::sticky_bit) != fs::perms::none) return true;
+  const std::array own{data.topics(), data.outbox(), data.audit(), data.in_root("lost+found")};
+  return std::ranges::any_of(names_in(data.root()), [&](const std::string& name) {
+    return fs::is_directory(data.in_root(name), error) && std::ranges::find(own, data.in_root(name)) == own.end();
+  });
 }
 
 // The kernel clears the capabilities for files when the user for files changes, so they are set again afterwards.
@@ -91,6 +104,18 @@ std::optional<std::string> keep_owner(const std::string& path) {
         path, facts.st_uid, facts.st_gid);
   }
   return std::nullopt;
+}
+
+void keep_private(const std::string& path) {
+  namespace fs = std::filesystem;
+  const storage::DataPaths data(path);
+  std::error_code ignored;
+  const auto close = [&](const std::string& each) {
+    fs::permissions(each, fs::perms::others_all, fs::perm_options::remove, ignored);
+  };
+  // These hold the bodies and the errors. The directory above them may belong to somebody else, as a mount point does.
+  for (const std::string& each : {data.topics(), data.outbox(), data.journal(), data.letter_errors()}) close(each);
+  if (!is_shared(data)) close(data.root());
 }
 
 }  // namespace rq::service

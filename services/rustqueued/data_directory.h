@@ -18,4 +18,8 @@ std::optional<std::string> wrong_directory(const std::string& path, const broker
 // keeps its own access to everything. Call it before any thread starts. Returns what is wrong if the process may not do this.
 std::optional<std::string> keep_owner(const std::string& path);
 
+// Closes an existing data directory to other users, because the files of earlier releases are readable by all. It changes only
+// what this user owns, and a failure is no reason to stay down.
+void keep_private(const std::string& path);
+
 }  // namespace rq::service

@@ -17,7 +17,9 @@ int import_nsqd(const broker::Config& config, const std::string& nsqd_path) {
   if (!holds_nsqd_data(nsqd_path))
     return fail("found no files of nsqd in " + nsqd_path + ". Give its -data-path, and run as a user who can read it");
   const std::optional<std::string> owner_lost = keep_owner(config.storage.data_path);
+  keep_private(config.storage.data_path);
   real::RuntimeOptions options;
+  options.disk.data_path = config.storage.data_path;
   options.log.program = "rustqueued";
   options.log.format = config.log_format == "json" ? real::LogFormat::json : real::LogFormat::text;
   real::Runtime& ports = real_ports(std::move(options));

@@ -127,6 +127,7 @@ void log_volume(real::StdoutLog& log, const broker::Config::Storage& storage) {
 io::End serve(const Loaded& loaded, real::LogOptions log, const RunOptions& run_options) {
   const broker::Config& config = loaded.config;
   const std::optional<std::string> owner_lost = keep_owner(config.storage.data_path);
+  keep_private(config.storage.data_path);
   broker::Process process{real::process_id(), real::raise_file_limit(), &parse_topics_file};
   if (config.storage.barrier != broker::BarrierStrategy::fdatasync)
     process.write_back = [](void* data_path) noexcept {
