@@ -6,6 +6,7 @@
 
 #include "core/base/host_port.h"
 #include "core/base/json_writer.h"
+#include "core/base/listen_default.h"
 #include "core/base/quantities.h"
 #include "core/base/text.h"
 #include "core/config/config_keys.h"
@@ -245,6 +246,21 @@ void unwrap_host(std::string& host) {
   if (const std::string_view inner = trimmed(host, " \t\r\n\"'"); !inner.empty()) host = std::string(inner);
 }
 
+// A Broker that gives its clients a remote address expects remote clients.
+Failure choose_listeners(Config& config, const Environment& environment) {
+  const auto variable = environment.find(std::string(kListenEverywhereVariable));
+  const std::string_view everywhere = variable == environment.end() ? std::string_view("false") : variable->second;
+  if (everywhere != "true" && everywhere != "false") return variable->first + ": must be true or false";
+  const std::string_view own = trimmed(config.node.broadcast_address, "[]");
+  const std::string_view loopback = is_ipv4(own) || is_ipv6(own) ? own : "127.0.0.1";
+  const auto address = [&](std::uint16_t port) {
+    return everywhere == "true" || !is_loopback_host(own) ? ":" + std::to_string(port) : join_host_port(loopback, port);
+  };
+  if (!config.gives("network.tcp_address")) config.network.tcp_address = address(4150);
+  if (!config.gives("network.http_address")) config.network.http_address = address(4151);
+  return std::nullopt;
+}
+
 }  // namespace
 
 bool Config::gives(std::string_view key) const { return std::ranges::find(given_keys, key) != given_keys.end(); }
@@ -267,6 +283,9 @@ tl::expected<Config, std::string> load_config(const ConfigFile& file, const Envi
   if (Failure failure = apply_file(config, file)) return tl::unexpected(*failure);
   if (Failure failure = apply_environment(config, environment)) return tl::unexpected(*failure);
   unwrap_host(config.node.broadcast_address);
+  if (Failure failure = choose_listeners(config, environment)) return tl::unexpected(*failure);
+  // Otherwise a client would get around the check by not starting TLS.
+  if (config.security.tls.requires_certificate()) config.security.tls.required = true;
   return config;
 }
 

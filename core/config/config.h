@@ -49,8 +49,8 @@ struct Config {
   } node;
 
   struct Network {
-    std::string tcp_address = ":4150";  // every address of this machine, of both families
-    std::string http_address = ":4151";
+    std::string tcp_address = "127.0.0.1:4150";  // load_config() widens these two for a Broker with remote clients
+    std::string http_address = "127.0.0.1:4151";
     std::optional<std::string> https_address;
     std::optional<std::string> kodo_http_address;
     std::uint64_t advertised_tcp_port = 0;  // 0: the one it listens on, which stands here once it does

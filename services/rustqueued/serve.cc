@@ -7,7 +7,9 @@
 #include <filesystem>
 #include <utility>
 
+#include "core/base/host_port.h"
 #include "core/base/json_writer.h"
+#include "core/base/listen_default.h"
 #include "core/broker/broker.h"
 #include "core/broker/engine_options.h"
 #include "core/broker/http/token_classes.h"
@@ -76,6 +78,11 @@ broker::LoopTime time_of_this_thread() {
   return {us(usage.ru_utime), us(usage.ru_stime)};
 }
 
+bool defaults_to_loopback(const broker::Config& config) {
+  return (!config.gives("network.tcp_address") && is_loopback_host(host_of(config.network.tcp_address))) ||
+         (!config.gives("network.http_address") && is_loopback_host(host_of(config.network.http_address)));
+}
+
 void log_start(real::StdoutLog& log, const broker::Config& config, const broker::Process& process) {
   log.log(io::Level::info, "starting",
           fmt::format("version={} node_id={} tcp={} http={} format=7 data_path=\"{}\" file_limit={} write_handles={}", RQ_VERSION,
@@ -84,11 +91,10 @@ void log_start(real::StdoutLog& log, const broker::Config& config, const broker:
   if (config.throwaway) log.log(io::Level::warn, "throwaway", "reason=\"--dev removes all messages when the Broker stops\"");
   std::string names;
   for (const std::string& name : broker::without_effect(config)) names += (names.empty() ? "" : ",") + name;
-  const auto& tls = config.security.tls;
-  if (tls.present && !tls.required && tls.effective_client_auth() != broker::ClientAuth::none) {
-    log.log(io::Level::warn, "client_certificates_optional",
-            "reason=\"security.tls.required is false, so plaintext clients can connect without a certificate\"");
-  }
+  if (!config.throwaway && defaults_to_loopback(config))
+    log.log(io::Level::info, "listens_on_loopback",
+            "reason=\"only this machine can connect; to admit others, set node.broadcast_address to this machine's name, or set "
+            "network.tcp_address and network.http_address\"");
   if (!names.empty()) log.log(io::Level::warn, "configuration_without_effect", "keys=" + names);
   const std::string open = broker::open_token_classes(config.security);
   if (!open.empty()) log.log(io::Level::warn, "routes_without_token", "classes=" + open);

@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 
+#include "core/base/listen_default.h"
 #include "core/broker/broker.h"
 #include "sim/kit/program_process.h"
 
@@ -12,6 +13,11 @@ namespace rq::sim {
 
 // A simulation has few messages, so its size limits may be of any size.
 declared::Parsed parse_small_topics(std::string_view text);
+
+// The defaults of a Broker in one of our images, whose clients run on other machines.
+inline broker::Config image_config() {
+  return broker::load_config({}, {{std::string(kListenEverywhereVariable), "true"}}).value();
+}
 
 class BrokerProcess {
  public:

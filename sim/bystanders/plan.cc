@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "sim/broker/broker_process.h"
 #include "sim/kit/plan_draws.h"
 
 namespace rq::sim::bystanders {
@@ -125,7 +126,7 @@ std::int64_t Plan::limit_of(std::string_view topic) const {
 }
 
 broker::Config Plan::config() const {
-  broker::Config out;
+  broker::Config out = image_config();
   out.node.broadcast_address = "broker";
   out.storage.feature_level = level;
   out.storage.journal_bytes = 256 << 10;

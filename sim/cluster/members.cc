@@ -16,7 +16,7 @@ constexpr std::int64_t kHangStepNs = 100 * kMillisecond;
 constexpr const char* kServiceDomain = "rustqueue-brokers.default.svc";
 
 broker::Config broker_config(const Plan& plan, std::uint64_t number) {
-  broker::Config config;
+  broker::Config config = image_config();
   config.node.id = number + 1;
   config.node.broadcast_address = broker_name(number);
   config.security.registry_token_file = Members::token_file(broker_name(number));

@@ -16,7 +16,7 @@ namespace {
 constexpr const char* kDeskToken = "tokens/console";
 
 broker::Config desk_broker_config(std::uint64_t number, const Plan& plan) {
-  broker::Config config;
+  broker::Config config = image_config();
   config.node.id = number + 1;
   config.storage.data_path = "data";
   config.storage.min_free_bytes = 0;

@@ -147,7 +147,7 @@ std::vector<std::string> Scene::logged(Text beginning) const {
 }
 
 BrokerProcess& Scene::add_broker(const std::string& name) {
-  broker::Config config;
+  broker::Config config = image_config();
   config.node.id = brokers_.size() + 1;
   config.node.broadcast_address = name;
   config.storage.min_free_bytes = 0;

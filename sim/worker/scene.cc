@@ -96,7 +96,7 @@ void Scene::set_up() {
   world.net().fragment = plan_.jobs < 100;
   for (std::int64_t i = 0; i < plan_.brokers; ++i) {
     const std::string name = fmt::format("broker-{}", i);
-    broker::Config config;
+    broker::Config config = image_config();
     config.node.id = static_cast<decltype(config.node.id)>(i + 1);
     config.node.broadcast_address = name;
     config.storage.min_free_bytes = 0;

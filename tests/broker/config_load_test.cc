@@ -108,7 +108,6 @@ TEST(ConfigLoad, AddressesAreLiteralsWithAPort) {
 }
 
 TEST(ConfigLoad, APortAloneIsEveryAddressOfThisMachine) {
-  EXPECT_EQ(loaded({}).network.tcp_address, ":4150");
   EXPECT_EQ(loaded({}, {{"RUSTQUEUE_TCP_ADDRESS", ":80"}}).network.tcp_address, ":80");
   EXPECT_EQ(loaded({}, {{"RUSTQUEUE_TCP_ADDRESS", "0.0.0.0:80"}}).network.tcp_address, "0.0.0.0:80");
   for (const char* bad : {"", ":", ":65536", "::80", ":80:", "80"})
