@@ -18,6 +18,7 @@ queue::EngineOptions engine_options(const Config& config, const Process& process
   o.write_handles_max = std::min(process.file_limit / 2, kWriteHandlesMax);
   o.data_path = config.storage.data_path;
   o.node_id = config.node.id;
+  o.new_installation = config.new_installation;
   o.first_sequence = storage::first_sequence_at(now);
   o.max_reserve_bytes = config.storage.max_reserve_bytes - config.storage.max_reserve_bytes % storage::SpaceReserve::kBlockBytes;
   o.feature_level = static_cast<std::uint32_t>(config.storage.feature_level);

@@ -26,6 +26,7 @@ inline migration::Options migration_options(const Config& config, const std::str
           .data_path = config.storage.data_path,
           .node_id = config.node.id,
           .feature_level = static_cast<std::uint32_t>(config.storage.feature_level),
+          .new_installation = config.new_installation,
           .max_segment_bytes = config.storage.max_segment_bytes,
           .max_message_bytes = config.queue.max_message_bytes,
           .max_topics = config.queue.max_topics,

@@ -93,6 +93,7 @@ bool FirstImport::clear() {
   }
   storage::Script& script = job_.disk.new_script();
   script.unlink(job_.target.in_root(storage::kNewDataMarker));
+  script.unlink(job_.target.in_root(storage::kNewInstallationMarker));
   for (const std::string_view name : kImportedRootFiles) script.unlink(job_.target.in_root(name));
   script.sync_dir(job_.target.root());
   script.unlink(job_.target.in_root(kImportingMarker));
@@ -122,6 +123,7 @@ void FirstImport::write_root_files() {
   if (level >= storage::kJournalLevel)
     storage::add_journal_creation(script, job_.target.journal(), storage::JournalHeader::of_new_file(storage::kJournalBytesMin));
   script.write_new(job_.target.in_root(storage::kNewDataMarker), {});
+  if (job_.options.new_installation) script.write_new(job_.target.in_root(storage::kNewInstallationMarker), {});
   script.write_new(job_.target.compatibility(), storage::encode_compatibility(storage::raise_level({}, level).value()));
   script.write_new(job_.target.broker_meta(), storage::encode_broker_meta({job_.options.node_id, job_.next_sequence(), 1}));
   script.write_new(job_.target.in_root(kRecordFile), encode_import_record(record_of(source_, job_.tally.newest_ns)));

@@ -28,6 +28,7 @@ struct Options {
   std::string data_path;
   std::uint64_t node_id = 1;
   std::uint32_t feature_level = 1;
+  bool new_installation = false;  // A first import then writes storage::kNewInstallationMarker.
   std::uint64_t max_segment_bytes = 100 << 20;
   std::uint64_t max_message_bytes = 20 << 20;
   std::uint64_t max_topics = 10'000;

@@ -40,6 +40,7 @@ void Engine::open() {
   options.feature_level = impl_->options.feature_level;
   options.journal_bytes = impl_->options.journal_bytes;
   options.max_topics = impl_->options.max_topics;
+  options.new_installation = impl_->options.new_installation;
   options.first_sequence = impl_->options.first_sequence;
   options.handles_max = impl_->options.write_handles_max;
   options.pid = impl_->options.pid;

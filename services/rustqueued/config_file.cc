@@ -10,6 +10,8 @@
 
 #include "core/broker/node/topics_file.h"
 #include "core/config/level_choice.h"
+#include "core/config/new_installation.h"
+#include "core/storage/format/new_data.h"
 #include "core/storage/format/paths.h"
 #include "io/real/process.h"
 #include "services/program/topics_file.h"
@@ -48,6 +50,8 @@ tl::expected<Loaded, std::string> load(const std::string& path, const broker::En
   std::optional<std::string> compatibility;
   if (FileProbe().exists(paths.format())) compatibility = read_text(paths.compatibility()).value_or("");
   broker::choose_level(out.config, environment, compatibility);
+  const bool is_marked = FileProbe().exists(paths.in_root(storage::kNewInstallationMarker));
+  broker::choose_installation_defaults(out.config, environment, compatibility && !is_marked);
   return out;
 }
 

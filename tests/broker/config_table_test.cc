@@ -8,6 +8,8 @@
 #include <set>
 
 #include "core/config/config_keys.h"
+#include "core/config/level_choice.h"
+#include "core/config/new_installation.h"
 
 namespace rq::broker {
 namespace {
@@ -123,7 +125,8 @@ constexpr Row kRows[] = {
     {"queue.ephemeral_queue_messages", "10000", ""},
     {"queue.ephemeral_channels_consume", "false", "RUSTQUEUE_EPHEMERAL_CHANNELS_CONSUME"},
     {"queue.bootstrap_window_yields", "false", "RUSTQUEUE_BOOTSTRAP_WINDOW_YIELDS"},
-    {"queue.http_consumers", "false", ""},
+    {"queue.http_consumers", "true", ""},
+    {"security.http_origins", "[]", ""},
     {"storage.max_reserve_bytes", "83886080", ""},
     {"security.tls.min_version", "tls1.2", ""},
     {"security.tls.client_auth", "none", ""},

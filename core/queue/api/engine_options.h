@@ -20,6 +20,7 @@ struct EngineOptions {
   std::uint32_t feature_level = 1;            // The Engine stays at the stored level if there is no room for the journal.
   std::uint64_t journal_bytes = 64ull << 20;  // at feature level 3
   std::int64_t pid = 0;
+  bool new_installation = false;     // A directory that this start creates gets storage::kNewInstallationMarker.
   std::uint64_t first_sequence = 1;  // Each start raises the next id to at least this one.
   std::uint64_t max_reserve_bytes = 80ull << 20;
   std::uint64_t max_segment_bytes = 100ull << 20;

@@ -26,6 +26,7 @@ struct OpenOptions {
   bool locked = false;              // The caller holds the lock. This needs `read_only`.
   SpaceReserve* reserve = nullptr;  // for a volume without a free byte
   std::uint64_t journal_bytes = 64ull << 20;
+  bool new_installation = false;     // A directory that this start creates gets kNewInstallationMarker.
   std::uint64_t first_sequence = 1;  // The next id is raised to at least this one.
   std::uint64_t handles_max = 0;     // With more file descriptors, more repairs share their fsyncs.
 };

@@ -253,6 +253,7 @@ Progress Opener::Impl::write_root_files() {
   Script& script = new_script();
   if (fresh_) {
     script.write_new(paths_.in_root(kNewDataMarker), {});
+    if (options_.new_installation) script.write_new(paths_.in_root(kNewInstallationMarker), {});
     script.sync_dir(paths_.root());
   }
   if (compatibility_changes_) add_marker(script, paths_.compatibility(), encode_compatibility(compatibility_));

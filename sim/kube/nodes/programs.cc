@@ -10,11 +10,13 @@
 #include "core/broker/broker.h"
 #include "core/broker/http/native_json.h"
 #include "core/config/level_choice.h"
+#include "core/config/new_installation.h"
 #include "core/config/start_drained.h"
 #include "core/discovery/discovery.h"
 #include "core/gateway/gateway.h"
 #include "core/operator/operator.h"
 #include "core/proxy/proxy.h"
+#include "core/storage/format/new_data.h"
 #include "core/storage/format/paths.h"
 #include "services/program/topics_file.h"
 #include "services/program/users_file.h"
@@ -129,6 +131,8 @@ std::unique_ptr<io::Program> make_broker(const Container& container, io::Host& h
   if (container.disk->exists(data.format()))
     compatibility = container.disk->exists(data.compatibility()) ? container.disk->content(data.compatibility()) : "";
   broker::choose_level(*config, variables, compatibility);
+  const bool is_marked = container.disk->exists(data.in_root(storage::kNewInstallationMarker));
+  broker::choose_installation_defaults(*config, variables, compatibility && !is_marked);
   const SimPaths paths(*container.disk);
   if (const auto wrong = broker::validate(*config, &paths)) return failing_program("invalid configuration: " + *wrong);
   // The few messages of a simulation must still take the journal round many laps, and fill segments for compaction.
