@@ -124,11 +124,12 @@ struct Config {
     std::string private_key_file;
     std::optional<std::string> client_ca_file;
     bool require_client_certificate = false;
-    bool required = false;
+    bool required = false;  // load_config() turns it on where certificates are required
     bool required_for_http = false;
     TlsVersion min_version = TlsVersion::tls1_2;
     ClientAuth client_auth = ClientAuth::none;  // read it through effective_client_auth()
     ClientAuth effective_client_auth() const { return require_client_certificate ? ClientAuth::require_verify : client_auth; }
+    bool requires_certificate() const { return effective_client_auth() >= ClientAuth::require; }
   };
   struct Security {
     std::vector<std::string> auth_http_addresses;
@@ -138,13 +139,18 @@ struct Config {
     std::optional<std::string> registry_token_file;
     std::optional<std::string> console_token_file;
     std::optional<std::string> kodo_cleanup_token_file;
+    std::vector<std::string> http_origins;  // of the web pages that may use the HTTP API
     bool open_bodies = false;
     bool console_management_enabled = false;
     bool console_dead_letters = false;
     bool console_errors = false;
     bool kodo_cleanup_enabled = false;
     Tls tls;
+    bool leaves_http_open = false;  // No key sets it. With nsqd's flags, AUTH and certificates don't guard plain HTTP.
     bool requires_auth() const { return users_file || !auth_http_addresses.empty(); }
+    // Whoever needs a credential on the NSQ port must not get around it by publishing or administering over HTTP.
+    bool guards_http() const { return users_file || (!leaves_http_open && (requires_auth() || tls.requires_certificate())); }
+    bool admits_by_certificate() const { return tls.requires_certificate() && !requires_auth(); }  // and by nothing else
     bool identifies_consumers() const { return requires_auth() || tls.effective_client_auth() != ClientAuth::none; }
     // An admin token alone does not close the routes that receive, as it does not close the NSQ port.
     bool guards_receives() const { return identifies_consumers() || publish_token_file; }
@@ -152,7 +158,7 @@ struct Config {
     // `open_bodies` applies only if anybody could consume the messages anyway.
     bool shows_bodies() const { return admin_token_file || users_file || (open_bodies && !identifies_consumers()); }
     // Without a console token anybody counts as the Console, who must not get around a protected administration.
-    bool can_trust_console() const { return console_token_file || (!admin_token_file && !users_file); }
+    bool can_trust_console() const { return console_token_file || (!admin_token_file && !guards_http()); }
     bool shows_console_errors() const { return console_errors && shows_bodies(); }  // An error can quote a body.
   } security;
 

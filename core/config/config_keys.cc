@@ -97,6 +97,7 @@ constexpr ConfigKey kTable[] = {
     RQ_VAL(security.registry_token_file, ""),
     RQ_VAL(security.console_token_file, ""),
     RQ_VAL(security.kodo_cleanup_token_file, ""),
+    RQ_VAL(security.http_origins, ""),
     RQ_VAL(security.open_bodies, ""),
     RQ_VAL(security.console_management_enabled, ""),
     RQ_VAL(security.console_dead_letters, ""),

@@ -156,6 +156,13 @@ Failure positive_rules(const Config& c) {
   });
 }
 
+Failure origin_rule(std::string_view key, const std::vector<std::string>& origins) {
+  for (const std::string& origin : origins)
+    if (!http::is_origin(origin))
+      return std::string(key) + ": \"" + origin + "\" is not an origin: use http:// or https:// and a host, with no path";
+  return std::nullopt;
+}
+
 Failure websocket_rules(const Config& c) {
   const auto& w = c.websocket;
   if (Failure failure = first_of({
@@ -166,10 +173,7 @@ Failure websocket_rules(const Config& c) {
           between("websocket.frame_inflight_bytes", w.frame_inflight_bytes, least_frame_bytes(c), kU32Max),
       }))
     return failure;
-  for (const std::string& origin : w.allowed_origins)
-    if (!http::is_origin(origin))
-      return "websocket.allowed_origins: \"" + origin + "\" is not an origin: use http:// or https:// and a host, with no path";
-  return std::nullopt;
+  return origin_rule("websocket.allowed_origins", w.allowed_origins);
 }
 
 Failure kodo_rules(const Config& c) {
@@ -266,6 +270,7 @@ Failure file_rules(const Config& c, const PathProbe* paths) {
 }
 
 Failure last_rules(const Config& c) {
+  if (Failure failure = origin_rule("security.http_origins", c.security.http_origins)) return failure;
   if (c.security.users_file && !c.security.auth_http_addresses.empty())
     return "security.users_file and security.auth_http_addresses exclude each other";
   if (c.network.https_address && !c.security.tls.present) return "network.https_address needs a certificate in [security.tls]";

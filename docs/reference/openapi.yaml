@@ -14,8 +14,9 @@ info:
     `x-tokens` names the tokens that a route accepts. The route is open if none of them is configured. Later versions may add
     keys to any response.
 
-    With a users file, the routes for `publish` and `admin` are never open, and also accept the token of a user who has the
-    grant. A user without it gets 403 `E_FORBIDDEN`.
+    With a users file, an auth server or required client certificates, the routes for `publish` and `admin` are never open. They
+    also accept the token of a user who has the grant. A user without it gets 403 `E_FORBIDDEN`, and so does a web page whose
+    origin isn't in `security.http_origins`.
 
     The routes for workers need `queue.http_consumers`. They and `/topic/cancel` are then open on a Broker without AUTH, a policy
     for client certificates or a publish token, even if it has an admin token.

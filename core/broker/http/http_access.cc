@@ -1,9 +1,12 @@
-// Who may use a route: the holder of its class's token, or a user with the grant for it.
+// Who may use a route: the holder of its class's token, or a user with the grant for it, but no foreign web page.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <array>
+
 #include "core/broker/http/http_api.h"
 #include "core/broker/node/refusals.h"
+#include "core/http/web_pages.h"
 #include "core/nsq/names.h"
 
 namespace rq::broker {
@@ -52,14 +55,54 @@ http::Response consumer_refusal(const Config& config, Route route, bool has_toke
                   switch_helps ? ", or set queue.http_consumers (in the chart, queue.httpConsumers)" : ""));
 }
 
+// Empty unless a class is closed only because the NSQ port asks for credentials, so that no token can open it.
+std::string missing_token_file(const Config::Security& security, TokenClass wanted) {
+  const bool lacks_file = (wanted == TokenClass::publish && !security.publish_token_file) ||
+                          (wanted == TokenClass::admin && !security.admin_token_file);
+  if (!lacks_file || security.users_file) return {};
+  return fmt::format("this Broker asks its clients for credentials, so this route needs a token; set {}", keys_of(wanted));
+}
+
+bool shows_content_to_anybody(const Config::Security& security, const Routed& routed) {
+  if (routed.route != Route::peek && routed.route != Route::dead_letters) return false;
+  if (routed.for_console) return security.shows_console_errors() && !security.console_token_file;
+  return security.shows_bodies() && !security.admin_token_file && !security.users_file;
+}
+
 }  // namespace
+
+// The live feed and /lookup are made for pages, and have websocket.allowed_origins instead.
+std::optional<http::Response> HttpApi::refuse_web_page(const Exchange& exchange) {
+  const Routed& routed = *exchange.routed;
+  if (routed.route == Route::live_feed || routed.route == Route::lookup) return std::nullopt;
+  const http::Request& request = server_.request(exchange.id);
+  const Config& config = env_.config;
+  const auto refuse = [&](std::string_view detail) {
+    log_refusal(env_.host, "security.http_origins");
+    return http::error_response(403, "E_FORBIDDEN", detail);
+  };
+  if (http::is_from_foreign_page(request, config.security.http_origins))
+    return refuse("web pages may not use this Broker, unless security.http_origins lists their origin");
+  if (!shows_content_to_anybody(config.security, routed)) return std::nullopt;
+  const std::array own_names{config.node.broadcast_address, config.node.shown_hostname()};
+  for (const std::string_view header : {"Host", "X-Forwarded-Host"})
+    if (http::is_foreign_host(request.header(header), own_names, config.security.http_origins))
+      return refuse(
+          "messages are not shown under this host name; use an IP address, or list its origin in security.http_origins");
+  return std::nullopt;
+}
+
+// Only the HTTPS port checks certificates.
+bool HttpApi::is_certified(const Exchange& exchange) const {
+  return env_.config.security.admits_by_certificate() && server_.on_tls_port(exchange.id);
+}
 
 std::optional<http::Response> HttpApi::check_credential(Exchange& exchange) {
   const Route route = exchange.routed->route;
   const TokenClass wanted = exchange.routed->for_console ? TokenClass::console : token_class(route);
   const http::Request& request = server_.request(exchange.id);
   const std::string_view token = presented_token(request.header("Authorization"), request.header("X-RustQueue-Token"));
-  const TokenClasses::Verdict verdict = env_.tokens.check(wanted, token, now_.mono);
+  const TokenClasses::Verdict verdict = env_.tokens.check(wanted, token, is_certified(exchange), now_.mono);
   const auto note_publish = [&](bool has_valid_token) {
     if (!is_publish(route)) return;
     env_.access.checked_http_publish(has_valid_token ? "" : server_.peer(exchange.id), has_valid_token, now_.mono);
@@ -95,6 +138,8 @@ std::optional<http::Response> HttpApi::check_credential(Exchange& exchange) {
   log_refusal(env_.host, keys);
   if (pull_verb(route) || route == Route::topic_cancel) return consumer_refusal(env_.config, route, !token.empty());
   note_publish(false);
+  if (const std::string detail = missing_token_file(env_.config.security, wanted); !detail.empty())
+    return http::error_response(401, "E_UNAUTHORIZED", detail);
   return http::error_response(401, "E_UNAUTHORIZED", is_publish(route) ? "publish authorization required" : "");
 }
 

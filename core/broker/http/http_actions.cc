@@ -317,6 +317,13 @@ void HttpApi::act_fences(Exchange& exchange) {
 void HttpApi::act_live_feed(Exchange& exchange) {
   const http::Request& request = server_.request(exchange.id);
   const std::string& topic = exchange.routed->argument;
+  if (env_.config.security.admits_by_certificate() && !is_certified(exchange)) {
+    ++env_.counters.websocket_auth_failures;
+    http::Response response = http::error_response(
+        403, "E_AUTH_FAILED", "this Broker requires client certificates; use network.https_address, or set security.users_file");
+    response.nsq_header = false;
+    return respond(exchange, std::move(response));
+  }
   if (auto refusal = refuse_live_feed(request, topic, node(), env_.counters)) return respond(exchange, std::move(*refusal));
   if (!env_.feeds.room_for(topic)) {
     ++env_.counters.websocket_capacity_rejections;

@@ -193,6 +193,7 @@ void HttpApi::begin(Exchange& exchange) {
 
 // Before a body is read: an unknown client learns nothing about it.
 std::optional<http::Response> HttpApi::refusal(Exchange& exchange) {
+  if (auto refused = refuse_web_page(exchange)) return refused;
   const Route route = exchange.routed->route;
   const auto switched_off = [&](std::string_view key) {
     log_refusal(env_.host, key);

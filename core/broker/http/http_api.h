@@ -161,7 +161,9 @@ class HttpApi {
   void end(Exchange& exchange);
   std::optional<http::Response> refusal(Exchange& exchange);
 
-  // http_access.cc: tokens, users, and the record of refusals
+  // http_access.cc: web pages, tokens, users, and the record of refusals
+  std::optional<http::Response> refuse_web_page(const Exchange& exchange);
+  bool is_certified(const Exchange& exchange) const;
   std::optional<http::Response> check_credential(Exchange& exchange);
   std::optional<http::Response> check_user(Exchange& exchange, const AuthGrants& grants);
   void check_user_again(Exchange& exchange);

@@ -107,9 +107,10 @@ void put_access(JsonWriter& json, const Config& config, const wire::AccessState&
   const Config::Security& security = config.security;
   json.key("access").begin_object().key("tls").value(security.tls.present).key("tls_required").value(security.tls.required);
   json.key("verifies_certificates").value(security.tls.effective_client_auth() == ClientAuth::require_verify);
-  json.key("auth").value(security.requires_auth()).key("live_feed").value(config.websocket.enabled);
-  json.key("publish_token").value(security.publish_token_file || security.users_file);
-  json.key("admin_token").value(security.admin_token_file || security.users_file);
+  json.key("auth").value(security.requires_auth());
+  json.key("live_feed").value(config.websocket.enabled && !security.admits_by_certificate());
+  json.key("publish_token").value(security.publish_token_file || security.guards_http());
+  json.key("admin_token").value(security.admin_token_file || security.guards_http());
   wire::put_fields(json, state);
   json.end_object();
 }

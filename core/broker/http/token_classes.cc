@@ -28,7 +28,7 @@ std::string_view keys_of(TokenClass routes) {
 }
 
 TokenClasses::TokenClasses(io::Host& host, const Config::Security& security)
-    : host_(host), has_users_(security.users_file), guards_receives_(security.guards_receives()) {
+    : host_(host), guards_http_(security.guards_http()), guards_receives_(security.guards_receives()) {
   io::bind<&TokenClasses::on_step>(op_, this);
   const auto file = [](const std::optional<std::string>& path) {
     return path ? std::optional<io::TokenFile>(*path) : std::nullopt;
@@ -86,10 +86,11 @@ std::string_view presented_token(std::string_view authorization, std::string_vie
   return utf8_text(token).value_or(token);
 }
 
-TokenClasses::Verdict TokenClasses::check(TokenClass wanted, std::string_view presented, Instant now) {
+TokenClasses::Verdict TokenClasses::check(TokenClass wanted, std::string_view presented, bool is_certified, Instant now) {
+  const bool needs_credential = guards_http_ && !is_certified;
   const auto one = [&](std::size_t which) {
     const std::optional<io::TokenFile>& file = sources_[which].file;
-    if (!file) return has_users_ && (which == kPublish || which == kAdmin) ? Verdict::unauthorized : Verdict::ok;
+    if (!file) return needs_credential && (which == kPublish || which == kAdmin) ? Verdict::unauthorized : Verdict::ok;
     if (!file->token()) return Verdict::unavailable;
     return io::same_token(*file->token(), presented) ? Verdict::ok : Verdict::unauthorized;
   };
@@ -127,8 +128,8 @@ TokenClasses::Verdict TokenClasses::check(TokenClass wanted, std::string_view pr
 
 std::string open_token_classes(const Config::Security& security) {
   const std::pair<const char*, bool> classes[] = {
-      {"publish", !security.publish_token_file && !security.users_file},
-      {"admin", !security.admin_token_file && !security.users_file},
+      {"publish", !security.publish_token_file && !security.guards_http()},
+      {"admin", !security.admin_token_file && !security.guards_http()},
       {"registry", !security.registry_token_file && !security.console_token_file},
       {"console", !security.console_token_file},
   };

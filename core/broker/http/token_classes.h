@@ -1,6 +1,7 @@
 // Which token opens which HTTP routes: a class of routes has one file, read at start and once a second (core/io/token_file.h).
 //
-//  I1 A class without a file is open, unless the users file guards it. A class whose latest reading failed is closed, never open.
+//  I1 A class without a file is open, except that publishing and administration need a credential if the NSQ port does. A class
+//     whose latest reading failed is closed, never open.
 //  I2 The previous registry token stays valid for a while, so that rotating it does not hide the Broker from discovery. Every
 //     other token ends as soon as its file changes.
 //  I3 The consumers' routes have no file of their own. They are open on a Broker that asks no client for a credential. On any
@@ -42,7 +43,8 @@ class TokenClasses {
   bool known() const { return rounds_ > 0; }               // every file was read once
   const std::string& failure() const { return failure_; }  // of the first round; empty when it succeeded
   enum class Verdict : std::uint8_t { ok, unauthorized, unavailable };
-  Verdict check(TokenClass wanted, std::string_view presented, Instant now);
+  // `is_certified` says that the client's certificate alone would admit it to the NSQ port.
+  Verdict check(TokenClass wanted, std::string_view presented, bool is_certified, Instant now);
   // Somebody still depends on the previous registry token, which a restart would make this Broker forget.
   bool previous_in_use(Instant now) const { return now < previous_in_use_until_; }
 
@@ -61,7 +63,7 @@ class TokenClasses {
   void tell(const Source& source);
 
   io::Host& host_;
-  const bool has_users_, guards_receives_;
+  const bool guards_http_, guards_receives_;
   io::Op op_;
   std::array<Source, kSources> sources_;
   io::PreviousTokens previous_registry_;
