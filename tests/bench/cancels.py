@@ -56,7 +56,7 @@ def redrive_all(server: Server) -> None:
 
 def cancel(args: argparse.Namespace) -> Iterator[Goal]:
     with Rig() as rig, concurrent.futures.ThreadPoolExecutor(1) as pool:
-        server = rig.broker(args.server, unsynced=0)
+        server = rig.broker(args.server)
         server.create("t", "c")
         store_letters(server, math.ceil(300_000 * args.scale))
         with rig.gp3():

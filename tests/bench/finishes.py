@@ -3,13 +3,13 @@ import math, time
 from pathlib import Path
 
 from tests.bench import run
-from tests.bench.rig import UNSYNCED_FINISHES, Figures, Rig, serving
+from tests.bench.rig import Figures, Rig, serving
 from tests.support.program import Program
 from tests.support.server import Server
 from tests.support.waiting import need
 
 IN_FLIGHT, BODY_BYTES = 10, 100
-SETTINGS = (0, UNSYNCED_FINISHES, 256)
+SETTINGS = (0, 64, 256)  # The second is the default.
 
 
 def fill(server: Server, count: int) -> None:
@@ -34,7 +34,7 @@ def rate(program: Path, unsynced: int | None, scale: float) -> Figures:
     """Without a setting, it measures nsqd."""
     count = math.ceil(300_000 * scale)
     with Rig() as rig:
-        server = rig.nsqd(f"-mem-queue-size={count}") if unsynced is None else rig.broker(program, unsynced=unsynced)
+        server = rig.nsqd(f"-mem-queue-size={count}") if unsynced is None else rig.broker(program, {"queue": {"unsynced_finishes": unsynced}})
         fill(server, count)
         with rig.gp3():
             consumer = consuming(rig, server)
@@ -47,7 +47,7 @@ def repeats(program: Path, unsynced: int) -> Figures:
     """The volume fails first, so the consumer uses all its credit. The last write may survive, so the count varies."""
     count = 50_000
     with Rig(cache=True) as rig:
-        server = rig.broker(program, unsynced=unsynced)
+        server = rig.broker(program, {"queue": {"unsynced_finishes": unsynced}})
         fill(server, count)
         with rig.gp3():
             consumer = consuming(rig, server)

@@ -68,7 +68,6 @@ def rustqueued(program: str, mode: str, base: Config = BASE_CONFIG) -> Start:
         config = merge(base, {
             "queue": {"publish_ack_mode": mode}, "storage": {"data_path": str(at.directory / "data")},
             "network": {"tcp_address": f"127.0.0.1:{at.port}", "http_address": f"127.0.0.1:{at.another_port()}"}})
-        config["storage"].setdefault("feature_level", 1)
         at.start(os.path.abspath(program), "--config", at.file("rustqueued.toml", toml(config)))
     return start
 

@@ -17,7 +17,7 @@ from functools import partial
 from pathlib import Path
 
 from tests.bench import backlog, pull_pairs, river, run
-from tests.bench.rig import LEVEL, MISSED, UNSYNCED_FINISHES, Figures, Goal, Rig, enter, figures_of, parser_with, show, sleep_until
+from tests.bench.rig import MISSED, Figures, Goal, Rig, enter, figures_of, parser_with, show, sleep_until
 from tests.support.cluster import Cluster
 from tests.support.consumer import finish
 from tests.support.waiting import need, until

@@ -6,7 +6,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from tests.bench import cliffs, cloud_volume, delays, finishes, host, life, outage, peer_servers, peers, pull, run, transports
-from tests.bench.rig import LEVEL, UNSYNCED_FINISHES, Figures, Goal, Rig, Site, figures_of
+from tests.bench.rig import Figures, Goal, Rig, Site, figures_of
 from tests.support.server import Server
 from tests.support.waiting import need
 
@@ -39,9 +39,8 @@ OUTAGES = {"rustqueued": "RustQueue", "letters": "RustQueue with dead letters", 
 
 def servers(program: Path) -> dict[str, peer_servers.Peer]:
     known = {peer.name: peer for peer in peer_servers.peers(str(program), None)}
-    installed = {"storage": {"feature_level": LEVEL}, "queue": {"unsynced_finishes": UNSYNCED_FINISHES}}
     return known | {name: dataclasses.replace(known["rustqueued"], start=peer_servers.rustqueued(str(program), "durable", config))
-                    for name, config in (("rustqueued", installed), ("level1", {}))}
+                    for name, config in (("rustqueued", {}), ("level1", {"storage": {"feature_level": 1}}))}
 
 
 def build(program: Path) -> None:

@@ -20,12 +20,6 @@ def saved(folder: Path, figures: dict[str, rig.Figures], planned: list[str] | No
     return Results(folder)
 
 
-def test_the_broker_has_the_settings_that_the_readme_installs() -> None:
-    lines = (ROOT / "helm/rustqueue/values-new.yaml").read_text().splitlines()
-    assert [line.strip() for line in lines if ": " in line.partition("#")[0]] == [
-        f"storageFeatureLevel: {rig.LEVEL}", f"unsynced_finishes: {rig.UNSYNCED_FINISHES}"]
-
-
 def test_both_pages_give_the_median_and_keep_their_prose(tmp_path: Path) -> None:
     rates = {"rustqueued.1": 9000, "rustqueued.2": 1000, "rustqueued.3": 2004, "nsqd.1": 8000}
     results = saved(tmp_path, {f"throughput-pub-1-gp3-{name}": {run.RATE: rate, run.CPU: 1} for name, rate in rates.items()})

@@ -15,7 +15,6 @@ from tests.support.workspace import Workspace
 from tests.volume import device
 
 MISSED = 3  # The exit status of a sound run that missed a goal.
-LEVEL, UNSYNCED_FINISHES = 3, 64  # as in helm/rustqueue/values-new.yaml
 Figures = dict[str, float]
 
 
@@ -98,9 +97,8 @@ class Site:
     def directory(self, name: str) -> Path:
         return self.workspace.folder / name
 
-    def broker(self, path: Path, config: Config | None = None, unsynced: int = UNSYNCED_FINISHES, **env: str) -> Broker:
-        return self.workspace.broker(config, data=self.directory("data"), program=path, level=LEVEL, base={},
-                                     env={"RUSTQUEUE_UNSYNCED_FINISHES": str(unsynced), **env}).wait_healthy()
+    def broker(self, path: Path, config: Config | None = None, **env: str) -> Broker:
+        return self.workspace.broker(config, data=self.directory("data"), program=path, base={}, env=env).wait_healthy()
 
     def nsqd(self, *flags: str) -> Server:
         return serving(self.workspace.enter_context(Nsqd(run.OUT / "nsqd", self.directory("nsqd"), flags)))

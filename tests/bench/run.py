@@ -130,7 +130,7 @@ class Process:
             with open(path, "w") as f:
                 f.write(toml(merge(merge(BASE_CONFIG, {
                     "queue": {"bootstrap_retention_seconds": 90, "publish_ack_mode": "nsq_relaxed" if relaxed else "durable"},
-                    "storage": {"data_path": os.path.join(directory, "data"), "feature_level": getattr(args, "level", 1) if kind != "baseline" else 1},
+                    "storage": {"data_path": os.path.join(directory, "data")},
                     "network": {"tcp_address": "127.0.0.1:%d" % self.tcp, "http_address": "127.0.0.1:%d" % self.http}}), config)))
             argv = [os.path.abspath(args.baseline if kind == "baseline" else args.server), "--config", path]
         self.log = open(os.path.join(directory, "output"), "wb")
@@ -322,7 +322,6 @@ def main():
     parser = argparse.ArgumentParser()
     parser.add_argument("--server", default=str(ROOT / "build" / "release" / "bin" / "rustqueued"))
     parser.add_argument("--baseline", help="another build of rustqueued, measured in turn with the rest")
-    parser.add_argument("--level", type=int, default=1, choices=(1, 3), help="feature level of --server; the baseline has 1")
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--scale", type=float, default=1.0)
     parser.add_argument("--only", default="")

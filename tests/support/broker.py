@@ -38,7 +38,7 @@ def toml(config: Config) -> str:
 class Broker(QueueServer):
     """Its configuration and its log lie beside `data`. Each start writes the configuration anew."""
 
-    def __init__(self, program: Word, data: Word, config: Config | None = None, *, node: int = 1, level: int = 1,
+    def __init__(self, program: Word, data: Word, config: Config | None = None, *, node: int = 1, level: int | None = None,
                  name: str = "broker", env: Mapping[str, str] | None = None, wrapper: Sequence[Word] = (),
                  host: str = "127.0.0.1", ports: tuple[int, int] | None = None, base: Config = BASE_CONFIG) -> None:
         self.listen_at(host, ports)
@@ -47,7 +47,7 @@ class Broker(QueueServer):
         self.config_file = self.data.with_name(f"{name}.toml")
         self.config = merge(base, {"node": {"broadcast_address": host}})
         self.configure(config or {})
-        self.configure({"node": {"id": node}, "storage": {"data_path": str(self.data), "feature_level": level},
+        self.configure({"node": {"id": node}, "storage": {"data_path": str(self.data)} | ({"feature_level": level} if level else {}),
                         "network": {"tcp_address": self.tcp_address, "http_address": self.address,
                                     "advertised_tcp_port": self.tcp, "advertised_http_port": self.http}})
         super().__init__(self.data.parent, name, [Path(program).absolute(), "--config", self.config_file],
