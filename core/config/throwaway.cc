@@ -23,7 +23,6 @@ std::optional<std::string> make_throwaway(Config& config) {
   };
   preset("network.tcp_address", config.network.tcp_address, "127.0.0.1:4150");
   preset("network.http_address", config.network.http_address, "127.0.0.1:4151");
-  preset("queue.unsynced_finishes", config.queue.unsynced_finishes, 64U);
   // With a window, the next test's new Channel would get the messages of the test before.
   preset("queue.bootstrap_retention_seconds", config.queue.bootstrap_retention_seconds, 0U);
   preset("queue.http_consumers", config.queue.http_consumers, true);

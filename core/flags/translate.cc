@@ -201,7 +201,6 @@ tl::expected<Translation, std::string> translate(const Options& options, broker:
   for (auto& fitted : fitted_keys(*given, resources)) file.push_back(std::move(fitted));
   for (const char* key : {"queue.ephemeral_channels_consume", "queue.bootstrap_window_yields"})
     file.emplace_back(key, !stored || stored->marked);
-  if (!stored || stored->marked) file.emplace_back("queue.unsynced_finishes", std::int64_t{64});
   if (auto cause = shortage(resources, given->storage.data_path); cause && stored) {
     out.warnings.push_back(std::move(*cause));
   } else {

@@ -59,7 +59,7 @@ constexpr Row kRows[] = {
     {"queue.max_message_timeout_ms", "900000", ""},
     {"queue.max_defer_ms", "3600000", ""},
     {"queue.max_ack_gap", "65536", ""},
-    {"queue.unsynced_finishes", "0", "RUSTQUEUE_UNSYNCED_FINISHES"},
+    {"queue.unsynced_finishes", "64", "RUSTQUEUE_UNSYNCED_FINISHES"},
     {"queue.max_topics", "10000", "RUSTQUEUE_MAX_TOPICS"},
     {"queue.max_publish_workers", "1024", "RUSTQUEUE_MAX_PUBLISH_WORKERS"},
     {"queue.publish_worker_idle_seconds", "60", "RUSTQUEUE_PUBLISH_WORKER_IDLE_SECONDS"},
@@ -151,13 +151,15 @@ constexpr Row kRows[] = {
 // clang-format on
 
 TEST(ConfigTable, HoldsEveryKeyWithItsDefaultAndItsVariable) {
+  Config for_new_data;
+  choose_level(for_new_data, {}, std::nullopt);
+  choose_installation_defaults(for_new_data, {}, false);
   std::set<std::string_view> expected;
   for (const Row& row : kRows) {
     const ConfigKey* key = find_config_key(row.key);
     ASSERT_NE(key, nullptr) << row.key;
     EXPECT_EQ(key->environment, row.environment) << row.key;
-    // An unset level has its value only after choose_level().
-    EXPECT_EQ(config_value_text(Config{}, row.key), key->name == "storage.feature_level" ? "1" : row.value) << row.key;
+    EXPECT_EQ(config_value_text(for_new_data, row.key), row.value) << row.key;
     expected.insert(row.key);
   }
   for (const std::string_view key : config_keys()) EXPECT_TRUE(expected.contains(key)) << key;
@@ -223,18 +225,9 @@ TEST(ConfigExample, ShowsEveryKeyOnceWithItsVariableAndItsDefault) {
   for (const auto& [key, example] : shown) EXPECT_NE(find_config_key(key), nullptr) << key;
 }
 
-// An older reader refuses keys that it does not know, so none of ours is written by default. Nothing of [security] is
-// either.
-TEST(ConfigExample, KeysOfThisBrokerAloneAndSecurityStandInComments) {
-  const std::set<std::string> ours = {
-      "network.nsqlookupd_tcp_addresses", "network.io_threads",          "storage.barrier",
-      "queue.ephemeral_queue_messages",   "limits.max_http_connections", "limits.max_channel_consumers",
-      "limits.node_ephemeral_bytes",      "limits.node_gap_bytes",       "node.discovery_urls"};
-  for (const auto& [key, example] : read_example()) {
-    if (ours.contains(key) || key.starts_with("security.") || key.find("kodo") != std::string::npos) {
-      EXPECT_FALSE(example.active) << key;
-    }
-  }
+// The package and Compose run with this file, so a key that it sets would keep its value when the default changes.
+TEST(ConfigExample, SetsNothingButTheDataDirectory) {
+  for (const auto& [key, example] : read_example()) EXPECT_EQ(example.active, key == "storage.data_path") << key;
 }
 
 }  // namespace

@@ -76,7 +76,6 @@ TEST_F(Translate, ExistingDataKeepsItsIdAndItsLevelUnlessAVariableSaysOtherwise)
 
 TEST_F(Translate, OnlyNewOrMarkedDataGetsTheWeakerRulesByDefault) {
   const auto rules = [&] {
-    EXPECT_EQ(config({}).queue.unsynced_finishes, !machine.data || machine.data->marked ? 64u : 0u);
     return std::pair(config({}).queue.ephemeral_channels_consume, config({}).queue.bootstrap_window_yields);
   };
   EXPECT_EQ(rules(), std::pair(true, true));
