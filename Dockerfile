@@ -30,6 +30,8 @@ COPY --from=build /src/build/release/bin/rustqueued /src/build/release/bin/rustq
 COPY --from=build /src/build/ui /usr/share/rustqueue-console
 COPY rustqueued.example.toml /etc/rustqueue/rustqueue.toml
 USER 65532:65532
+# The programs default to loopback, which no published port reaches.
+ENV RUSTQUEUE_LISTEN_EVERYWHERE=true
 # NSQ and HTTP, discovery, and the Console.
 EXPOSE 4150 4151 4161 4180
 ENTRYPOINT ["/usr/local/bin/rustqueued"]

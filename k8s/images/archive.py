@@ -1,11 +1,13 @@
 #!/usr/bin/env python3
 """Makes an image archive of files, with the standard library alone: an OCI layout that containerd, skopeo and podman take, with the list that `docker load` reads.
 
-    archive.py OUT.tar NAME:TAG [--entrypoint JSON] [--cmd JSON] [--user U] [--workdir DIR] [--port N]... [--env K=V]... [--label K=V]...
+    archive.py OUT.tar NAME:TAG [--entrypoint JSON] [--cmd JSON] [--user U] [--workdir DIR] [--port N]... [--env K=[V]]... [--label K=V]...
                [--directory PATH[:MODE[:OWNER]]]... [--link LINK=TARGET]... [--base OTHER.tar] FILE=PATH[:MODE]...
     archive.py --join OUT.tar ONE.tar OTHER.tar...      one image for several processors
 
-The same files make the same bytes. With --base they lie over those of another archive, whose settings hold where none are given. The processor is that of the programs among them; two kinds in one image are refused.
+The same files make the same bytes. With --base they lie over those of another archive, whose settings and variables hold where none
+are given. A variable without a value is removed. The processor is that of the programs among the files; two kinds in one image are
+refused.
 """
 import argparse, dataclasses, gzip, hashlib, io, json, pathlib, struct, sys, tarfile
 from typing import Any
@@ -90,7 +92,7 @@ def read(archive: pathlib.Path) -> dict[str, bytes]:
         return {entry.name: tar.extractfile(entry).read() for entry in tar if entry.isfile()}      # type: ignore[union-attr]
 
 
-def make(out: pathlib.Path, name: str, layer: Layer, config: dict[str, object], base: pathlib.Path | None) -> str:
+def make(out: pathlib.Path, name: str, layer: Layer, config: dict[str, object], variables: list[str], base: pathlib.Path | None) -> str:
     if len(layer.machines) > 1:
         sys.exit("Error: programs for different processors: " + ", ".join("%s (/%s)" % found for found in sorted(layer.machines.items())))
     raw, blobs = layer.finish(), Blobs()
@@ -105,6 +107,8 @@ def make(out: pathlib.Path, name: str, layer: Layer, config: dict[str, object], 
         if layer.machines and settings["architecture"] not in layer.machines:
             sys.exit("Error: %s is for %s" % (base, settings["architecture"]))
     settings["config"].update((key, value) for key, value in config.items() if value)
+    environment = dict(each.split("=", 1) for each in (*settings["config"].get("Env", [PATH]), *variables))
+    settings["config"]["Env"] = ["%s=%s" % (key, value) for key, value in environment.items() if value]
     settings["rootfs"]["diff_ids"].append("sha256:" + hashlib.sha256(raw).hexdigest())
     layers.append(blobs.add(gzip.compress(raw, 9, mtime=0), "layer.v1.tar+gzip"))
     described = blobs.add(as_json(settings), "config.v1+json")
@@ -166,8 +170,9 @@ def main() -> None:
         path, _, target = text.partition("=")
         layer.add(path, tarfile.SYMTYPE, 0o777, target=target)
     digest = make(line.out, name, layer, {
-        "Entrypoint": line.entrypoint, "Cmd": line.cmd, "User": line.user, "WorkingDir": line.workdir, "Env": [PATH, *line.env],
-        "ExposedPorts": {port + "/tcp": {} for port in line.port}, "Labels": dict(label.split("=", 1) for label in line.label)}, line.base)
+        "Entrypoint": line.entrypoint, "Cmd": line.cmd, "User": line.user, "WorkingDir": line.workdir,
+        "ExposedPorts": {port + "/tcp": {} for port in line.port}, "Labels": dict(label.split("=", 1) for label in line.label)},
+        line.env, line.base)
     print(line.out, name, digest)
 
 

@@ -66,6 +66,14 @@ def test_layers_over_another(folder):
     assert len(listed["Layers"]) == 2 and config["config"]["User"] == "65532:65532" and config["config"]["Entrypoint"] == ["tool"], config
 
 
+def test_the_variables_of_a_base_stay_until_they_are_changed(folder):
+    made(folder / "below.tar", "tool:1", "--env", "KEPT=a=b", "--env", "CHANGED=1", "--env", "REMOVED=1")
+    made(folder / "between.tar", "tool:2", "--base", folder / "below.tar")
+    made(folder / "above.tar", "tool:3", "--base", folder / "between.tar", "--env", "CHANGED=2", "--env", "REMOVED=")
+    path, *others = json.loads(skopeo(folder, "inspect", "--config", "oci-archive:above.tar"))["config"]["Env"]
+    assert path.startswith("PATH=") and others == ["KEPT=a=b", "CHANGED=2"]
+
+
 def test_two_processors(folder):
     made(folder / "arm.tar", "tool:1", "%s=/usr/bin/tool" % program(folder, "arm", 183))
     made("--join", folder / "both.tar", folder / "one.tar", folder / "arm.tar")

@@ -103,6 +103,8 @@ def cluster_images(builder):
             need("%s:%s" % (name, VERSION) in tar.extractfile("index.json").read().decode(), "the tag of " + name)
         container = builder("from", "--quiet", "oci-archive:%s/%s.tar" % (root, name))
         need(builder("run", container, "/usr/local/bin/" + program, "--version").split() == [program, VERSION], "the version of " + program)
+        variables = json.loads(builder("inspect", container))["OCIv1"]["config"]["Env"]
+        need("RUSTQUEUE_LISTEN_EVERYWHERE=true" in variables, "%s listens only on loopback" % name)
 
 
 def toolchain(builder):

@@ -46,6 +46,7 @@ def image(_):
     need(dockerfile.words(last["ENTRYPOINT"]) == ["/usr/local/bin/rustqueued"], "ENTRYPOINT")
     need(dockerfile.words(last["CMD"]) == ["--config", "/etc/rustqueue/rustqueue.toml"], "CMD")
     need(last["USER"] == "65532:65532", "USER")
+    need(last["ENV"] == "RUSTQUEUE_LISTEN_EVERYWHERE=true", "ENV")
     need(last["EXPOSE"].split() == ["4150", "4151", "4161", "4180"], "EXPOSE")
     need("curl" in dockerfile.packages(dockerfile.stages()[-1][2]), "curl")
 
