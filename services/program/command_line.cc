@@ -1,10 +1,14 @@
 #include "services/program/command_line.h"
 
+#include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <unistd.h>
 
 #include <CLI/CLI.hpp>
+#include <cstdlib>
 #include <iostream>
 
+#include "core/base/listen_default.h"
 #include "core/base/quantities.h"
 #include "services/program/help_text.h"
 #include "services/program/stray_variables.h"
@@ -24,6 +28,22 @@ void accept_units(CLI::Option& option) {
   });
 }
 
+// Returns the reason for the log, which is empty if no listener stays on loopback by default.
+std::string place_listeners(const CLI::App& app, std::initializer_list<ListenFlag> listeners, bool everywhere) {
+  std::vector<std::string> remedies;
+  for (const ListenFlag& each : listeners) {
+    if (app.count(each.flag) > 0) continue;
+    const std::string all_interfaces = each.address.substr(each.address.rfind(':'));
+    if (everywhere) {
+      each.address = all_interfaces;
+    } else {
+      remedies.push_back(fmt::format("{} {}", each.flag, all_interfaces));
+    }
+  }
+  if (remedies.empty()) return {};
+  return fmt::format("only this machine can connect; to admit others, pass {}", fmt::join(remedies, " and "));
+}
+
 }  // namespace
 
 std::optional<int> parse(CLI::App& app, int argc, char** argv) {
@@ -41,8 +61,16 @@ std::optional<int> parse(CLI::App& app, int argc, char** argv) {
   return std::nullopt;
 }
 
-std::optional<int> parse_server(CLI::App& app, int argc, char** argv) {
+std::optional<int> parse_server(CLI::App& app, int argc, char** argv, std::initializer_list<ListenFlag> listeners,
+                                std::string& loopback_reason) {
   if (const auto status = parse(app, argc, argv)) return status;
+  const char* variable = std::getenv(kListenEverywhereVariable.data());
+  const std::string_view everywhere = variable != nullptr ? variable : "false";
+  if (everywhere != "true" && everywhere != "false") {
+    std::cerr << "error: " << kListenEverywhereVariable << ": must be true or false\n";
+    return 2;
+  }
+  loopback_reason = place_listeners(app, listeners, everywhere == "true");
   std::vector<OwnVariable> own;
   for (const CLI::Option* option : app.get_options())
     if (!option->get_envname().empty()) own.push_back({option->get_envname(), option->count() > 0});

@@ -27,6 +27,8 @@ int serve(const ServerOptions& options, const std::function<io::Program*(io::Hos
     if (read) read = runtime.certificates().trust({.ca = {.file = options.ca_file}});
     if (!read) return fail("TLS: " + read.error());
   }
+  if (!options.loopback_reason.empty())
+    runtime.host().log.log(io::Level::info, "listens_on_loopback", "reason=\"" + options.loopback_reason + "\"");
   const io::End end = run(runtime, *make(runtime.host()));
   return end.status == 0 ? 0 : fail(end.reason, end.status);
 }

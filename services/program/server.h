@@ -11,6 +11,7 @@ namespace rq::service {
 struct ServerOptions {
   std::string program;                         // its name, in each line of the log
   std::string log_format = "text";             // or "json"; RUST_LOG has the level
+  std::string loopback_reason{};               // from parse_server()
   std::string certificate_file{}, key_file{};  // Empty: it serves no TLS.
   std::string ca_file{};                       // of the servers to which it then opens TLS
 };

@@ -22,7 +22,7 @@ std::variant<ConsoleLine, int> parse_console_line(int argc, char** argv) {
   add("--kubeconfig", "", line.kubeconfig,
       "Kubeconfig file (default: KUBECONFIG, then ~/.kube/config, then the Pod's service account)", "PATH");
   add("--context", "", line.context, "Kubeconfig context (default: the current context)", "NAME");
-  add("--address", "RUSTQUEUE_CONSOLE_ADDRESS", line.address, "Listen address: IP:PORT, or :PORT for IPv4 and IPv6", "ADDRESS");
+  add("--address", "RUSTQUEUE_CONSOLE_ADDRESS", line.address, "Listen address, IP:PORT or :PORT for all interfaces", "ADDRESS");
   add("--token-file", "RUSTQUEUE_CONSOLE_TOKEN_FILE", line.token_file,
       "File with the Brokers' console token (default on Kubernetes: /run/secrets/rustqueue/console-token)", "PATH");
   add("--static-dir", "RUSTQUEUE_CONSOLE_STATIC_DIR", line.folder, "Directory with the web UI's files", "PATH");
@@ -60,7 +60,7 @@ std::variant<ConsoleLine, int> parse_console_line(int argc, char** argv) {
       ->envname("RUSTQUEUE_LOG_FORMAT")
       ->check(CLI::IsMember({"text", "json"}))
       ->capture_default_str();
-  if (const auto status = parse_server(app, argc, argv)) return *status;
+  if (const auto status = parse_server(app, argc, argv, {{"--address", line.address}}, line.loopback_reason)) return *status;
   return line;
 }
 

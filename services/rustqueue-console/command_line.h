@@ -12,7 +12,7 @@ namespace rq::service {
 // As they were written: console_options() says what is wrong with them, and names the variable.
 struct ConsoleLine {
   std::string log_format = "json";
-  std::string address = ":4180";
+  std::string address = "127.0.0.1:4180", loopback_reason;
   std::string brokers;
   std::string name_space, name = "rustqueue", pod;
   std::string kubeconfig, context;

@@ -33,7 +33,7 @@ int run(int argc, char** argv) {
   if (given.folder == service::ConsoleLine().folder) options->folder = installed_page(given.folder);
   if (options->management)
     for (int i = 0; i < 4; ++i) options->management->seed += hex16(real::entropy());
-  return service::serve({"rustqueue-console", given.log_format},
+  return service::serve({"rustqueue-console", given.log_format, given.loopback_reason},
                         [&](io::Host& host) { return new console::Console(host, *options); });
 }
 

@@ -71,7 +71,7 @@ std::variant<DiscoveryLine, int> parse_discovery_line(int argc, char** argv) {
       ->envname("RUSTQUEUE_LOG_FORMAT")
       ->check(CLI::IsMember({"text", "json"}))
       ->capture_default_str();
-  if (const auto status = parse_server(app, argc, argv)) return *status;
+  if (const auto status = parse_server(app, argc, argv, {{"--address", line.address}}, line.loopback_reason)) return *status;
   return line;
 }
 

@@ -12,7 +12,7 @@ namespace rq::service {
 
 struct DiscoveryLine {
   std::string log_format = "text";
-  std::string address = ":4161";
+  std::string address = "127.0.0.1:4161", loopback_reason;
   std::string external_address, external_file;
   std::string brokers;
   std::string name_space, service = "rustqueue-brokers";

@@ -12,7 +12,7 @@ int run(int argc, char** argv) {
   const auto& given = std::get<service::DiscoveryLine>(line);
   const auto options = service::discovery_options(given);
   if (!options) return service::fail(options.error());
-  return service::serve({"rustqueue-discovery", given.log_format},
+  return service::serve({"rustqueue-discovery", given.log_format, given.loopback_reason},
                         [&](io::Host& host) { return new discovery::Discovery(host, *options); });
 }
 

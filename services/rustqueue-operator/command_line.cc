@@ -42,7 +42,7 @@ std::variant<OperatorLine, int> parse_operator_line(int argc, char** argv) {
       ->envname("RUSTQUEUE_LOG_FORMAT")
       ->check(CLI::IsMember({"text", "json"}))
       ->capture_default_str();
-  if (const auto status = parse_server(app, argc, argv)) return *status;
+  if (const auto status = parse_server(app, argc, argv, {{"--address", line.address}}, line.loopback_reason)) return *status;
   line.definitions = definitions->parsed();
   line.apply = apply->parsed();
   return line;

@@ -12,7 +12,7 @@ struct OperatorLine {
   bool definitions = false, all = false;  // print those of the custom resources instead of running
   bool apply = false;                     // or give them to the cluster
   std::string into;                       // or write them there, one file each
-  std::string address = ":8080";
+  std::string address = "127.0.0.1:8080", loopback_reason;
   std::string name_space, identity;
   std::string kubeconfig, context;
   bool cluster_read = true;

@@ -69,7 +69,8 @@ int run(int argc, char** argv) {
   if (options.identity.empty()) options.identity = real::environment_value("HOSTNAME");
   if (options.identity.empty()) options.identity = fmt::format("operator-{}", real::process_id());
   for (int i = 0; i < 4; ++i) options.token_seed += hex16(real::entropy());
-  return service::serve({"rustqueue-operator", line.log_format}, [&](io::Host& host) { return new op::Operator(host, options); });
+  return service::serve({"rustqueue-operator", line.log_format, line.loopback_reason},
+                        [&](io::Host& host) { return new op::Operator(host, options); });
 }
 
 }  // namespace

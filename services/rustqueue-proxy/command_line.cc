@@ -73,7 +73,9 @@ std::variant<ProxyLine, int> parse_proxy_line(int argc, char** argv) {
       ->envname("RUSTQUEUE_LOG_FORMAT")
       ->check(CLI::IsMember({"text", "json"}))
       ->capture_default_str();
-  if (const auto status = parse_server(app, argc, argv)) return *status;
+  if (const auto status = parse_server(
+          app, argc, argv, {{"--tcp-address", line.tcp_address}, {"--http-address", line.http_address}}, line.loopback_reason))
+    return *status;
   return line;
 }
 

@@ -13,11 +13,12 @@ int run(int argc, char** argv) {
   const auto& given = std::get<service::ProxyLine>(line);
   const auto options = service::proxy_options(given);
   if (!options) return service::fail(options.error());
-  return service::serve({"rustqueue-proxy", given.log_format, given.tls_cert_file, given.tls_key_file, given.broker_ca_file},
-                        [&](io::Host& host) -> io::Program* {
-                          if (given.kodo) return new gateway::Gateway(host, *options);
-                          return new proxy::Proxy(host, *options);
-                        });
+  return service::serve(
+      {"rustqueue-proxy", given.log_format, given.loopback_reason, given.tls_cert_file, given.tls_key_file, given.broker_ca_file},
+      [&](io::Host& host) -> io::Program* {
+        if (given.kodo) return new gateway::Gateway(host, *options);
+        return new proxy::Proxy(host, *options);
+      });
 }
 
 }  // namespace

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "core/base/base64.h"
+#include "core/base/listen_default.h"
 #include "sim/kube/json_edit.h"
 
 namespace rq::sim {
@@ -100,6 +101,7 @@ Container read_container(const Objects& objects, const Json& pod, std::string& m
     for (const Json& word : kube::list_at(said, {list}))
       if (word.is_string()) words.push_back(expanded(view(json::string_view(word.get_string())), out.environment));
   if (words.empty()) return out;
+  out.environment.try_emplace(std::string(kListenEverywhereVariable), "true");  // Every image of ours sets it.
   out.command = words.front().substr(words.front().rfind('/') + 1);
   out.arguments.assign(words.begin() + 1, words.end());
   return out;
