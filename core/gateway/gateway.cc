@@ -24,7 +24,7 @@ Gateway::Gateway(io::Host& host, proxy::Options options)
       budget_(options_.forwards.inflight_bytes_max),
       balancer_(host.log, host.random, inventory_, proxy::Balancer::Outliers::ignore),
       tcp_(host, options_.tcp, budget_, balancer_),
-      http_(host, budget_),
+      http_(host, budget_, options_.forwards.origins),
       shutdown_(options_.linger_ns, 0, options_.grace_ns) {}
 
 void Gateway::start(Now) {

@@ -22,7 +22,8 @@ http::Response channel_delete_refusal(std::string_view query_text) {
 
 }  // namespace
 
-HttpPorts::HttpPorts(io::Host& host, ByteBudget& budget) : stats_(host, budget) {
+HttpPorts::HttpPorts(io::Host& host, ByteBudget& budget, std::vector<std::string> origins)
+    : stats_(host, budget), origins_(std::move(origins)) {
   for (auto& server : servers_)
     server = std::make_unique<http::Server>(host, http::ServerLimits{.connections_max = kConnectionsMax, .odd_heads = true});
 }
@@ -91,6 +92,7 @@ std::optional<HttpPorts::Own> HttpPorts::route(std::size_t port, http::ExchangeI
   auto target = http::parse_target(request.target);
   if (!target) return reply(proxy::proxy_error(400, "E_BAD_REQUEST invalid proxy request"));
   const std::string& path = target->path;
+  if (proxy::refuses_page(request, path, origins_)) return reply(proxy::proxy_error(403, proxy::kForeignPage));
   if (port >= StatsShards::kShards && path != "/ping" && path != "/metrics") return reply(proxy::proxy_error(404, ""));
   const std::string_view method = proxy::only_method(path);
   if (method.empty()) return reply(proxy::proxy_error(404, "E_NOT_FOUND Kodo Gateway HTTP forwarding is disabled"));

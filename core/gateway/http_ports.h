@@ -12,6 +12,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "core/gateway/stats_shards.h"
 #include "core/http/server.h"
@@ -25,7 +26,7 @@ class HttpPorts {
   static constexpr std::array<std::uint16_t, 4> kPortOffsets = {0, 3, 4, 9};
   static constexpr std::uint64_t kConnectionsMax = 1'024;  // on each port
 
-  HttpPorts(io::Host& host, ByteBudget& budget);
+  HttpPorts(io::Host& host, ByteBudget& budget, std::vector<std::string> origins = {});  // of the pages that may send requests
 
   void listen(std::string_view address);  // of the first port, "ip:port" or ":port"
   bool listening() const;
@@ -58,6 +59,7 @@ class HttpPorts {
 
   std::array<std::unique_ptr<http::Server>, kPortOffsets.size()> servers_;
   StatsShards stats_;
+  const std::vector<std::string> origins_;
   bool keeps_alive_ = true;
 };
 

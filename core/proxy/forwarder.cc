@@ -135,6 +135,7 @@ void Forwarder::begin(http::ExchangeId id) {
   if (!target || !target->path.starts_with('/')) return refuse(exchange, 400, kBadRequest, true);
   exchange.target = std::move(*target);
   const std::string& path = exchange.target.path;
+  if (refuses_page(request, path, limits_.origins)) return refuse(exchange, 403, kForeignPage, request.has_body());
   exchange.tls = server_.on_tls_port(id);
   if (exchange.tls && !is_for_applications(path)) return refuse(exchange, 404, kNotForApplications, request.has_body());
   if (const std::string_view method = only_method(path); !method.empty() && request.method != method) {

@@ -41,6 +41,7 @@ struct ForwardLimits {
   std::int64_t body_ns = 30 * kSecond;
   std::uint64_t message_bytes_max = 0;  // 0: only the Brokers limit a message
   bool refuses_channel_delete = false;  // under the Kodo profile
+  std::vector<std::string> origins{};   // of the web pages that may send requests
 };
 
 class Forwarder {

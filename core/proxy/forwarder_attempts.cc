@@ -106,6 +106,7 @@ void Forwarder::start_attempt(Exchange& exchange, const wire::Producer& broker, 
   call.method = request.method;
   call.target = exchange.cancel ? exchange.cancel->parts[exchange.tried.size()].target : origin_form(request.target);
   call.headers = end_to_end(request.headers);
+  vouch_for_page(call.headers, request, exchange.target.path, limits_.origins);
   call.headers.add("Via", via_);
   call.headers.remove(pull::kWorkerHeader);
   if (exchange.marks_worker) call.headers.add(pull::kWorkerHeader, server_.peer(exchange.id));

@@ -8,6 +8,7 @@
 
 #include "core/base/check.h"
 #include "core/base/text.h"
+#include "core/http/web_pages.h"
 #include "core/pull/request.h"
 #include "core/wire/cancellation.h"
 #include "core/wire/error_body.h"
@@ -27,6 +28,8 @@ bool is_hop_by_hop(const http::Headers& headers, std::string_view name) {
 bool is_own_path(std::string_view path) {
   return path == "/ping" || path == "/v1/health" || path == "/metrics" || path == wire::kProxyStatusPath;
 }
+
+bool is_made_for_pages(std::string_view path) { return path == "/lookup" || path.starts_with("/v1/ws/topics/"); }
 
 bool has_long_line(std::string_view text, std::uint64_t bytes_max) {
   for (std::size_t at = 0; at < text.size();) {
@@ -97,6 +100,19 @@ http::Headers end_to_end(const http::Headers& headers) {
     if (!is_hop_by_hop(headers, header.name)) out.add(header.name, header.value);
   }
   return out;
+}
+
+bool refuses_page(const http::Request& request, std::string_view path, std::span<const std::string> origins) {
+  return http::is_from_foreign_page(request, origins) && !is_made_for_pages(path);
+}
+
+void vouch_for_page(http::Headers& forwarded, const http::Request& request, std::string_view path,
+                    std::span<const std::string> origins) {
+  if (!is_made_for_pages(path)) forwarded.remove("Origin");
+  if (!is_safe(request.method)) return;
+  forwarded.remove("X-Forwarded-Host");
+  if (const std::string_view host = request.header("Host"); http::is_foreign_host(host, {}, origins))
+    forwarded.add("X-Forwarded-Host", host);
 }
 
 bool has_long_message(const http::Target& target, ConstBuf body, std::uint64_t bytes_max) {

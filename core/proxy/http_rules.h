@@ -9,6 +9,7 @@
 
 #include "core/base/bytes.h"
 #include "core/http/query.h"
+#include "core/http/request_parser.h"
 #include "core/http/response.h"
 #include "core/nsq/rejections.h"
 #include "core/wire/proxy_status.h"
@@ -40,6 +41,16 @@ bool is_safe(std::string_view method);  // a Broker may receive such a request t
 // An absolute target without its scheme and authority. Any other target is returned unchanged.
 std::string origin_form(std::string_view target);
 http::Headers end_to_end(const http::Headers& headers);  // without those that apply to one connection only
+
+// Web pages (core/http/web_pages.h). The Brokers have a list of their own for /lookup and the live feed, so they decide those.
+inline constexpr std::string_view kForeignPage =
+    "E_FORBIDDEN web pages may not use this proxy, unless --http-origins (RUSTQUEUE_PROXY_HTTP_ORIGINS) lists their origin";
+bool refuses_page(const http::Request& request, std::string_view path, std::span<const std::string> origins);
+// Fits the `forwarded` headers of an admitted request to the Broker's checks. The Broker gets no Origin that the proxy has
+// accepted. It gets the Host of a read, unless that is harmless or listed, because only it knows whether the response shows
+// bodies.
+void vouch_for_page(http::Headers& forwarded, const http::Request& request, std::string_view path,
+                    std::span<const std::string> origins);
 
 // Whether the body of POST /pub or /mpub holds a message longer than `bytes_max`. The Broker judges malformed bodies.
 bool has_long_message(const http::Target& target, ConstBuf body, std::uint64_t bytes_max);

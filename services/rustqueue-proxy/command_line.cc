@@ -28,6 +28,8 @@ std::variant<ProxyLine, int> parse_proxy_line(int argc, char** argv) {
   add(app, "--https-address", "RUSTQUEUE_PROXY_HTTPS_ADDRESS", line.https_address,
       "Listen address for producers and workers over HTTPS, such as :4152; it needs --tls-cert-file, and Brokers with "
       "certificates");
+  add(app, "--http-origins", "RUSTQUEUE_PROXY_HTTP_ORIGINS", line.http_origins,
+      "Comma-separated origins of the web pages that may use the HTTP and HTTPS ports, such as https://app.example");
   add(app, "--max-connections", "RUSTQUEUE_PROXY_MAX_CONNECTIONS", line.max_connections,
       "Maximum number of NSQ connections, and separately of HTTP and HTTPS connections together");
   add(app, "--tcp-max-connection-age-seconds", "RUSTQUEUE_PROXY_TCP_MAX_CONNECTION_AGE_SECONDS",

@@ -15,6 +15,7 @@ struct ProxyLine {
   std::string log_format = "text";
   std::string discovery_urls = "http://rustqueue-discovery:4161";
   std::string tcp_address = "127.0.0.1:4150", http_address = "127.0.0.1:4151", https_address, loopback_reason;
+  std::string http_origins;
   std::uint64_t max_body_bytes = 67'108'864, max_inflight_bytes = 536'870'912;
   std::uint64_t max_connections = 10'000;
   std::uint64_t http_body_timeout_ms = 30'000;

@@ -6,6 +6,7 @@
 
 #include "core/base/host_port.h"
 #include "core/gateway/gateway.h"
+#include "core/http/cors.h"
 #include "services/program/lists.h"
 #include "services/rustqueue-proxy/command_line.h"
 
@@ -90,6 +91,10 @@ tl::expected<proxy::Options, std::string> proxy_options(const ProxyLine& line) {
                       static_cast<std::int64_t>(line.http_body_timeout_ms) * kMillisecond};
   options.forwards.message_bytes_max = options.tcp.message_bytes_max;
   options.forwards.refuses_channel_delete = line.refuse_channel_delete;
+  options.forwards.origins = items_of(line.http_origins);
+  for (const std::string& item : options.forwards.origins)
+    if (!http::is_origin(item))
+      return tl::unexpected(fmt::format("--http-origins: \"{}\" is not an origin such as https://app.example", item));
   options.linger_ns = line.shutdown_delay_seconds * kSecond;
   options.grace_ns = static_cast<std::int64_t>(line.shutdown_grace_seconds) * kSecond;
   return options;
