@@ -12,6 +12,9 @@
 namespace rq::pull {
 namespace {
 
+// Only these words tell this 403 of a 0.16.0 Broker from the one for a missing grant, so they must not change.
+constexpr std::string_view kSwitchedOff = "receiving over HTTP is off";
+
 struct ListedResult {
   std::uint64_t status = 0;
 };
@@ -87,6 +90,16 @@ http::Response unavailable(std::string_view why) {
   http::Response response = http::error_response(503, "E_UNAVAILABLE", why);
   response.headers.add("Retry-After", "1");
   return response;
+}
+
+http::Response switched_off(std::string_view broker) {
+  return http::error_response(403, "E_FORBIDDEN",
+                              fmt::format("{}{}{}; set queue.http_consumers (in the chart, queue.httpConsumers)", kSwitchedOff,
+                                          broker.empty() ? "" : " on the Broker ", broker));
+}
+
+bool says_switched_off(const http::Response& response) {
+  return response.status == 403 && response.body.find(kSwitchedOff) != std::string::npos;
 }
 
 http::Response watch_response(std::uint64_t waiting, bool lacks_topic) {

@@ -32,6 +32,10 @@ http::Response receipts_response(std::span<const Result> results);
 std::uint64_t successes_in(std::string_view results);  // the body of a receipts_response()
 http::Response unavailable(std::string_view why);      // 503; the request is safe to repeat
 
+// The 403 of a Broker without queue.http_consumers. The proxy adds which one it is.
+http::Response switched_off(std::string_view broker = {});
+bool says_switched_off(const http::Response& response);
+
 http::Response watch_response(std::uint64_t waiting, bool lacks_topic);
 std::optional<std::uint64_t> waiting_of(std::string_view watch_body);
 

@@ -172,7 +172,8 @@ namespace rq::sim::drills {
   X(ProxyScene, refused_workers_are_named) \
   X(ProxyScene, stopped_workers_are_not_called_too_few) \
   X(ProxyScene, healthy_workers_cause_no_finding) \
-  X(ProxyScene, one_killed_worker_causes_no_finding)
+  X(ProxyScene, one_killed_worker_causes_no_finding) \
+  X(ProxyScene, a_new_broker_does_not_open_an_old_cluster)
 // clang-format on
 
 #define RQ_DECLARE_DRILL(Stage, name) void name(Stage& s);

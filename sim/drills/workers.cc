@@ -50,6 +50,34 @@ void a_paused_broker_costs_no_attempt(ProxyScene& s) {
   s.equal(left, 0, "jobs that are still missing");
 }
 
+// An old cluster has pulling off, and the empty volume of an added Broker turns it on.
+void a_new_broker_does_not_open_an_old_cluster(ProxyScene& s) {
+  s.add_brokers(s.draw(2, 3));
+  ProxyScene::Node &added = s.nodes[s.coin() ? 0 : 1], &old = s.other(added);
+  for (ProxyScene::Node& node : s.nodes) node.process.config.queue.http_consumers = &node != &old;
+  s.start();
+  for (Number left = 2; left > 0; --left) s.must(added.name, "POST", "/pub?topic=t", s.body());
+  const Jobs held = Worker(s, added.name).receive(0, "&wait=1000");
+  s.equal(std::ssize(held), 1, "jobs straight from the added Broker");
+  s.freeze(old, s.one_of({1, 300}));
+  for (Number left = s.draw(1, 4); left > 0; --left) {
+    s.replies(s.post("/v1/receive?topic=t&channel=c", ""), 403, "queue.http_consumers", 0, 300 + kAtOnce);
+    s.pass(s.one_of({0, 1'500}));
+  }
+  Worker worker(s, "proxy");
+  worker.send("finish", held);
+  s.ail(old, Ailment::dead);
+  s.pass(1'000);
+  if (s.coin()) {
+    old.process.config.queue.http_consumers = true;
+    s.cure(old, Ailment::dead);
+  }
+  const Jobs rest = worker.receive(0, "&wait=1000");
+  s.equal(std::ssize(rest), 1, "jobs once no running Broker has pulling off");
+  s.equal(rest[0].attempts, 1, "attempts");
+  worker.send("finish", rest);
+}
+
 // The bodies come from the disk after the restart, so the first worker has left before its batch could be sent.
 void batches_keep_their_limits(BrokerScene& s) {
   constexpr Number kBytesMax = PulledJobs::kBatchBytesMax;

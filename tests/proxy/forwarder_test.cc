@@ -118,6 +118,39 @@ TEST_F(Forwarding, AnAbsoluteTargetGoesToABrokerInOriginForm) {
   EXPECT_TRUE(servers[0]->heads.at(0).starts_with("GET /stats?topic=t HTTP/1.1\r\nHost: broker-0:4151\r\n"));
 }
 
+TEST_F(Forwarding, OnlyAListedPageGetsThroughAndTheBrokerDoesNotSeeItsOrigin) {
+  limits.origins = {"https://app.example"};
+  begin(1, accepting);
+  const auto from = [this](const char* origin, const char* method, const char* target) {
+    return ask(sim::http_request(method, target, "", {{"Origin", origin}}));
+  };
+  for (const char* target : {"/pub?topic=t", "/topic/delete?topic=t", "/v1/receive?topic=t&channel=c", "/ping"}) {
+    const sim::HttpReply reply = from("https://other.example", "POST", target);
+    EXPECT_EQ(reply.status, 403) << target;
+    EXPECT_NE(reply.body.find("--http-origins"), std::string::npos) << reply.body;
+  }
+  EXPECT_EQ(asked(), 0u);
+  EXPECT_EQ(from("https://app.example", "POST", "/pub?topic=t").status, 200);
+  EXPECT_EQ(servers[0]->heads.back().find("Origin"), std::string::npos);
+  for (const char* target : {"/lookup?topic=t", "/v1/ws/topics/t"}) {
+    EXPECT_EQ(from("https://other.example", "GET", target).status, 200);
+    EXPECT_NE(servers[0]->heads.back().find("Origin: https://other.example"), std::string::npos) << "the Broker decides";
+  }
+}
+
+TEST_F(Forwarding, ABrokerLearnsUnderWhichForeignNameItIsRead) {
+  limits.origins = {"https://app.example"};
+  begin(1, accepting);
+  const auto forwarded = [this](const std::string& host) {
+    EXPECT_EQ(ask("GET /v1/peek?topic=t HTTP/1.1\r\nHost: " + host + "\r\nX-Forwarded-Host: claimed\r\n\r\n").status, 200);
+    const std::string& head = servers[0]->heads.back();
+    const std::size_t at = head.find("X-Forwarded-Host: ");
+    return at == std::string::npos ? "" : head.substr(at, head.find('\r', at) - at);
+  };
+  EXPECT_EQ(forwarded("rebound.example:4151"), "X-Forwarded-Host: rebound.example:4151");
+  for (const char* harmless : {"app.example:4151", "localhost:4151", "127.0.0.1:4151"}) EXPECT_EQ(forwarded(harmless), "");
+}
+
 TEST_F(Forwarding, AResponseToHeadKeepsItsLength) {
   begin(1, [](std::size_t) { return "HTTP/1.1 200 OK\r\nContent-Length: 77\r\n\r\n"; });
   Caller& caller = begin_request("HEAD /info HTTP/1.1\r\nHost: p\r\n\r\nHEAD /info HTTP/1.1\r\nHost: p\r\n\r\n");

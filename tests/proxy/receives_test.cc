@@ -26,7 +26,7 @@ TEST_F(Receiving, IdleWorkersShareOneWatchOnEachBroker) {
 }
 
 TEST_F(Receiving, AShortWaitEndsOnceEveryBrokerIsKnownToBeEmpty) {
-  begin_with({Mood::empty, Mood::empty, Mood::off});
+  begin_with({Mood::empty, Mood::empty, Mood::forbids});
   for (int i = 0; i < 20; ++i) {
     const Instant began = world.now();
     EXPECT_EQ(receive().status, 204);
@@ -106,7 +106,7 @@ TEST_F(Receiving, OnlyATopicThatNoBrokerHasIsCalledMissing) {
 TEST_F(Receiving, ARefusalReachesTheWorkerOnlyIfEveryBrokerRefuses) {
   begin_with({Mood::no_broker, Mood::no_broker});
   EXPECT_NE(receive().body.find("has sent an unusable response"), std::string::npos);
-  moods[1] = Mood::off;
+  moods[1] = Mood::forbids;
   world.run_for(2 * kSecond);
   EXPECT_EQ(receive().status, 403);
   moods[1] = Mood::backlog;
@@ -114,11 +114,49 @@ TEST_F(Receiving, ARefusalReachesTheWorkerOnlyIfEveryBrokerRefuses) {
   EXPECT_EQ(receive().body, "1");
 }
 
+TEST_F(Receiving, OneBrokerWithPullingOffRefusesEveryReceiveEvenIfItAnswersLast) {
+  begin_with({Mood::backlog, Mood::off});
+  servers[1]->late_ns = [] { return 200 * kMillisecond; };
+  for (int i = 0; i < 10; ++i, world.run_for(400 * kMillisecond)) {
+    const sim::HttpReply reply = receive();
+    EXPECT_EQ(reply.status, 403);
+    EXPECT_NE(reply.body.find("on the Broker broker-1:4151; set queue.http_consumers"), std::string::npos) << reply.body;
+  }
+  EXPECT_TRUE(requests("POST ").empty());
+  moods[1] = Mood::empty;
+  world.run_for(Line::kRestNs);
+  EXPECT_EQ(receive().body, "0");
+}
+
+TEST_F(Receiving, ABrokerWithPullingOffCountsOnlyWhileItIsListed) {
+  begin_with({Mood::backlog, Mood::off});
+  EXPECT_EQ(receive().status, 403);
+  front().set({brokers[0]}, {brokers[0]});
+  EXPECT_EQ(receive().body, "0");
+  front().set(brokers, brokers);
+  EXPECT_EQ(receive().status, 403);
+}
+
+TEST_F(Receiving, AMissingGrantOnOneBrokerDoesNotCloseTheOthers) {
+  begin_with({Mood::backlog, Mood::forbids});
+  EXPECT_EQ(receive().body, "0");
+}
+
+TEST_F(Receiving, ASilentBrokerHoldsUpOnlyTheFirstReceive) {
+  begin_with({Mood::backlog, Mood::empty});
+  servers[1]->answer = [](const std::string&) { return ""; };
+  for (int i = 0; i < 30; ++i, world.run_for(500 * kMillisecond)) {
+    const Instant began = world.now();
+    EXPECT_EQ(receive().body, "0");
+    EXPECT_NEAR(world.now() - began, i == 0 ? Line::kFirstPollNs : 0, 50 * kMillisecond);
+  }
+}
+
 // The other Broker's watch stays open for 20 s, so nothing but the end of the rest can wake the line.
 TEST_F(Receiving, ARestingBrokerIsAskedAgainWhileAReceiveWaits) {
-  begin_with({Mood::empty, Mood::off});
+  begin_with({Mood::empty, Mood::forbids});
   const auto job_after_a_rest = [this](std::string_view channel) {
-    moods[1] = Mood::off;
+    moods[1] = Mood::forbids;
     Caller& worker = begin_request(sim::http_request("POST", std::string(kReceive) + std::string(channel), "", {}));
     world.run_for(100 * kMillisecond);
     moods[1] = Mood::backlog;
@@ -169,7 +207,7 @@ TEST_F(Receiving, UnderABacklogTheOldestReceiveGoesFirst) {
 }
 
 TEST_F(Receiving, ManyDifferentNamesLeaveABoundedNumberOfLines) {
-  begin_with({Mood::off});
+  begin_with({Mood::forbids});
   Caller& caller = begin_request("");
   for (std::size_t i = 0; i < Receives::kIdleLinesMax + 10; ++i) {
     caller.send(sim::http_request("POST", std::string(kReceive) + std::to_string(i), "", {{"Connection", "keep-alive"}}));

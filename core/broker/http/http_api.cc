@@ -14,6 +14,7 @@
 #include "core/broker/node/refusals.h"
 #include "core/http/cors.h"
 #include "core/nsq/rejections.h"
+#include "core/pull/response.h"
 #include "core/storage/format/types.h"
 
 namespace rq::broker {
@@ -211,8 +212,7 @@ std::optional<http::Response> HttpApi::refusal(Exchange& exchange) {
   if (route == Route::live_feed && !env_.config.websocket.enabled) return switched_off("websocket.enabled");
   if (pull_verb(route) && !env_.config.queue.http_consumers) {
     log_refusal(env_.host, "queue.http_consumers");
-    return http::error_response(403, "E_FORBIDDEN",
-                                "receiving over HTTP is off; set queue.http_consumers (in the chart, queue.httpConsumers)");
+    return pull::switched_off();
   }
   return check_credential(exchange);
 }

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "core/base/probe.h"
 #include "core/pull/response.h"
 #include "core/wire/error_body.h"
 
@@ -58,7 +59,14 @@ std::uint64_t Line::supply(Instant now) const {
   return sum;
 }
 
+// A Broker that had pulling off gets all the time of its poll, because the workers would be refused anyway.
+Instant Line::holds_until(const Broker& broker) {
+  if (!broker.listed || !broker.may_be_off || !broker.poll) return Instant{};
+  return broker.refusal ? Instant::never() : broker.poll->due + kFirstPollNs;
+}
+
 Line::Broker* Line::take_turn(std::uint32_t max, Instant now) {
+  if (std::ranges::any_of(brokers_, [&](const Broker& each) { return now < holds_until(each); })) return nullptr;
   Broker* best = nullptr;
   for (Broker& each : brokers_) {
     const bool has_room = each.in_flight < (each.timed_out ? 1 : kInFlightMax);
@@ -82,6 +90,8 @@ const http::Response* Line::clearest_refusal() const {
 }
 
 const http::Response* Line::refusal(Instant now) const {
+  for (const Broker& each : brokers_)
+    if (each.listed && each.may_be_off && now < each.rests_until) return &*each.refusal;
   const bool all_rest = std::ranges::all_of(brokers_, [&](const Broker& each) { return !each.listed || now < each.rests_until; });
   return all_rest ? clearest_refusal() : nullptr;
 }
@@ -95,10 +105,11 @@ http::Response Line::last_word(bool list_is_whole) const {
   return pull::no_message(list_is_whole && std::ranges::all_of(brokers_, lacks_topic));
 }
 
-Instant Line::next_rest_end(Instant now) const {
+Instant Line::next_wake(Instant now) const {
   Instant earliest = Instant::never();
   for (const Broker& each : brokers_)
-    if (each.listed && now < each.rests_until) earliest = std::min(earliest, each.rests_until);
+    for (const Instant end : {each.rests_until, holds_until(each)})
+      if (each.listed && now < end) earliest = std::min(earliest, end);
   return earliest;
 }
 
@@ -113,6 +124,7 @@ void Line::end_turn(Broker& broker, std::uint32_t max) {
 void Line::on_count(Broker& broker, std::uint64_t waiting, bool lacks_topic, Instant now) {
   if (now < broker.rests_until) return;  // It was sent before the refusal.
   broker.answered = true;
+  broker.may_be_off = false;
   broker.refusal.reset();
   broker.lost_connections = 0;
   broker.waiting = waiting;
@@ -140,11 +152,15 @@ void Line::on_error(Broker& broker, http::Response response, Instant now) {
   // A 404 comes from a server that is not a Broker, and says nothing about the worker's request.
   if (response.status < 400 || response.status == 404)
     response = pull::unavailable(broker.address + " has sent an unusable response");
-  on_refusal(broker, std::move(response), now);
+  const bool is_off = pull::says_switched_off(response);
+  RQ_SOMETIMES(is_off, "proxy.pull: a Broker has pulling off");
+  on_refusal(broker, is_off ? pull::switched_off(broker.address) : std::move(response), now);
+  broker.may_be_off = is_off;
 }
 
 void Line::on_refusal(Broker& broker, http::Response response, Instant now) {
   broker.answered = false;
+  broker.may_be_off = false;
   broker.waiting = 0;
   broker.refusal = std::move(response);
   broker.rests_until = std::max(broker.rests_until, now + kRestNs);

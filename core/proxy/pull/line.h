@@ -9,6 +9,8 @@
 //  I5 A count of 0 is current only while the Broker has been watched ever since. A watch that opens after a gap proves nothing by
 //     its silence, so a receive with a short wait also needs a poll: a watch with wait=0. Turns at polling count as being
 //     watched, so there the count may be one round old.
+//  I6 While a Broker has pulling off, every receive is refused, so that a new Broker does not open an old cluster. Therefore no
+//     receive goes out before each Broker's first poll has ended. One that is silent holds them up only for kFirstPollNs.
 #pragma once
 
 #include <cstdint>
@@ -30,6 +32,7 @@ class Line {
   static constexpr std::int64_t kHeadNsMin = kSecond, kHeadNsMax = 30 * kSecond;
   // An older count is asked for again. That also tells the Broker that its Channel still has workers.
   static constexpr std::int64_t kFreshNs = 10 * kSecond;
+  static constexpr std::int64_t kFirstPollNs = 500 * kMillisecond;
   static constexpr std::uint32_t kInFlightMax = 64;        // to one Broker
   static constexpr std::uint32_t kLostConnectionsMax = 3;  // in a row, before they count as a refusal
 
@@ -45,6 +48,7 @@ class Line {
     std::uint64_t waiting = 0;
     bool current = false;  // A rise of `waiting` would have been reported.
     bool lacks_topic = false;
+    bool may_be_off = true;                   // It has not been heard yet, or its refusal says that it has pulling off.
     std::optional<http::Response> refusal{};  // until it answers again
     bool timed_out = false;                   // likewise
     std::uint32_t lost_connections = 0;       // likewise
@@ -63,9 +67,9 @@ class Line {
   bool is_known_empty(Instant now) const;              // A receive with a short wait may end.
   std::uint64_t supply(Instant now) const;             // the messages that no receive has asked for yet
   Broker* take_turn(std::uint32_t max, Instant now);   // for a receive; null if none has a message for it
-  const http::Response* refusal(Instant now) const;    // if every Broker has just refused
+  const http::Response* refusal(Instant now) const;    // if every Broker has just refused, or one has pulling off
   http::Response last_word(bool list_is_whole) const;  // for a receive whose wait is over
-  Instant next_rest_end(Instant now) const;
+  Instant next_wake(Instant now) const;                // when a rest or a hold ends
 
   // --- outcomes
   static void end_turn(Broker& broker, std::uint32_t max);
@@ -77,6 +81,7 @@ class Line {
   void on_timeout(Broker& broker, std::int64_t limit_ns, http::Response response, Instant now);
 
  private:
+  static Instant holds_until(const Broker& broker);  // No receive goes to any Broker before that.
   const http::Response* clearest_refusal() const;
 
   std::vector<Broker> brokers_;  // by address

@@ -166,7 +166,7 @@ void Receives::serve(Queue& queue, Now now) {
   if (!queue.overdue.empty() && line.is_known_empty(now.mono))
     while (!queue.overdue.empty()) respond(*queue.overdue.begin(), line.last_word(brokers_.whole), now);
   wakes_.erase({queue.wake_at, queue.number});
-  queue.wake_at = queue.waiting.empty() ? Instant::never() : line.next_rest_end(now.mono);
+  queue.wake_at = queue.waiting.empty() ? Instant::never() : line.next_wake(now.mono);
   if (queue.wake_at != Instant::never()) wakes_.emplace(std::pair(queue.wake_at, queue.number), &queue);
 }
 
