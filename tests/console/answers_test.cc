@@ -93,7 +93,7 @@ TEST(ConsoleLine, WithoutAVariableItLooksEveryTwoSeconds) {
   line.brokers = "10.0.0.1, [fd00::1]:81";
   const auto options = service::console_options(line);
   ASSERT_TRUE(options) << options.error();
-  EXPECT_EQ(options->address, ":4180");
+  EXPECT_EQ(options->address, "127.0.0.1:4180");
   EXPECT_EQ(options->period_ns, 2 * kSecond);
   EXPECT_EQ(options->refresh_ns, 30 * kSecond);
   EXPECT_EQ(options->history_ns / options->period_ns, 450);

@@ -206,6 +206,19 @@ TEST_F(GatewayHttp, WaitingRequestsShareTheNextCollectionAndNotTheOneThatRuns) {
   EXPECT_EQ(collections, (std::vector<std::int64_t>{1, 2, 2, 2, 2, 2, 2, 2, 2, 2, 2, 2}));
 }
 
+TEST_F(GatewayHttp, AWebPageIsRefusedOnEveryPort) {
+  begin(1);
+  for (const std::uint16_t offset : HttpPorts::kPortOffsets) {
+    auto& page = *callers.emplace_back(std::make_unique<proxy::test::Caller>(world, "page-" + std::to_string(offset)));
+    page.open(pod->ip() + ":" + std::to_string(4151 + offset));
+    page.send(sim::http_request("GET", "/stats", "", {{"Origin", "https://other.example"}}));
+    const sim::HttpReply reply = page.reply();
+    EXPECT_EQ(reply.status, 403);
+    EXPECT_NE(reply.body.find("--http-origins"), std::string::npos) << reply.body;
+  }
+  EXPECT_TRUE(servers[0]->heads.empty());
+}
+
 TEST_F(GatewayHttp, ClosingEndsACollection) {
   begin(1);
   servers[0]->process().stand_still(60 * kSecond);

@@ -72,6 +72,12 @@ def test_the_other_servers_warn_too(workspace, program, variables, warning):
     assert warning in said and said.count("Warning:") == bool(warning), said
 
 
+def test_a_proxy_refuses_an_origin_that_no_browser_would_send(workspace):
+    done = subprocess.run([workspace.programs / "rustqueue-proxy"], capture_output=True, text=True, timeout=60,
+                          env={"RUSTQUEUE_PROXY_HTTP_ORIGINS": "https://app.example, app.example"})
+    assert done.returncode == 1 and '--http-origins: "app.example" is not an origin' in done.stderr
+
+
 def test_a_CA_that_verifies_nobody_gets_a_warning(workspace):
     tls = "[security.tls]\n" + "".join(f'{key}_file = "{workspace.file("pem", "")}"\n' for key in ("certificate", "private_key", "client_ca"))
     for policy, warned in ("", True), ('client_auth = "require"', True), ('client_auth = "require-verify"', False), ('client_auth = "none"', False):

@@ -5,6 +5,7 @@ import pytest
 
 from tests.pull.jobs import NAMES, Shop
 from tests.support.waiting import until
+from tests.support.web import exchange
 
 pytestmark = pytest.mark.side_by_side(3)
 
@@ -81,10 +82,23 @@ def test_doctor_is_silent_about_a_healthy_worker_and_names_a_channel_without_any
     until("doctor names the Channel", lambda: "no_consumer" in findings(shop))
 
 
+def test_one_broker_with_pulling_off_closes_the_proxy_until_it_is_down_but_a_held_job_can_finish(shop):
+    shop.order("ab")
+    held, closed = shop.receive()[2], shop.brokers[2]
+    closed.restart({"queue": {"http_consumers": False}})
+    until("a new Channel is refused", lambda: shop.proxy.post("/v1/receive?topic=other&channel=c&wait=0", want=None)[0] == 403)
+    status, body, _ = exchange(shop.proxy.address, "POST", "/v1/receive" + NAMES, None, {"Authorization": "Bearer another-line"})
+    assert status == 403 and f"{closed.address}; set queue.http_consumers".encode() in body
+    assert shop.answer("finish", held) == 200
+    closed.kill()
+    until("the other Brokers serve again", lambda: shop.receive("&wait=0")[0] == 200)
+
+
 def test_doctor_names_a_broker_that_refuses_the_workers(shop):
+    shop.start_worker("go")
+    shop.wait_until_done(shop.order("xyz"))
     shop.brokers[2].restart({"queue": {"http_consumers": False}})
     shop.order("abc")
-    shop.start_worker("go")
     until("doctor names it", lambda: "owner_unread" in findings(shop))
     detail = findings(shop)["owner_unread"]
     assert shop.brokers[2].address in detail and shop.brokers[0].address not in detail and "queue.http_consumers" in detail
