@@ -19,7 +19,8 @@ info:
     origin isn't in `security.http_origins`.
 
     The routes for workers need `queue.http_consumers`. They and `/topic/cancel` are then open on a Broker without AUTH, a policy
-    for client certificates or a publish token, even if it has an admin token.
+    for client certificates or a publish token, even if it has an admin token. The proxy refuses every receive with 403 while any
+    Broker lacks that setting. It checks a page's origin against its own `--http-origins`, instead of the Broker's list.
 servers:
   - url: http://127.0.0.1:4151
 paths:
