@@ -43,9 +43,16 @@ std::unique_ptr<Task> make_task(Session& session) {
   return std::make_unique<Drain>(session);
 }
 
+// Without requireCredentials, the Secret of such a queue need not have a publish token.
+bool closes_http(const kube::Json& queue) {
+  return !kube::list_at(queue, {"spec", "auth", "addresses"}).empty() ||
+         kube::text_at(queue, {"spec", "clientTls", "clientAuth"}).starts_with("require");
+}
+
 // Each command reads the least powerful token that will do.
 std::string_view secret_key_for(Action action, const kube::Json& queue) {
-  if (action == Action::publish && kube::flag_at(queue, {"spec", "requireCredentials"})) return "publish-token";
+  if (action == Action::publish && (kube::flag_at(queue, {"spec", "requireCredentials"}) || closes_http(queue)))
+    return "publish-token";
   // Under the Kodo profile, the admin token is also the Brokers' publish token.
   if (action == Action::publish) return kube::flag_at(queue, {"spec", "kodoCompatibility", "enabled"}) ? "admin-token" : "";
   if (action == Action::brokers || action == Action::topics || action == Action::clients || action == Action::letters_overview)
@@ -72,6 +79,7 @@ void Ctl::find_token(Now now) {
 void Ctl::on_secret(const kube::Json& secret, Now now) {
   const std::string_view key = secret_key_for(command_.action, queue_);
   const auto token = read_token(from_base64(kube::text_at(secret, {"data", key})).value_or(""));
+  if (!token && key == "publish-token" && !kube::flag_at(queue_, {"spec", "requireCredentials"})) return find_brokers(now);
   if (!token) return end(1, fmt::format("Secret \"{}\" has no usable {}", kube::name_of(secret), key));
   token_for(command_.action, session_.tokens, key) = *token;
   find_brokers(now);

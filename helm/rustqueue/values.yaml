@@ -229,7 +229,8 @@ queue:
   # usersSecretName, auth.addresses or clientTls.clientAuth: require-verify. Changing it restarts the Brokers.
   requireCredentials: false
   # A Secret of yours with admin-token, registry-token and console-token, instead of one that the operator makes.
-  # With requireCredentials it also needs publish-token.
+  # With requireCredentials it also needs publish-token. With auth.addresses or required client certificates, HTTP producers
+  # need that token too, unless they are users.
   registrySecretName: ""
   # The name of a Secret with tls.crt and tls.key. With it, Brokers offer TLS on the NSQ and HTTP ports.
   clientTlsSecretName: ""
@@ -242,7 +243,7 @@ queue:
   clientTls:
     # The policy for client certificates: none, request, require or require-verify. The last needs ca.crt in that Secret.
     clientAuth: none
-    # Refuses NSQ clients that do not use TLS. Without it they can skip clientAuth. requireCredentials implies it.
+    # Refuses NSQ clients that do not use TLS. requireCredentials implies it, and so do require and require-verify.
     required: false
   auth:
     # HTTP addresses of the servers that check the clients' AUTH secrets. Empty turns AUTH off.

@@ -1,8 +1,8 @@
 // Holds the status against the simulated world. None of these may be false for kBehindNs while an operator can report:
 //
 //  JY1 Ready: every Broker runs, takes publishes, and has a ready Pod. If only a scale-down remains, the other Brokers run.
-//  JY2 Closed: after the rollout of requireCredentials every Broker requires TLS, unless Stalled says that it is open. External
-//     access that is turned off has no Service.
+//  JY2 Closed: after the rollout of client certificates every Broker requires TLS, unless Stalled says that it is open.
+//     External access that is turned off has no Service.
 //  JY3 Upgraded: after a rollout every Broker has the image and the revision, unless the message says that it keeps its own.
 //  JY4 Reachable: with ExternalAccessReady, the lookup and every Broker have a load balancer. A refused one is no ReconcileError.
 //  JY5 Emptied: a volume with that mark has no Broker and no unfinished message. The message names a retained one without it.
@@ -143,7 +143,8 @@ class TrueStatus final : public Part {
         return "JY1: it is Ready without " + name;
       if (broker == nullptr && i < site_.replicas() - 1) return "JY1: the rollout is complete without " + name;
       if (broker == nullptr) continue;
-      const bool open = kube::flag_at(queue, {"spec", "requireCredentials"}) && !broker->config().security.tls.required;
+      const bool open = kube::text_at(queue, {"spec", "clientTls", "clientAuth"}) == "require-verify" &&
+                        !broker->config().security.tls.required;
       if (open && reason_of(queue, "Stalled") != "BrokerOpen")
         return fmt::format("JY2: the rollout is complete, and {} is open", name);
       const Object pod = site_.k8s().find("Pod", name);

@@ -56,7 +56,9 @@ class WaitingScaleDown final : public Part {
     site_.create("Secret", R"({"metadata":{"name":"tls"},"stringData":{"tls.crt":"0","tls.key":"k","ca.crt":"a"}})");
     if (site_.secret_name() == "good") site_.merge("Secret", "good", R"({"stringData":{"publish-token":"p1"}})");
     site_.patch(R"({"websocket":null})");  // Without users, a secured queue cannot have a live feed.
-    site_.patch(R"({"requireCredentials":true,"clientTlsSecretName":"tls","clientTls":{"clientAuth":"require-verify"}})");
+    const bool with_switch = site_.world().random("secure").chance(512);
+    site_.patch(fmt::format(
+        R"({{"requireCredentials":{},"clientTlsSecretName":"tls","clientTls":{{"clientAuth":"require-verify"}}}})", with_switch));
     if (rests()) site_.wait([] { return false; }, 30 * kSecond);
     site_.count("queues secured beside a scale-down");
   }

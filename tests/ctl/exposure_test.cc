@@ -91,6 +91,19 @@ TEST_F(Secured, PubShowsThePublishToken) {
   EXPECT_NE(pod.heads.back().find("X-RustQueue-Token: the producer\r\n"), std::string::npos);
 }
 
+TEST_F(Secured, PubShowsThePublishTokenOfAQueueWithAuthOrCertificatesIfThereIsOne) {
+  sim::WebServer& pod = add_web_pod("rustqueue-0", sim::WebServer::document("OK"));
+  for (const std::string field : {R"("auth":{"addresses":["auth:80"]})", R"("clientTls":{"clientAuth":"require-verify"})"}) {
+    put("rustqueues", "rustqueue", R"({"spec":{"image":"i",)" + field + "}}");
+    put_secret("rustqueue-auth", {{"admin-token", "the admin"}});
+    EXPECT_EQ(run("pub orders hello").status, 0);
+    EXPECT_EQ(pod.heads.back().find("X-RustQueue-Token"), std::string::npos);
+    put_secret("rustqueue-auth", {{"admin-token", "the admin"}, {"publish-token", "the producer"}});
+    EXPECT_EQ(run("pub orders hello").status, 0);
+    EXPECT_NE(pod.heads.back().find("X-RustQueue-Token: the producer\r\n"), std::string::npos);
+  }
+}
+
 TEST_F(Secured, PubFallsBackToTheTokenFileOnlyIfItMayNotReadTheSecret) {
   sim::WebServer& pod = add_web_pod("rustqueue-0", sim::WebServer::document("OK"));
   put("rustqueues", "rustqueue", R"({"spec":{"image":"i","requireCredentials":true}})");

@@ -12,6 +12,7 @@ UNLOCK = "unlock it with prod/rustqueue. "
 READS = "It changes nothing. console.management.deadLetters"
 LONE = "A single Broker is not restarted"
 OPEN, DELETE = "WARNING: without queue.requireCredentials=true", "- delete Topics through the Console"
+TOKEN = "NOTE: HTTP producers must send the publish-token of the Secret "
 TLS = {"clientTlsSecretName": "tls"}
 VERIFIED = {**TLS, "clientTls": {"clientAuth": "require-verify"}}
 CLEAR, HTTPS = "NOTE: these stay in clear text", "speaks NSQ, https://rustqueue-proxy.prod.svc:4152 HTTPS.\n"
@@ -61,9 +62,12 @@ CASES: list[tuple[str, chart.Object, list[str], list[str]]] = [
     ("a proxy with a certificate", {"queue": {**TLS, "proxyTlsSecretName": "proxy", "usersSecretName": "users", "requireCredentials": True}},
      [HTTPS, CLEAR, "port 4151\n", "peeked bodies", "- live feeds, lookups, statistics and metrics"], ["WARNING"]),
     ("Kodo has no HTTPS", {"queue": {**TLS, "proxyTlsSecretName": "proxy", "imagePullPolicy": "Never", "kodoCompatibility": {"enabled": True}}}, [CLEAR], ["4152"]),
-    ("certificates that can be skipped", {"queue": {**VERIFIED, "websocket": {"enabled": True}}}, [OPEN, "- skip its client certificate", "- read live feeds"], []),
-    ("certificates that cannot", {"queue": {**TLS, "clientTls": {"clientAuth": "require-verify", "required": True}}}, ["can\n  - publish over HTTP\n"], ["HTTP\n  -"]),
-    ("AUTH alone", {"queue": {"auth": {"addresses": ["auth:80"]}, "websocket": {"enabled": True}}}, [OPEN, "- send its AUTH secret in clear text"], ["- read live feeds"]),
+    ("certificates leave only the live feeds open", {"queue": {**VERIFIED, "websocket": {"enabled": True}}}, [OPEN, "can\n  - read live feeds"], []),
+    ("certificates alone", {"queue": VERIFIED}, [TOKEN + "rustqueue-auth.", "let queue.requireCredentials generate it", "test.args"], ["WARNING"]),
+    ("certificates that nobody verifies", {"queue": {**TLS, "clientTls": {"clientAuth": "require"}}}, [TOKEN, "can\n  - publish and consume over NSQ"], []),
+    ("certificates and users", {"queue": {**VERIFIED, "usersSecretName": "users"}}, ["must send a user's token, or the publish-token"], ["WARNING"]),
+    ("AUTH alone", {"queue": {"auth": {"addresses": ["auth:80"]}, "websocket": {"enabled": True}, "registrySecretName": "mine"}},
+     [OPEN, "- send its AUTH secret in clear text", TOKEN + "mine."], ["- read live feeds", "- publish over HTTP", "generate it"]),
     ("users alone", {"queue": {**TLS, "usersSecretName": "users"}}, ["can\n  - send its AUTH secret in clear text"], ["- publish"]),
     ("users who must use TLS", {"queue": {**TLS, "usersSecretName": "users", "clientTls": {"required": True}}}, [], [OPEN]),
     ("management alone", {"console": {"management": {"enabled": True}}}, [OPEN, DELETE], []),

@@ -61,6 +61,9 @@ TEMPLATES: list[tuple[chart.Object, str]] = [
     ({"console": {"management": {"deadLetters": True, "users": ["support"]}}},
      "console.management.users requires console.management.userHeader, the header in which a proxy names them"),
     ({"queue": {**VERIFIED, "kodoCompatibility": KODO}}, "queue.requireCredentials cannot be used with queue.kodoCompatibility.enabled, because a Gateway has no TLS"),
+    *(({"queue": {"clientTlsSecretName": "tls", "clientTls": {"clientAuth": policy}, "kodoCompatibility": KODO}},
+       "queue.clientTls.clientAuth=%s cannot be used with queue.kodoCompatibility.enabled, because a Gateway has no TLS" % policy) for policy in ("require", "require-verify")),
+    ({"queue": {"clientTls": {"clientAuth": "require-verify"}}}, "queue.clientTls.clientAuth=require-verify requires queue.clientTlsSecretName"),
     ({"queue": {"clientTls": {"required": True}, "kodoCompatibility": KODO}},
      "queue.clientTls.required cannot be used with queue.kodoCompatibility.enabled, because a Gateway has no TLS"),
 ]

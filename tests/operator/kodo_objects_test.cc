@@ -38,6 +38,8 @@ TEST(KodoProfile, K_22_K_56_OP_82_a_spec_that_breaks_a_rule_changes_no_object) {
       {R"({"podTemplate":{"discovery":{"env":[{"name":"RUSTQUEUE_KODO_CLEANUP_ENABLED","value":"true"}]}}})",
        "spec.podTemplate.disc"},
       {R"({"usersSecretName":"users"})", "spec.usersSecretName"},
+      {R"({"clientTlsSecretName":"t","clientTls":{"clientAuth":"require"}})", "spec.clientTls.clientAuth"},
+      {R"({"clientTlsSecretName":"t","clientTls":{"clientAuth":"require-verify"}})", "spec.clientTls.clientAuth"},
       {R"({"auth":{"addresses":["auth:80"]}})", "spec.auth.addresses"},
       {R"({"proxyService":{"type":"NodePort"}})", "spec.proxyService.type"},
   };

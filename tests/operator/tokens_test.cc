@@ -105,7 +105,7 @@ class Credentials : public testing::Test {
  protected:
   Credentials() {
     scene.objects[{"secrets", "tls"}] = Json{{"metadata", {{"name", "tls"}, {"resourceVersion", "5"}}},
-                                             {"data", {{"tls.crt", base64("c")}, {"tls.key", base64("k")}}}};
+                                             {"data", {{"tls.crt", base64("c")}, {"tls.key", base64("k")}, {"ca.crt", base64("a")}}}};
     scene.settle();
     scene.new_tokens = {"token-d", "token-e", "token-f"};
   }
@@ -124,6 +124,54 @@ TEST_F(Credentials, TLS_can_be_required_by_itself) {
   EXPECT_TRUE(configures("\nrequired = true\n"));
   EXPECT_FALSE(configures("publish_token_file"));
   EXPECT_FALSE(tokens().contains("publish-token"));
+}
+
+TEST_F(Credentials, a_client_cannot_skip_its_certificate_by_not_using_TLS) {
+  for (const auto& [policy, required] : {std::pair("request", false), {"require", true}, {"require-verify", true}}) {
+    scene.set("clientTls", Object{{"clientAuth", policy}});
+    scene.settle();
+    ASSERT_EQ(scene.phase(), "Ready") << scene.message();
+    EXPECT_EQ(configures("\nrequired = true\n"), required) << policy;
+  }
+}
+
+TEST(PublishToken, is_used_only_where_the_Brokers_would_refuse_HTTP_producers_without_it) {
+  const std::pair<const char*, bool> cases[] = {
+      {R"("auth":{"addresses":["auth:80"]})", true},
+      {R"("clientTls":{"clientAuth":"require"})", true},
+      {R"("clientTls":{"clientAuth":"require-verify"})", true},
+      {R"("clientTls":{"clientAuth":"request","required":true})", false},
+      {R"("clientTls":{})", false},
+  };
+  for (const auto& [field, used] : cases) {
+    Scene scene(fmt::format(
+        R"({{"registrySecretName":"mine","clientTlsSecretName":"tls","rollout":{{"secretRevision":"Content"}},{}}})", field));
+    const auto put = [&](const char* name, std::initializer_list<const char*> keys) {
+      Object data;
+      for (const char* key : keys) data[key] = base64(key);
+      scene.objects[{"secrets", name}] = Json{{"metadata", {{"name", name}}}, {"data", std::move(data)}};
+      scene.settle();
+    };
+    const auto names_token = [&] {
+      return kube::text_at(scene.object(kube::kConfigMaps, "q-config"), {"data", "rustqueue.toml"}).find("publish-token") !=
+             std::string_view::npos;
+    };
+    put("tls", {"tls.crt", "tls.key", "ca.crt"});
+    put("mine", {"admin-token", "registry-token", "console-token"});
+    ASSERT_EQ(scene.phase(), "Ready") << scene.message();
+    EXPECT_FALSE(names_token()) << field;
+    const std::string pod = scene.brokers.at(0).uid;
+    put("mine", {"admin-token", "registry-token", "console-token", "publish-token"});
+    ASSERT_EQ(scene.phase(), "Ready") << scene.message();
+    EXPECT_EQ(names_token(), used) << field;
+    EXPECT_EQ(scene.brokers.at(0).uid != pod, used) << field;
+  }
+}
+
+TEST_F(Credentials, an_optional_publish_token_must_open_nothing_else_either) {
+  tokens()["publish-token"] = base64("token-a");
+  scene.pass();
+  EXPECT_EQ(scene.message(), "admin-token and publish-token of Secret q-auth are equal: the tokens must differ");
 }
 
 TEST_F(Credentials, the_switch_requires_TLS_and_a_publish_token_that_outlasts_it) {

@@ -73,7 +73,7 @@ Object pod_template(const Blueprint& from, std::string_view component, Object la
   security["seccompProfile"] = Object{{"type", "RuntimeDefault"}};
   if (component == kBroker) {
     annotations[to_json(kInputsAnnotation)] = to_json(from.inputs);
-    if (from.spec.requires_credentials) annotations[to_json(kSecuredAnnotation)] = std::to_string(crc32c(bytes_of(from.config)));
+    if (from.spec.is_secured()) annotations[to_json(kSecuredAnnotation)] = std::to_string(crc32c(bytes_of(from.config)));
     if (!from.spec.platform_user) security["fsGroup"] = kUser;
     security["fsGroupChangePolicy"] = "OnRootMismatch";
   }

@@ -25,6 +25,7 @@ struct Blueprint {
   std::string queue, name_space, uid;
   std::string image;                    // that its Pods get
   std::string secret;                   // with the tokens
+  bool uses_publish_token = false;      // of that Secret
   std::set<std::string> older_secrets;  // that Brokers mount until they are replaced
   std::string config;                   // of the Brokers
   std::optional<std::string> topics;    // their topics file, if they read one

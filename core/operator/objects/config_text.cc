@@ -79,11 +79,11 @@ void put_limits(Toml& out, const Spec& spec) {
   if (!spec.auth_addresses.empty() && spec.auth_timeout_ms != 5'000) out.put("auth_timeout_ms", spec.auth_timeout_ms);
 }
 
-void put_security(Toml& out, const Spec& spec) {
+void put_security(Toml& out, const Spec& spec, bool uses_publish_token) {
   out.section("security");
   for (const std::string_view who : {"admin", "registry", "console"})
     out.put(fmt::format("{}_token_file", who), fmt::format("{}{}-token", kTokenFolder, who));
-  if (spec.kodo.enabled || spec.requires_credentials)
+  if (spec.kodo.enabled || uses_publish_token)
     out.put("publish_token_file", fmt::format("{}{}-token", kTokenFolder, spec.kodo.enabled ? "admin" : "publish"));
   out.put("console_management_enabled", spec.management);
   out.put("kodo_cleanup_enabled", false);
@@ -114,7 +114,7 @@ std::map<std::string, std::string> config_values(std::string_view text) {
   return out;
 }
 
-std::string config_text(const Spec& spec, std::string_view secret) {
+std::string config_text(const Spec& spec, std::string_view secret, bool uses_publish_token) {
   Toml out;
   out.comment(fmt::format("Written by the operator. Tokens: Secret {}", secret));
   if (spec.websocket.enabled) {
@@ -131,7 +131,7 @@ std::string config_text(const Spec& spec, std::string_view secret) {
   out.section("metrics");
   out.put("detailed_queue_metrics", spec.detailed_metrics);
   out.put("max_detailed_series", spec.metric_series);
-  put_security(out, spec);
+  put_security(out, spec, uses_publish_token);
   return out.take();
 }
 

@@ -11,7 +11,7 @@ namespace rq::op {
 
 // A key of the first release always stands in it; a later one only where it differs from the Broker's own
 // default, so that a new operator restarts nobody.
-std::string config_text(const Spec& spec, std::string_view secret);
+std::string config_text(const Spec& spec, std::string_view secret, bool uses_publish_token = false);
 
 // The values of such a text by "section.key". Each is also valid JSON.
 std::map<std::string, std::string> config_values(std::string_view text);

@@ -131,13 +131,16 @@ std::string defect_of_credentials(const Spec& spec) {
 }
 
 std::string defect_of_access(const Spec& spec) {
+  if (spec.kodo.enabled && spec.requires_certificates())
+    return fmt::format("spec.clientTls.clientAuth is {}: the Kodo profile requires none or request, because a Gateway has no TLS",
+                       spec.tls_client_auth);
   if (spec.kodo.enabled && spec.tls_required)
     return fmt::format("spec.{} is true: the Kodo profile requires false, because a Gateway has no TLS",
                        spec.requires_credentials ? "requireCredentials" : "clientTls.required");
   if (std::string defect = defect_of_credentials(spec); !defect.empty()) return defect;
-  if (spec.tls_required && spec.tls_secret.empty()) return "spec.clientTls.required is true: it needs spec.clientTlsSecretName";
   if (spec.tls_client_auth != "none" && spec.tls_secret.empty())
     return fmt::format("spec.clientTls.clientAuth is {}: it needs spec.clientTlsSecretName", spec.tls_client_auth);
+  if (spec.tls_required && spec.tls_secret.empty()) return "spec.clientTls.required is true: it needs spec.clientTlsSecretName";
   if (!spec.proxy_tls_secret.empty() && spec.tls_secret.empty())
     return "spec.proxyTlsSecretName is set: it needs spec.clientTlsSecretName";
   if (!spec.users_secret.empty() && !spec.auth_addresses.empty())

@@ -87,7 +87,7 @@ std::string why_spared(const Placement& placement, const RolloutRules& rules, co
 
 bool may_be_open(const Observation& seen, const Blueprint& blueprint, const Pod& pod) {
   const Answer* answer = seen.answer(pod);
-  if (!blueprint.spec.requires_credentials || answer == nullptr || !answer->trouble.empty()) return false;
+  if (!blueprint.spec.is_secured() || answer == nullptr || !answer->trouble.empty()) return false;
   const std::int64_t read = answer->config_crc32c.value_or(-1);
   return read != crc32c(bytes_of(blueprint.config)) && std::to_string(read) != pod.secured_mark;
 }

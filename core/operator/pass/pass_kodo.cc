@@ -137,6 +137,7 @@ void Pass::keep_profile(Spec& spec) const {
   if (spec.kodo.enabled || spec.kodo.decommission_confirmed || !blueprint_.topology.profile || floor_ < 2) return;
   spec.kodo.enabled = true;
   spec.tls_required = false;
+  if (spec.requires_certificates()) spec.tls_client_auth = "none";
   spec.message_bytes = kMessageBytesMax;
   spec.bootstrap_seconds = std::max<std::int64_t>(spec.bootstrap_seconds, 180);
   spec.connection_delivery_bytes = std::max(spec.connection_delivery_bytes, 128 * kMiB);

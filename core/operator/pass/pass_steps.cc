@@ -181,7 +181,7 @@ bool Pass::repair_front() {
     live.spec.feature_level = floor_;
     keep_profile(live.spec);
     adjust(live.spec, floor_);
-    live.config = config_text(live.spec, live.secret);
+    live.config = config_text(live.spec, live.secret, live.uses_publish_token);
     apply(kube::kConfigMaps, config_map(live, leaver_.kept_drained()));
   }
   return true;

@@ -70,6 +70,7 @@ Plan Pass::run() {
   if (!secrets) return fail(secrets.error());
   if (secrets->step) return {.steps = {*secrets->step}, .status = {}, .events = {}, .again_ns = 0};
   blueprint_.proxy_has_ca = secrets->proxy_has_ca;
+  blueprint_.uses_publish_token = secrets->uses_publish_token;
   complete_blueprint(secrets->revision);
   if (!keep_topology()) return stop_at_decommission();
 
@@ -124,7 +125,7 @@ void Pass::complete_blueprint(const std::string& secrets) {
   adjust(spec, floor_);
   blueprint_.secret = secret_name(seen_.queue);
   blueprint_.older_secrets = older_secrets(seen_, blueprint_.secret);
-  blueprint_.config = config_text(spec, blueprint_.secret);
+  blueprint_.config = config_text(spec, blueprint_.secret, blueprint_.uses_publish_token);
   level_->describe(blueprint_);
   blueprint_.brokers = growth_.brokers;
   blueprint_.claim_size = spec.storage_size;

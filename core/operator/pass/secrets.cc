@@ -21,11 +21,6 @@ namespace {
 constexpr std::array<std::string_view, 4> kTokens{"admin-token", "registry-token", "console-token", "publish-token"};
 constexpr std::size_t kTokensAlways = 3;
 
-// The publish token is added only when it is needed, because a changed Secret restarts the Brokers.
-std::span<const std::string_view> tokens_for(const Spec& spec) {
-  return std::span(kTokens).first(spec.requires_credentials ? kTokens.size() : kTokensAlways);
-}
-
 std::string decoded(const Json& secret, std::string_view key) {
   return from_base64(kube::text_at(secret, {"data", key})).value_or(std::string());
 }
@@ -33,6 +28,13 @@ std::string decoded(const Json& secret, std::string_view key) {
 std::string token_of(const Json& secret, std::string_view key) {
   const std::string content = decoded(secret, key);
   return std::string(trimmed(utf8_text(content).value_or(content), " \t\r\n"));
+}
+
+// With an auth server or required certificates, a Broker refuses HTTP publishes that have no token. That token is optional, so a
+// Secret with three tokens stays valid. Other queues ignore it, because a change of their configuration restarts their Brokers.
+bool uses_publish_token(const Spec& spec, const Json& secret) {
+  const bool closes_http = !spec.auth_addresses.empty() || spec.requires_certificates();
+  return spec.requires_credentials || (closes_http && !token_of(secret, "publish-token").empty());
 }
 
 // Of a header's value.
@@ -177,9 +179,12 @@ tl::expected<Secrets, std::string> look_at_secrets(const Observation& seen, cons
         kTokens[1]));
   if (generated && spec.requires_credentials && kube::find(*secret, {"data", "publish-token"}) == nullptr)
     return Secrets{{}, add_publish_token(seen, name, *secret)};
-  if (std::string defect = defect_of_tokens(*secret, name, tokens_for(spec).size()); !defect.empty())
+  Secrets out;
+  out.uses_publish_token = uses_publish_token(spec, *secret);
+  const auto tokens = std::span(kTokens).first(out.uses_publish_token ? kTokens.size() : kTokensAlways);
+  if (std::string defect = defect_of_tokens(*secret, name, tokens.size()); !defect.empty())
     return tl::unexpected(std::move(defect));
-  Secrets out{revision_of(*secret, spec, tokens_for(spec)), {}};
+  out.revision = revision_of(*secret, spec, tokens);
   if (spec.tls_secret.empty()) return out;
   const Json* tls = seen.object(kSecrets, spec.tls_secret);
   if (tls == nullptr) return tl::unexpected(fmt::format("Secret {} of spec.clientTlsSecretName does not exist", spec.tls_secret));

@@ -18,7 +18,7 @@ namespace rq::op {
 struct Secrets {
   std::string revision;      // of all that is mounted
   std::optional<Step> step;  // has to be done first: the Secret is missing, or lacks a token
-  bool proxy_has_ca = false;
+  bool proxy_has_ca = false, uses_publish_token = false;
 };
 std::vector<std::string> named_secrets(const Json& queue);  // A name is empty if its field is not set.
 Condition secrets_observed(const Observation& seen);

@@ -68,7 +68,7 @@ void StorageLevel::describe(Blueprint& blueprint) const {
     Spec spec = read_spec(seen_.queue);
     spec.feature_level = level;
     adjust(spec, level);
-    blueprint.configs_before_adoption.push_back(config_text(spec, blueprint.secret));
+    blueprint.configs_before_adoption.push_back(config_text(spec, blueprint.secret, blueprint.uses_publish_token));
   }
 }
 

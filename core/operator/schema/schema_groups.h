@@ -175,7 +175,7 @@ inline constexpr Field kClientTls[] = {
      .limits = {.choices = kClientAuths}},
     {.name = "required",
      .type = Type::flag,
-     .about = "Refuses NSQ clients that do not use TLS. Without it they can skip clientAuth.",
+     .about = "Refuses NSQ clients that do not use TLS. clientAuth require and require-verify imply it.",
      .preset = "false"},
 };
 

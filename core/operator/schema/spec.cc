@@ -83,7 +83,7 @@ void read_access(Spec& out, const Members& from) {
   out.tls_secret = from["clientTlsSecretName"].text();
   out.tls_client_auth = from["clientTls"]["clientAuth"].text();
   out.requires_credentials = from["requireCredentials"].flag();
-  out.tls_required = from["clientTls"]["required"].flag() || out.requires_credentials;
+  out.tls_required = from["clientTls"]["required"].flag() || out.requires_credentials || out.requires_certificates();
   out.follows_owners = from["followOwners"].flag() && !from["kodoCompatibility"]["enabled"].flag();
   out.management = from["consoleManagementEnabled"].flag();
   out.console_letters = from["consoleDeadLetters"].flag();

@@ -108,6 +108,9 @@ struct Spec {
   bool platform_user = false;  // who its Pods run as is for the cluster to say
   PodSettings broker, discovery, proxy, gateway, probe;
 
+  bool requires_certificates() const { return tls_client_auth == "require" || tls_client_auth == "require-verify"; }
+  bool is_secured() const { return requires_credentials || tls_client_auth == "require-verify"; }  // TLS and a credential
+
   // The image that counts now.
   const std::string& target_image() const { return rollout.back_to ? *rollout.back_to : image; }
 };

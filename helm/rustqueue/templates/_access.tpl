@@ -1,8 +1,20 @@
+{{- /* Takes a spec, or the values of the queue. Not empty if clients must show a certificate. */ -}}
+{{- define "rustqueue.requiresCertificates" -}}
+{{- if hasPrefix "require" (toString (.clientTls).clientAuth) }}true{{ end -}}
+{{- end -}}
+
+{{- /* Takes the same. The value that refuses NSQ clients without TLS; empty if there is none. */ -}}
+{{- define "rustqueue.requiresTls" -}}
+{{- if .requireCredentials -}}queue.requireCredentials
+{{- else if include "rustqueue.requiresCertificates" . -}}queue.clientTls.clientAuth={{ .clientTls.clientAuth }}
+{{- else if (.clientTls).required -}}queue.clientTls.required
+{{- end -}}
+{{- end -}}
+
 {{- /* Settings that could not keep their promise. The operator refuses the same, but Helm would already have reported success. */ -}}
 {{- define "rustqueue.accessRefusals" -}}
 {{- $queue := .Values.queue -}}
-{{- if or $queue.requireCredentials ($queue.clientTls).required -}}
-  {{- $setting := ternary "queue.requireCredentials" "queue.clientTls.required" (not (not $queue.requireCredentials)) -}}
+{{- with $setting := include "rustqueue.requiresTls" $queue -}}
   {{- if ($queue.kodoCompatibility).enabled -}}
     {{- fail (printf "%s cannot be used with queue.kodoCompatibility.enabled, because a Gateway has no TLS" $setting) -}}
   {{- end -}}
@@ -64,36 +76,42 @@
 {{- $managed := include "rustqueue.consoleChanges" . -}}
 {{- $auth := or $queue.usersSecretName ($queue.auth).addresses -}}
 {{- $verifies := eq (toString ($queue.clientTls).clientAuth) "require-verify" -}}
-{{- $required := ($queue.clientTls).required -}}
+{{- $certificates := include "rustqueue.requiresCertificates" $queue -}}
 {{- $kodo := ($queue.kodoCompatibility).enabled -}}
 {{- $console := and $managed (or (not .Values.console.allowedFrom) (eq (toString ($queue.networkPolicy).enabled) "false")) -}}
-{{- $feeds := and ($queue.websocket).enabled (not $auth) -}}
 {{- $ways := list -}}
 {{- if not $kodo -}}
-  {{- if not $queue.usersSecretName -}}
+  {{- if not (or $auth $certificates) -}}
     {{- $ways = append $ways "publish over HTTP" -}}
   {{- end -}}
   {{- if not (or $auth $verifies) -}}
     {{- $ways = append $ways "publish and consume over NSQ without credentials" -}}
-  {{- else if and $verifies (not $required) -}}
-    {{- $ways = append $ways "skip its client certificate by not using TLS" -}}
-  {{- else if not $required -}}
+  {{- else if not (include "rustqueue.requiresTls" $queue) -}}
     {{- $ways = append $ways "send its AUTH secret in clear text" -}}
   {{- end -}}
 {{- end -}}
-{{- if $feeds -}}
+{{- if and ($queue.websocket).enabled (not $auth) -}}
   {{- $ways = append $ways "read live feeds" -}}
 {{- end -}}
 {{- if $console -}}
-  {{- $change := include "rustqueue.managed" . | empty | ternary "discard failed jobs" "delete Topics" -}}
-  {{- $ways = append $ways (print $change " through the Console, which has no login; console.allowedFrom limits who reaches it") -}}
+  {{- $ways = append $ways (printf "%s through the Console, which has no login; console.allowedFrom limits who reaches it" (include "rustqueue.managed" . | empty | ternary "discard failed jobs" "delete Topics")) -}}
 {{- end -}}
-{{- if and $ways (not $queue.requireCredentials) (or $queue.clientTlsSecretName $auth $managed) }}
+{{- if and (not $queue.requireCredentials) (or $queue.clientTlsSecretName $auth $managed) $ways }}
 
 WARNING: {{ if not $kodo }}without queue.requireCredentials=true (docs/security.md), {{ end }}every Pod that reaches the queue can
 {{- range $ways }}
   - {{ . }}
 {{- end }}
+{{- end }}
+{{- end -}}
+
+{{- /* For the notes: what admits HTTP producers where the operator does not generate their token. */ -}}
+{{- define "rustqueue.closedHttp" -}}
+{{- $queue := .Values.queue -}}
+{{- if and (or ($queue.auth).addresses (include "rustqueue.requiresCertificates" $queue)) (not $queue.requireCredentials) }}
+
+NOTE: HTTP producers must send {{ if $queue.usersSecretName }}a user's token, or {{ end }}the publish-token of the Secret {{ default (printf "%s-auth" $queue.name) $queue.registrySecretName }}.
+Add that key if it is missing{{ if not $queue.registrySecretName }}, or let queue.requireCredentials generate it{{ end }} (docs/reference/security.md).
 {{- end }}
 {{- end -}}
 
