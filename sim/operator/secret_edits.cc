@@ -5,8 +5,10 @@
 //  JQ1 If `rollout status` begins just after an edit and succeeds, every Broker has the users and the certificate of that edit,
 //     and both are usable.
 //  JQ2 Once the spec names no users any more, the Brokers ask for none, and the status no longer warns about them.
+//  JQ3 Until that very change is confirmed, the status asks for it, and no Broker starts without its users.
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <optional>
 
 #include "core/base/crc32c.h"
@@ -55,7 +57,7 @@ class SecretEdits final : public Part {
       if (!usable) of_users ? edit_users(true) : renew(true);
     }
     if (!settle() || draws.chance(512)) return;
-    site_.patch(R"({"usersSecretName":null})");
+    drop_users(draws);
     if (settle() && site_.broker("q-0")->config().security.users_file)
       site_.fail("JQ2: the users outlive their removal from the spec");
   }
@@ -76,6 +78,34 @@ class SecretEdits final : public Part {
     site_.merge("Secret", "users", fmt::format(R"({{"stringData":{{"users.toml":{}}}}})", json_quoted(users_)));
     site_.disturb((site_.plan().secret_lag_s + 15) * kSecond);
     site_.count("edits of the users");
+  }
+
+  void confirm_generation() {
+    site_.merge("RustQueue", kQueueName,
+                fmt::format(R"({{"metadata":{{"annotations":{{"rustqueue.io/confirm-turn-off":"{}"}}}}}})",
+                            kube::number_at(*site_.queue(), {"metadata", "generation"}).value()));
+  }
+
+  // As by a rollback, which may bring back the confirmation of an earlier change.
+  void drop_users(Random& draws) {
+    if (draws.chance(512)) confirm_generation();
+    site_.patch(R"({"usersSecretName":null})");
+    const auto is_open = [this] {
+      return std::ranges::any_of(site_.broker_pods(), [this](const std::string& pod) {
+        return site_.broker(pod) != nullptr && !site_.broker(pod)->config().security.users_file;
+      });
+    };
+    const auto asks = [this] {
+      return site_.is_observed() && has_condition(*site_.queue(), "Stalled") &&
+             kube::text_at(*site_.queue(), {"status", "message"}).find("confirm-turn-off") != std::string_view::npos;
+    };
+    strike(draws);
+    site_.wait([&] { return asks() || is_open(); }, kStepNs);
+    site_.crash("q-0");
+    if (site_.wait(is_open, 60 * kSecond) || !asks()) site_.fail("JQ3: the operator does not wait for a confirmation");
+    confirm_generation();
+    wait([&] { return !asks(); }, "the confirmation has no effect");
+    site_.count("protections turned off");
   }
 
   void strike(Random& draws) {

@@ -17,6 +17,7 @@ struct Knob {
   std::string place;         // a key of the Broker, or "Kind/name"
   std::string mark{};        // what stands there while the field is set, if that is not the value itself
   std::string needs{};       // a switch of the spec that is turned with it
+  std::string back = "null";  // what takes the value back
   bool is_set = false;
 };
 
@@ -48,8 +49,11 @@ std::vector<Knob> all_knobs(const Plan& plan) {
       {"proxyService",
        R"({"type":"LoadBalancer","annotations":{"tuned":"1"},"sourceRanges":["192.0.2.0/24"],"loadBalancerClass":"a.example/lb"})",
        "Service/q-external", "192.0.2.0/24"},
-      {"networkPolicy.allowedFrom", R"([{"podSelector":{"matchLabels":{"app":"tuned-client"}}}])", "NetworkPolicy/q-internal",
-       "tuned-client"},
+      {.field = "networkPolicy.allowedFrom",
+       .value = R"([{"podSelector":{"matchLabels":{"app":"tuned-client"}}}])",
+       .place = "NetworkPolicy/q-internal",
+       .mark = "tuned-client",
+       .back = R"([{"namespaceSelector":{}}])"},  // Removing the list would need a confirmation.
       {"networkPolicy.extraFrom", R"([{"ipBlock":{"cidr":"198.51.100.0/24"}}])", "NetworkPolicy/q-broker-ingress",
        "198.51.100.0/24"},
   };
@@ -101,7 +105,7 @@ class Tuning final : public Part {
  private:
   void turn(Knob& knob) {
     knob.is_set = !knob.is_set;
-    std::string patch = knob.is_set ? knob.value : "null";
+    std::string patch = knob.is_set ? knob.value : knob.back;
     for (std::string path = "." + knob.field; !path.empty(); path.resize(path.rfind('.')))
       patch = fmt::format(R"({{"{}":{}}})", path.substr(path.rfind('.') + 1), patch);
     if (!knob.needs.empty()) patch.insert(1, fmt::format(R"("{}":{},)", knob.needs, knob.is_set));

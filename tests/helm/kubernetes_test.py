@@ -1,5 +1,5 @@
 """Upgrades of the chart on a real kube-apiserver."""
-import json, os, pathlib, subprocess
+import json, os, pathlib, re, subprocess
 
 import pytest
 
@@ -63,26 +63,22 @@ def test_an_upgrade_that_forgets_the_earlier_values_is_refused(run):
     run(*upgrade, "queue.maxTopics=8")
 
 
-def test_the_notes_open_with_what_an_upgrade_turns_off_and_their_command_undoes_it(run):
-    def notes(*values):
-        return run("helm", "upgrade", "--install", "q", CHART, "--set", *values).partition("NOTES:\n")[2].splitlines()
-    notes("queue.requireCredentials=true,queue.clientTlsSecretName=tls,queue.clientTls.clientAuth=require-verify")
-    assert notes("queue.image=rustqueue:1", "--reset-then-reuse-values")[0].startswith("RustQueue")
-    warning, _, undo, *_ = notes("queue.image=rustqueue:2")
-    assert warning.startswith("WARNING: this upgrade turns off queue.requireCredentials, queue.clientTlsSecretName")
-    run(*undo.split())
-    assert run("kubectl", "get", "rustqueue/rustqueue", "-o", "jsonpath={.spec.requireCredentials}") == "true"
+def test_a_confirmation_names_one_generation_and_is_void_when_Helm_carries_it_along(run):
+    upgrade = ("helm", "upgrade", "--install", "q", CHART, "--set")
+    secured = "queue.requireCredentials=true,queue.clientTlsSecretName=tls,queue.clientTls.clientAuth=require-verify"
 
-    for _ in range(2):  # No Pod runs here, so these fail after they have changed the RustQueue.
-        assert "UPGRADE FAILED" in run("helm", "upgrade", "q", CHART, "--set", "queue.image=typo", "--wait", "--timeout=2s", status=1)
-    assert run("kubectl", "get", "rustqueue/rustqueue", "-o", "jsonpath={.spec.requireCredentials}") != "true"
-    again, _, undo, *_ = notes("queue.image=rustqueue:2")
-    assert again == warning
-    assert notes("queue.image=rustqueue:3")[0].startswith("RustQueue")
-    run(*undo.split())
+    def is_confirmed():
+        metadata = json.loads(run("kubectl", "get", "rustqueue/rustqueue", "-o", "json"))["metadata"]
+        return metadata["annotations"].get("rustqueue.io/confirm-turn-off") == str(metadata["generation"])
+    run(*upgrade, secured)
+    run(*upgrade, "queue.image=rustqueue:1", "--reset-then-reuse-values")
+    said = run(*upgrade, "queue.image=rustqueue:2", status=1)
+    assert "this upgrade turns off queue.requireCredentials, queue.clientTlsSecretName" in said
     assert run("kubectl", "get", "rustqueue/rustqueue", "-o", "jsonpath={.spec.requireCredentials}") == "true"
+    run(*upgrade, "queue.image=rustqueue:2", "--set", re.search(r"queue.confirmTurnOff=\d+", said)[0])
+    assert is_confirmed()
 
-    # This one fails in its hook, before the RustQueue. A rollback to it would open the queue.
-    assert "pre-upgrade" in run("helm", "upgrade", "q", CHART, "--set", "crds.upgradeJob.enabled=true", "--timeout=2s", status=1)
-    again, _, undo, *_ = notes("queue.image=rustqueue:2")
-    assert again == warning and "rollback q REVISION" in undo
+    run(*upgrade, secured, "--reuse-values")
+    assert "this upgrade turns off queue.requireCredentials." in run(*upgrade, "queue.requireCredentials=false", "--reuse-values", status=1)
+    run("helm", "rollback", "q")
+    assert not is_confirmed()

@@ -7,7 +7,7 @@ from typing import Iterator
 
 import yaml
 
-from tests.helm import alerts, chart, files, health, notes, refusals, schemas, units, values_schema
+from tests.helm import alerts, chart, files, health, notes, refusals, schemas, units, upgrades, values_schema
 from tests.helm.difference import difference, faults
 from tests.helm.switches import ALL_OPTIONAL, DASHBOARD, OPTIONAL, SHOP, SWITCHES
 from tests.support.report import Report
@@ -101,6 +101,7 @@ def conform(folder: pathlib.Path) -> Iterator[Case]:
 def cases() -> Iterator[Case]:
     yield from files.cases()
     yield from refusals.cases()
+    yield from upgrades.cases()
     yield from units.cases()
     yield from notes.cases()
     yield from health.cases()

@@ -75,7 +75,7 @@ def queue() -> Schema:
     spec["kodoCompatibility"]["properties"].update(brokerMemoryRequest={"type": ["string", "number"]}, brokerCpuRequest={"type": ["string", "number"]})
     # The names of its Services and Pods begin with it.
     name = {"type": "string", "pattern": "^[a-z]([-a-z0-9]*[a-z0-9])?$", "maxLength": 52}
-    return fields("create name", create=FLAG, name=name, replicas={**number(1), "type": ["integer", "null"]}, httpConsumers=FLAG, **spec)
+    return fields("create name", create=FLAG, name=name, replicas={**number(1), "type": ["integer", "null"]}, httpConsumers=FLAG, confirmTurnOff=number(0), **spec)
 
 
 def console() -> Schema:

@@ -134,10 +134,11 @@ TEST_F(Leaving, left_open_it_stalls_until_its_Node_has_the_label) {
   EXPECT_EQ(condition("Stalled"), "BacklogNotDue");
   EXPECT_TRUE(warnings("ProtectionTurnedOff").empty());
   change(R"({"requireCredentials":null,"clientTlsSecretName":null,"clientTls":null})");
-  world.run_for(10 * kSecond);
+  confirm_turn_off();
+  world.run_for(20 * kSecond);
   EXPECT_TRUE(warnings("ProtectionTurnedOff")
                   .at(0)
-                  .starts_with("this change turns off spec.requireCredentials, spec.clientTlsSecretName"));
+                  .starts_with("as confirmed, this turns off spec.requireCredentials, spec.clientTlsSecretName"));
 }
 
 TEST_F(Leaving, a_pause_or_an_error_ends_its_freeze_and_not_its_drain) {

@@ -175,6 +175,7 @@ TEST_F(Credentials, an_optional_publish_token_must_open_nothing_else_either) {
 }
 
 TEST_F(Credentials, the_switch_requires_TLS_and_a_publish_token_that_outlasts_it) {
+  scene.queue.at("metadata").as_object()["annotations"] = Object{{"rustqueue.io/confirm-turn-off", "1"}};
   for (const bool on : {true, false, true}) {
     const std::string pod = scene.brokers.at(0).uid;
     scene.set("requireCredentials", on);
@@ -182,7 +183,7 @@ TEST_F(Credentials, the_switch_requires_TLS_and_a_publish_token_that_outlasts_it
     ASSERT_EQ(scene.phase(), "Ready") << scene.message();
     EXPECT_NE(scene.brokers.at(0).uid, pod);
     EXPECT_EQ(configures("\nrequired = true\n"), on);
-    EXPECT_EQ(configures("\npublish_token_file = \"/run/secrets/rustqueue/publish-token\"\n"), on);
+    EXPECT_TRUE(configures("\npublish_token_file = \"/run/secrets/rustqueue/publish-token\"\n"));
     EXPECT_EQ(tokens().at("publish-token"), base64("token-d"));
     EXPECT_EQ(tokens().at("admin-token"), base64("token-a"));
     scene.new_tokens = {"token-g", "token-h", "token-i"};

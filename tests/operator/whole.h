@@ -74,6 +74,11 @@ class Whole : public testing::Test {
     ASSERT_EQ(made.status, 200) << boost::json::serialize(made.body);
   }
   void change(std::string_view spec) { merge("RustQueue", "q", fmt::format(R"({{"spec":{}}})", spec)); }
+  void confirm_turn_off() {
+    merge("RustQueue", "q",
+          fmt::format(R"({{"metadata":{{"annotations":{{"rustqueue.io/confirm-turn-off":"{}"}}}}}})",
+                      kube::number_at(*k8s.find("RustQueue", "q"), {"metadata", "generation"}).value()));
+  }
   void remove(std::string_view kind, std::string_view name) {
     EXPECT_LT(k8s.store().remove(place(kind, name), {}, write()).status, 300);
   }

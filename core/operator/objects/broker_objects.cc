@@ -5,6 +5,7 @@
 #include "core/config/level_choice.h"
 #include "core/config/start_drained.h"
 #include "core/operator/objects/blueprint.h"
+#include "core/operator/objects/protections.h"
 
 namespace rq::op {
 namespace {
@@ -112,6 +113,8 @@ Object broker_set(const Blueprint& from) {
   Object out = head_of(from, "apps/v1", "StatefulSet", from.queue, kBroker);
   Object annotations = from.level_annotations;
   annotations[to_json(kImageAnnotation)] = to_json(from.image);
+  if (const std::string fields = protections_of(from.spec); !fields.empty())
+    annotations[to_json(kProtectionsAnnotation)] = to_json(fields);
   out["metadata"].as_object()["annotations"] = std::move(annotations);
   out["spec"] = Object{
       {"serviceName", to_json(brokers_name(from.queue))},

@@ -135,30 +135,6 @@ std::string config_text(const Spec& spec, std::string_view secret, bool uses_pub
   return out.take();
 }
 
-std::string dropped_protections(std::string_view before, std::string_view after) {
-  struct Protection {
-    std::string_view field;
-    const char *key, *part;  // It is on while the key's value has this part.
-  };
-  constexpr Protection kProtections[] = {
-      {"spec.requireCredentials", "security.publish_token_file", "publish-token"},
-      {"spec.clientTlsSecretName", "security.tls.certificate_file", ""},
-      {"spec.clientTls.required", "security.tls.required", "true"},
-      {"spec.clientTls.clientAuth", "security.tls.client_auth", "require-verify"},
-      {"spec.usersSecretName", "security.users_file", ""},
-      {"spec.auth.addresses", "security.auth_http_addresses", ""},
-  };
-  const auto old = config_values(before), now = config_values(after);
-  std::vector<std::string_view> fields;
-  for (const Protection& each : kProtections) {
-    const auto is_in = [&](const auto& values) {
-      return values.contains(each.key) && values.at(each.key).find(each.part) != std::string::npos;
-    };
-    if (is_in(old) && !is_in(now)) fields.push_back(each.field);
-  }
-  return fmt::format("{}", fmt::join(fields, ", "));
-}
-
 std::string changed_keys(std::string_view before, std::string_view after) {
   constexpr std::size_t kKeysMax = 5;
   const auto old = config_values(before), now = config_values(after);

@@ -19,7 +19,4 @@ std::map<std::string, std::string> config_values(std::string_view text);
 // What differs between two of them, as "queue.max_topics, limits.max_body_bytes"; at most five keys.
 std::string changed_keys(std::string_view before, std::string_view after);
 
-// The fields of the spec whose protection the first configuration has and the second lacks; empty: none.
-std::string dropped_protections(std::string_view before, std::string_view after);
-
 }  // namespace rq::op

@@ -132,6 +132,7 @@ class Pass {
   std::optional<TopicsFile> topics_;
   std::optional<StorageLevel> level_;
   BrokerConfig broker_config_;
+  std::string dropped_;  // the protections that the spec turns off
   Growth growth_;
   std::vector<std::string> foreign_;  // objects that it would write, and that belong to somebody else
   bool needs_fresh_ = false;          // The plan must not be made from the cache.

@@ -113,13 +113,8 @@ void Pass::apply_brokers() {
   if (config != nullptr && !waits) {
     const std::string keys = changed_keys(kube::text_at(*config, {"data", "rustqueue.toml"}), blueprint_.config);
     if (!keys.empty()) plan_.events.push_back({"ConfigurationChanged", "changed for all Brokers: " + keys});
-    if (const std::string fields = dropped_protections(kube::text_at(*config, {"data", "rustqueue.toml"}), blueprint_.config);
-        !fields.empty())
-      plan_.events.push_back(
-          {"ProtectionTurnedOff",
-           fmt::format("this change turns off {}. If a helm upgrade has reset your values, undo it with helm rollback", fields),
-           true});
   }
+  if (!waits && !dropped_.empty()) plan_.events.push_back({"ProtectionTurnedOff", "as confirmed, this turns off " + dropped_, true});
   prepare_claims();
   if (!waits) {
     note_level();

@@ -10,6 +10,7 @@
 #include "core/operator/objects/fingerprint.h"
 #include "core/operator/objects/live.h"
 #include "core/operator/objects/networks.h"
+#include "core/operator/objects/protections.h"
 #include "core/operator/objects/validation.h"
 #include "core/operator/pass/degradation.h"
 #include "core/operator/pass/pass.h"
@@ -43,6 +44,7 @@ Pass::Pass(const Observation& seen)
   blueprint_.spec = read_spec(seen.queue);
   clear_host_bits(blueprint_.spec);
   blueprint_.image = blueprint_.spec.target_image();
+  dropped_ = dropped_protections(seen, blueprint_.spec);
   blueprint_.topics = topics_.emplace(seen, blueprint_.spec).text();
   floor_ = level_.emplace(seen, set_, blueprint_.spec.feature_level).floor();
   broker_config_ = read_broker_config(blueprint_.spec, floor_);
@@ -65,6 +67,8 @@ Plan Pass::run() {
     foreign_.push_back("statefulsets/" + blueprint_.queue);
     return conclude();
   }
+  // Before any write: a Broker that restarts by itself reads the ConfigMap, and a pass that stops early still writes policies.
+  if (const std::string why = missing_confirmation(seen_.queue, dropped_); !why.empty()) return fail(why, "TurnOffNotConfirmed");
   if (!users_.defect().empty()) return fail(users_.defect(), "InvalidUsers");
   const auto secrets = look_at_secrets(seen_, blueprint_.spec);
   if (!secrets) return fail(secrets.error());

@@ -7,7 +7,7 @@ metadata:
   labels: {{- include "rustqueue.labels" . | nindent 4 }}
   {{- with include "rustqueue.losses" . }}
   annotations:
-    rustqueue.io/turned-off: {{ quote . }}
+    rustqueue.io/confirm-turn-off: {{ quote . }}
   {{- end }}
 spec: {{- include "rustqueue.spec" . | nindent 2 }}
 {{- end }}
