@@ -184,10 +184,11 @@ queue:
   proxyTcpMaxConnectionAgeSeconds: 300
   proxyService:
     # NodePort and LoadBalancer create the Service NAME-external, which offers the NSQ port to producers outside the cluster.
+    # They need sourceRanges or requireCredentials.
     type: ClusterIP
     # Annotations of that Service, for example to configure a load balancer.
     annotations: {}
-    # Networks that may connect, such as 203.0.113.0/24. Empty means all.
+    # Networks that may connect, such as 203.0.113.0/24. Empty means all. With NodePort, they need networkPolicy.enabled.
     sourceRanges: []
     # The controller that makes the load balancer. Empty means the default one. An existing load balancer cannot change it.
     loadBalancerClass: ""
@@ -334,7 +335,7 @@ console:
   basePath: ""
   # The only NetworkPolicy peers that may connect, such as your login proxy: [{podSelector: {matchLabels: {app: oauth2-proxy}}}].
   # If this is empty, the Console admits the same peers as the queue: see queue.networkPolicy.
-  # With queue.requireCredentials and a switch of management, an empty list admits no Pod. kubectl port-forward still works.
+  # With a switch of management, an empty list admits no Pod. kubectl port-forward still works.
   allowedFrom: []
   # What people may change through the Console. Each switch restarts the Brokers, a lone one only with
   # queue.rollout.allowLoneBrokerRestart.

@@ -37,8 +37,12 @@ TEST(Exposures, EachOpenWayIsNamedWithItsSetting) {
             Warnings{"NSQ clients can send their AUTH secret in clear text on 1 of 1 Brokers; set queue.requireCredentials"});
   EXPECT_EQ(warnings_for({"tls", "tls_required", "publish_token", "admin_token"}, "{}"),
             Warnings{"NSQ clients can publish and consume without credentials on 1 of 1 Brokers; set queue.requireCredentials"});
-  EXPECT_TRUE(warnings_for({}, R"({"consoleManagementEnabled":true})").back().ends_with("unless console.allowedFrom is set"));
-  EXPECT_TRUE(warnings_for({}, R"({"consoleDeadLetters":true})").back().starts_with("every Pod can discard dead letters"));
+}
+
+TEST(Exposures, AConsoleThatChangesThingsIsOpenOnlyWithoutNetworkPolicies) {
+  EXPECT_EQ(warnings_for({}, R"({"consoleManagementEnabled":true})"), warnings_for({}, "{}"));
+  EXPECT_EQ(warnings_for({}, R"({"consoleDeadLetters":true,"networkPolicy":{"enabled":false}})").back(),
+            "every Pod can discard dead letters through the Console, which has no login; set queue.networkPolicy.enabled");
 }
 
 TEST(Exposures, ASwitchThatHasNotReachedABrokerIsNoProtection) {
@@ -76,7 +80,7 @@ using Secured = Cluster;
 
 TEST_F(Secured, DoctorWarnsAndStillSucceeds) {
   add_broker("rustqueue-0");
-  put("rustqueues", "rustqueue", R"({"spec":{"image":"i","consoleManagementEnabled":true}})");
+  put("rustqueues", "rustqueue", R"({"spec":{"image":"i","consoleManagementEnabled":true,"networkPolicy":{"enabled":false}}})");
   const Result result = run("doctor");
   EXPECT_EQ(result.status, 0) << result.out << result.err;
   EXPECT_NE(result.err.find("warning: every Pod can delete Topics through the Console"), std::string::npos) << result.err;

@@ -13,6 +13,7 @@ READS = "It changes nothing. console.management.deadLetters"
 LONE = "A single Broker is not restarted"
 OPEN, DELETE = "WARNING: without queue.requireCredentials=true", "- delete Topics through the Console"
 TOKEN = "NOTE: HTTP producers must send the publish-token of the Secret "
+NO_POD, NO_POLICIES = "It admits no Pod until console.allowedFrom lists one", {"networkPolicy": {"enabled": False}}
 TLS = {"clientTlsSecretName": "tls"}
 VERIFIED = {**TLS, "clientTls": {"clientAuth": "require-verify"}}
 CLEAR, HTTPS = "NOTE: these stay in clear text", "speaks NSQ, https://rustqueue-proxy.prod.svc:4152 HTTPS.\n"
@@ -44,19 +45,19 @@ CASES: list[tuple[str, chart.Object, list[str], list[str]]] = [
     ("several Brokers", {"queue": {"minBrokers": 2}}, [], [LONE]),
     ("no rights to count Nodes", {"rbac": {"clusterRead": False}}, ["WARNING: without rbac.clusterRead"], []),
     ("no need to count them", {"rbac": {"clusterRead": False}, "queue": {"minBrokers": 2, "maxBrokers": 2}}, [], ["WARNING"]),
-    ("producers outside the cluster", {"queue": {"proxyService": {"type": "NodePort"}}}, ["\nProducers outside the cluster: kubectl get -n prod service/rustqueue-external\n"], []),
+    ("producers outside the cluster", {"queue": {"proxyService": {"type": "NodePort", "sourceRanges": ["203.0.113.0/24"]}}},
+     ["\nProducers outside the cluster: kubectl get -n prod service/rustqueue-external # for proxyService.sourceRanges\n"], []),
     ("consumers outside the cluster", {"queue": {"externalAccess": {"enabled": True, "sourceRanges": ["203.0.113.0/24"]}}},
      ["nsqlookupd.\nConsumers outside the cluster: kubectl get -n prod service/rustqueue-ext-lookup\n", "keeps the source address"], []),
     ("the Kodo profile", {"queue": {"imagePullPolicy": "Never", "kodoCompatibility": {"enabled": True}}},
      ["--for=condition=KodoGatewaysAdvertised", "helm upgrade try CHART -n prod --reset-then-reuse-values", "--set-string queue.kodoCompatibility.producerRestartNonce="], ["WARNING"]),
     ("the Kodo profile without NetworkPolicies", {"queue": {"imagePullPolicy": "Never", "kodoCompatibility": {"enabled": True}, "networkPolicy": {"enabled": False}}},
      ["WARNING: without queue.networkPolicy.enabled"], []),
-    ("a login proxy that every Pod can bypass", {"console": {"management": {"enabled": True, "userHeader": "X-User"}}}, ["WARNING: every Pod can reach the Console"], []),
-    ("a login proxy that the queue's clients can bypass",
-     {"console": {"management": {"enabled": True, "userHeader": "X-User"}}, "queue": {"networkPolicy": {"allowedFrom": [{"podSelector": {"matchLabels": {"app": "shop"}}}]}}},
-     ["WARNING: every Pod that reaches the queue can reach the Console"], []),
+    ("a login proxy that every Pod can bypass", {"console": {"management": {"enabled": True, "userHeader": "X-User"}}, "queue": NO_POLICIES},
+     ["every Pod can send X-User to the Console"], ["It admits"]),
+    ("a login proxy that is not listed yet", {"console": {"management": {"enabled": True, "userHeader": "X-User"}}}, [NO_POD], ["X-User"]),
     ("a login proxy that is the only peer", {"console": {"management": {"enabled": True, "userHeader": "X-User"}, "allowedFrom": [{"podSelector": {"matchLabels": {"app": "login"}}}]}},
-     [], ["WARNING: every Pod can reach the Console", DELETE]),
+     ["It admits only console.allowedFrom"], ["X-User", DELETE]),
     ("TLS alone", {"queue": TLS}, [OPEN, "- publish over HTTP\n  - publish and consume over NSQ without credentials\n"], [DELETE]),
     ("Brokers with a certificate", {"queue": TLS}, [CLEAR, "port 4151; queue.proxyTlsSecretName gives them HTTPS"], [HTTPS]),
     ("a proxy with a certificate", {"queue": {**TLS, "proxyTlsSecretName": "proxy", "usersSecretName": "users", "requireCredentials": True}},
@@ -70,9 +71,10 @@ CASES: list[tuple[str, chart.Object, list[str], list[str]]] = [
      [OPEN, "- send its AUTH secret in clear text", TOKEN + "mine."], ["- read live feeds", "- publish over HTTP", "generate it"]),
     ("users alone", {"queue": {**TLS, "usersSecretName": "users"}}, ["can\n  - send its AUTH secret in clear text"], ["- publish"]),
     ("users who must use TLS", {"queue": {**TLS, "usersSecretName": "users", "clientTls": {"required": True}}}, [], [OPEN]),
-    ("management alone", {"console": {"management": {"enabled": True}}}, [OPEN, DELETE], []),
-    ("failed jobs alone", {"console": {"management": {"deadLetters": True, "userHeader": "X-User"}}},
-     [UNLOCK, OPEN, "- discard failed jobs through the Console", "WARNING: every Pod can reach the Console"], [READS, DELETE]),
+    ("management alone", {"console": {"management": {"enabled": True}}}, [OPEN, NO_POD], [DELETE]),
+    ("management without NetworkPolicies", {"console": {"management": {"enabled": True}}, "queue": NO_POLICIES}, [OPEN, DELETE], [NO_POD]),
+    ("failed jobs without NetworkPolicies", {"console": {"management": {"deadLetters": True}}, "queue": NO_POLICIES},
+     [UNLOCK, OPEN, "- discard failed jobs through the Console"], [READS, DELETE]),
     ("failed jobs with credentials", {"queue": {**VERIFIED, "requireCredentials": True}, "console": {"management": {"deadLetters": True}}},
      ["It admits no Pod"], ["WARNING"]),
     ("credentials are required", {"queue": {**VERIFIED, "requireCredentials": True}, "console": {"management": {"enabled": True, "userHeader": "X-User"}}},

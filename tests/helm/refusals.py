@@ -32,6 +32,10 @@ TEMPLATES: list[tuple[chart.Object, str]] = [
     ({"queue": {"replicas": 4, "maxBrokers": 3}}, "queue.replicas is 4, which is above queue.maxBrokers: raise that from 3 too"),
     ({"queue": {"replicas": 4, "kodoCompatibility": KODO}}, "queue.replicas is 4, but queue.kodoCompatibility.enabled requires 3"),
     ({"queue": {"externalAccess": {"enabled": True}}}, "queue.externalAccess.enabled requires queue.externalAccess.sourceRanges or queue.requireCredentials"),
+    *(({"queue": {"proxyService": {"type": kind}}}, "queue.proxyService.type=%s requires queue.proxyService.sourceRanges or queue.requireCredentials" % kind)
+      for kind in ("LoadBalancer", "NodePort")),
+    ({"queue": {"proxyService": {"type": "NodePort", "sourceRanges": ["203.0.113.0/24"]}, "networkPolicy": {"enabled": False}}},
+     "queue.proxyService.type=NodePort requires queue.networkPolicy.enabled, which enforces its source ranges, or queue.requireCredentials"),
     ({"queue": {"externalAccess": OUTSIDE, "kodoCompatibility": KODO}}, "queue.externalAccess.enabled cannot be used with queue.kodoCompatibility.enabled"),
     ({"queue": {"httpConsumers": True, "followOwners": False}},
      "queue.httpConsumers requires queue.followOwners, because busy workers do not create their Channel on a new Broker"),

@@ -66,7 +66,8 @@ SECRETS = [{"name": "my-registry"}]
 RELABELING = {"action": "labeldrop", "regex": "endpoint"}
 
 READS = ["get", "list", "watch"]
-MANAGED = {SPEC + ".consoleManagementEnabled": True, "Role/rustqueue-console.rules": [
+NO_POD = {CONSOLE[0] + ".spec.ingress": GONE}
+MANAGED = {**NO_POD, SPEC + ".consoleManagementEnabled": True, "Role/rustqueue-console.rules": [
     {"apiGroups": ["rustqueue.io"], "resources": ["rustqueues"], "resourceNames": ["rustqueue"], "verbs": ["get"]},
     {"apiGroups": [""], "resources": ["pods", "persistentvolumeclaims", "events"], "verbs": READS},
     {"apiGroups": ["rustqueue.io"], "resources": ["rustqueuetopics", "rustqueuechannels"], "verbs": [*READS, "create", "update", "patch", "delete"]},
@@ -75,8 +76,7 @@ MANAGED = {SPEC + ".consoleManagementEnabled": True, "Role/rustqueue-console.rul
 AMD64 = {"kubernetes.io/arch": "amd64"}
 SECURED = {"requireCredentials": True, "clientTlsSecretName": "tls", "auth": {"addresses": ["auth:80"]}}
 WITH_USERS = {"requireCredentials": True, "clientTlsSecretName": "tls", "proxyTlsSecretName": "proxy-tls", "usersSecretName": "users"}
-SECURED_AND_MANAGED = {**MANAGED, CONSOLE_CONTAINER + ".env[7].value": "true", **{"%s.%s" % (SPEC, name): value for name, value in SECURED.items()}}
-LETTERS = {SPEC + ".consoleDeadLetters": True, CONSOLE_CONTAINER + ".env": console_env(RUSTQUEUE_CONSOLE_DEAD_LETTERS="true")}
+LETTERS = {**NO_POD, SPEC + ".consoleDeadLetters": True, CONSOLE_CONTAINER + ".env": console_env(RUSTQUEUE_CONSOLE_DEAD_LETTERS="true")}
 
 SWITCHES = [
     Switch("OP-100: one operator has no disruption budget", {"operator": {"replicas": 1}}, {DEPLOYMENT + ".spec.replicas": 1, "PodDisruptionBudget/" + OPERATOR: GONE}),
@@ -165,13 +165,10 @@ SWITCHES = [
     queue("users with TLS are credentials", WITH_USERS, **WITH_USERS),
     queue("TLS is required", {"clientTlsSecretName": "tls", "clientTls": {"required": True}}, clientTlsSecretName="tls", clientTls={"required": True}),
     queue("credentials are required, and a Console that only reads stays open", SECURED, **SECURED),
-    Switch("a managing Console then admits nobody", {"queue": SECURED, "console": {"management": {"enabled": True}}},
-           {**SECURED_AND_MANAGED, CONSOLE[0] + ".spec.ingress": GONE}),
-    Switch("nor does one that only retries failed jobs", {"queue": SECURED, "console": {"management": {"deadLetters": True}}},
-           {**LETTERS, **{"%s.%s" % (SPEC, name): value for name, value in SECURED.items()}, CONSOLE[0] + ".spec.ingress": GONE}),
-    Switch("but its own peers", {"queue": SECURED, "console": {"management": {"enabled": True}, "allowedFrom": [PEER]}},
-           {**SECURED_AND_MANAGED, CONSOLE[0] + ".spec.ingress[0].from[0].namespaceSelector.matchExpressions": PEER["namespaceSelector"]["matchExpressions"],
-            CONSOLE[0] + ".spec.ingress[0].from[0].podSelector": PEER["podSelector"]}),
+    Switch("a managing Console admits the peers that are listed for it", {"console": {"management": {"enabled": True}, "allowedFrom": [PEER, PEER, PEER]}},
+           {**{path: value for path, value in MANAGED.items() if path not in NO_POD}, CONSOLE_CONTAINER + ".env[7].value": "true",
+            CONSOLE[0] + ".spec.ingress[0].from": [PEER, PEER, PEER]}),
+    queue("credentials let the proxy's Service do without ranges", {**SECURED, "proxyService": {"type": "LoadBalancer"}}, **SECURED, proxyService={"type": "LoadBalancer"}),
     Switch("one processor type for every Pod", {"nodeSelector": AMD64, "console": {"nodeSelector": {"pool": "system"}}, "crds": {"upgradeJob": {"enabled": True}},
                                                 "queue": {"podTemplate": {"proxy": {"labels": {"a": "b"}, "nodeSelector": {"pool": "apps"}}}}},
            {POD + ".nodeSelector": AMD64, CONSOLE_POD + ".nodeSelector": {**AMD64, "pool": "system"}, CRDS[1] + ".spec.template.spec.nodeSelector": AMD64,

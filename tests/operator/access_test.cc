@@ -58,7 +58,8 @@ TEST(Access, producers_outside_get_the_NSQ_port_of_a_Service_of_their_own) {
   Scene scene;
   scene.settle();
   const Json inside = scene.object(kServices, "q-proxy");
-  scene.set("proxyService", parsed(R"({"type":"LoadBalancer","annotations":{"lb.example/tier":"internal"}})"));
+  scene.set("proxyService",
+            parsed(R"({"type":"LoadBalancer","annotations":{"lb.example/tier":"internal"},"sourceRanges":["0.0.0.0/0"]})"));
   scene.pass();
   EXPECT_EQ(scene.done, (Texts{"apply networkpolicies/q-internal", "apply " + kOutside}));
   EXPECT_EQ(scene.object(kServices, "q-proxy"), inside);
@@ -70,7 +71,7 @@ TEST(Access, producers_outside_get_the_NSQ_port_of_a_Service_of_their_own) {
   // As open as the Service, and at that port only.
   const Array& rules = scene.object(kPolicies, "q-internal").at("spec").at("ingress").as_array();
   ASSERT_EQ(rules.size(), 2U);
-  EXPECT_EQ(rules[1], parsed(R"({"ports":[{"protocol":"TCP","port":4150}]})"));
+  EXPECT_EQ(rules[1], parsed(R"({"ports":[{"protocol":"TCP","port":4150}],"from":[{"ipBlock":{"cidr":"0.0.0.0/0"}}]})"));
   scene.set("proxyService", Object());
   scene.pass();
   EXPECT_EQ(scene.done, (Texts{"apply networkpolicies/q-internal", "delete " + kOutside}));

@@ -116,7 +116,8 @@ TEST_F(Outside, a_node_port_is_advertised_on_the_Node_of_its_Broker) {
 }
 
 TEST_F(Outside, a_failing_pass_narrows_and_closes_and_opens_nothing) {
-  install(R"(,"followOwners":true,"maxBrokers":1,"proxyService":{"type":"LoadBalancer","loadBalancerClass":"a"})");
+  install(R"(,"followOwners":true,"maxBrokers":1,
+             "proxyService":{"type":"LoadBalancer","loadBalancerClass":"a","sourceRanges":["0.0.0.0/0"]})");
   change(kRanges);
   ASSERT_TRUE(shows("Service", "q-ext-0", "203.0.113.0/24"));
   change(R"({"clientTlsSecretName":"gone","proxyService":{"sourceRanges":["203.0.113.0/25"]},
@@ -135,7 +136,7 @@ TEST_F(Outside, a_failing_pass_narrows_and_closes_and_opens_nothing) {
 }
 
 TEST_F(Outside, a_class_that_a_controller_has_added_stays_in_every_apply) {
-  install(R"(,"maxBrokers":1,"proxyService":{"type":"LoadBalancer"})");
+  install(R"(,"maxBrokers":1,"proxyService":{"type":"LoadBalancer","sourceRanges":["0.0.0.0/0"]})");
   // After a narrowing, the operator is the only owner of that field.
   change(R"({"proxyService":{"loadBalancerClass":"added"}})");
   ASSERT_TRUE(shows("Service", "q-external", R"("loadBalancerClass":"added")"));

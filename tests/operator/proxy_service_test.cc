@@ -61,7 +61,7 @@ TEST(ProxyHttps, and_the_preference_are_absent_under_the_Kodo_profile) {
 }
 
 TEST_F(ProxyFront, the_preference_comes_and_goes_and_replaces_no_Pod) {
-  install(R"(,"maxBrokers":1,"proxyService":{"type":"NodePort"})");
+  install(R"(,"maxBrokers":1,"proxyService":{"type":"NodePort","sourceRanges":["203.0.113.0/24"]})");
   const auto pods = [this] { return uid("Pod", "q-0") + boost::json::serialize(k8s.find("DaemonSet", "q-proxy")->at("spec")); };
   const std::string before = pods();
   EXPECT_FALSE(has("Service", "q-proxy", "trafficDistribution"));

@@ -119,8 +119,9 @@ void Exposure::warn_of_access(const kube::Json& queue, std::vector<std::string>&
   for (const Opening& opening : kOpenings)
     if (const auto open = std::ranges::count_if(guarded, opening.applies); open > 0)
       out.push_back(fmt::format("{} on {} of {} Brokers; {}", opening.what, open, access_.size(), remedy(opening.setting)));
-  if ((manages || kube::flag_at(queue, {"spec", "consoleDeadLetters"})) && !is_switched_on)
-    out.push_back(fmt::format("every Pod can {} through the Console, which has no login, unless console.allowedFrom is set",
+  const kube::Json* policies = kube::find(queue, {"spec", "networkPolicy", "enabled"});
+  if ((manages || kube::flag_at(queue, {"spec", "consoleDeadLetters"})) && policies != nullptr && *policies == false)
+    out.push_back(fmt::format("every Pod can {} through the Console, which has no login; set queue.networkPolicy.enabled",
                               manages ? "delete Topics" : "discard dead letters"));
 }
 

@@ -277,6 +277,17 @@ std::string defect_of(const Spec& spec, std::int64_t floor) {
   });
 }
 
+bool has_proxy_ranges(const Spec& spec) {
+  return !spec.proxy_service.ranges.empty() && (spec.has_policies || spec.proxy_service.type == "LoadBalancer");
+}
+
+std::string defect_of_proxy_service(const Spec& spec) {
+  if (!spec.proxy_service.external() || has_proxy_ranges(spec) || spec.requires_credentials) return {};
+  return fmt::format("spec.proxyService.type is {}: it needs {} or spec.requireCredentials", spec.proxy_service.type,
+                     spec.proxy_service.ranges.empty() ? "spec.proxyService.sourceRanges"
+                                                       : "spec.networkPolicy.enabled, which enforces its source ranges,");
+}
+
 std::string defect_of_name(std::string_view queue) {
   constexpr std::size_t kBytesMax = 52;  // The label controller-revision-hash appends 11 bytes to it, and may have 63.
   if (queue.size() <= kBytesMax && queue.find('.') == queue.npos && !queue.empty() && queue[0] >= 'a') return {};

@@ -90,6 +90,9 @@ class Pass {
   // ---- pass_external.cc
   void apply_external();  // before the Brokers' configuration
   void close_external();  // in a pass that fails
+  bool keeps_proxy_exposure(const Blueprint& from) const;
+  Object front_policy(const Blueprint& from) const;
+  std::optional<Stall> refused_proxy_service() const;
 
   // ---- pass_kodo.cc
   bool keep_topology();  // false: the decommission is blocked

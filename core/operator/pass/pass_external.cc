@@ -1,10 +1,13 @@
-// The objects of spec.externalAccess in a pass. What closes a way in comes before what opens one.
+// The objects of spec.externalAccess and spec.proxyService in a pass. What closes a way in comes before what opens one.
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <utility>
 
 #include "core/operator/objects/external_access.h"
 #include "core/operator/objects/live.h"
 #include "core/operator/objects/narrowing.h"
+#include "core/operator/objects/validation.h"
 #include "core/operator/pass/pass.h"
 
 namespace rq::op {
@@ -56,6 +59,35 @@ void Pass::close_external() {
     }
   if (auto ready = ExternalAccess(seen_, blueprint_, current_).condition(); ready && !ready->holds)
     report_.conditions.push_back(std::move(*ready));
+}
+
+// Without ranges, only credentials guard the proxy's external Service, and they do once every Broker has restarted with them.
+// Until then, that Service and its rule stay as they are: absent, narrow, or as open as 0.16.0 has left them to their producers.
+bool Pass::keeps_proxy_exposure(const Blueprint& from) const {
+  if (!from.spec.proxy_service.external() || from.topology.profile || has_proxy_ranges(from.spec)) return false;
+  const auto is_open = [&](const Pod& pod) { return pod.secured_mark.empty() || may_be_open(seen_, from, pod); };
+  const kube::Path mark{"spec", "template", "metadata", "annotations", kSecuredAnnotation};
+  return !from.spec.requires_credentials || (set_ != nullptr && kube::text_at(*set_, mark).empty()) ||
+         std::ranges::any_of(seen_.brokers, is_open);
+}
+
+// Its first rule is for the cluster's own Pods, and the second for the producers outside.
+Object Pass::front_policy(const Blueprint& from) const {
+  Object policy = internal_policy(from);
+  if (!keeps_proxy_exposure(from)) return policy;
+  Array& rules = policy.at("spec").at("ingress").as_array();
+  rules.pop_back();
+  if (const Json* live = seen_.object(kPolicies, internal_policy_name(from.queue)))
+    if (const Array& before = kube::list_at(*live, {"spec", "ingress"}); before.size() == 2) rules.push_back(before[1]);
+  return policy;
+}
+
+std::optional<Stall> Pass::refused_proxy_service() const {
+  const std::string defect = defect_of_proxy_service(blueprint_.spec), name = external_name(blueprint_.queue);
+  if (defect.empty() || report_.phase == Phase::reconcile_error) return std::nullopt;
+  const bool exists = seen_.object(kServices, name) != nullptr;
+  return Stall{"ProxyServiceRefused",
+               fmt::format("{}. Until then, Service {} {}", defect, name, exists ? "stays as it is" : "is not created")};
 }
 
 }  // namespace rq::op

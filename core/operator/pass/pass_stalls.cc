@@ -29,8 +29,11 @@ std::int64_t time_in_phase_ns(const Observation& seen, Phase phase, std::string_
 void Pass::note_stalls() {
   if (!report_.phase) return;
   note_hazard();
+  const std::optional<Stall> refusal = refused_proxy_service();
+  if (refusal) report_.message += "; " + refusal->message;
   if (report_.stall || api::is_stalled(*report_.phase)) return;
   report_.stall = lasting_wait();
+  if (!report_.stall) report_.stall = refusal;
   if (report_.stall && stored(seen_.queue, "Stalled", "reason") != report_.stall->reason)
     plan_.events.push_back({report_.stall->reason, report_.stall->message, true});
 }

@@ -146,7 +146,7 @@ void Pass::apply_front(const Blueprint& from) {
   apply(kRoles, runtime_role(from));
   apply(kRoleBindings, runtime_binding(from));
   if (from.topology.profile) apply_topology(from, from.spec.has_policies, kPolicies, proxy_policy(from));
-  apply_topology(from, from.spec.has_policies, kPolicies, internal_policy(from));
+  apply_topology(from, from.spec.has_policies, kPolicies, front_policy(from));
   apply(kServices, brokers_service(from));
   apply_topology(from, true, kServices, discovery_service(from));
   apply_topology(from, true, kServices, lookupd_service(from));
@@ -155,6 +155,7 @@ void Pass::apply_front(const Blueprint& from) {
   apply_topology(from, true, kDaemonSets, proxy_set(from));
   apply(kBudgets, discovery_budget(from));
   apply_gateways(from);
+  if (keeps_proxy_exposure(from)) return;
   // A quota may refuse this one. That ends the pass with the cause, and must not keep the proxy or discovery away.
   apply_if(from.spec.proxy_service.external() && !from.topology.profile, kServices, external_service(from));
 }

@@ -120,7 +120,10 @@ std::string Pass::defect_of_queue() const {
         "spec.minBrokers is {} and spec.maxBrokers {}: they must be equal, since this operator cannot count Nodes: "
         "it runs with --cluster-read=false. The chart's queue.replicas sets both",
         spec.min_brokers, spec.max_brokers);
-  return seen_.claims.empty() && seen_.unlabelled_claims.empty() ? defect_of_reserve(spec) : std::string();
+  const bool is_new = seen_.claims.empty() && seen_.unlabelled_claims.empty();
+  // The Service of a running queue stays as it is (pass_external.cc), so the Brokers behind it must not lose a protection.
+  if (std::string defect = defect_of_proxy_service(spec); !defect.empty() && (is_new || !dropped_.empty())) return defect;
+  return is_new ? defect_of_reserve(spec) : std::string();
 }
 
 // Everything that needs a valid spec and its Secret.

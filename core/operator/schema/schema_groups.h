@@ -184,7 +184,7 @@ inline constexpr Field kProxyService[] = {
      .type = Type::text,
      .about =
          "NodePort and LoadBalancer make a further Service, NAME-external, for producers outside the cluster. It has the NSQ "
-         "port only: over HTTP the proxy passes on every request.",
+         "port only, and needs sourceRanges or requireCredentials.",
      .preset = R"("ClusterIP")",
      .limits = {.choices = kServiceTypes}},
     {.name = "annotations",

@@ -40,6 +40,14 @@
     {{- fail "queue.externalAccess.hostTemplate requires {ordinal}, because each Broker has its own load balancer" -}}
   {{- end -}}
 {{- end -}}
+{{- $service := default dict $queue.proxyService -}}
+{{- if and (ne (default "ClusterIP" $service.type) "ClusterIP") (not $queue.requireCredentials) -}}
+  {{- if not $service.sourceRanges -}}
+    {{- fail (printf "queue.proxyService.type=%s requires queue.proxyService.sourceRanges or queue.requireCredentials" $service.type) -}}
+  {{- else if and (eq $service.type "NodePort") (eq (toString ($queue.networkPolicy).enabled) "false") -}}
+    {{- fail "queue.proxyService.type=NodePort requires queue.networkPolicy.enabled, which enforces its source ranges, or queue.requireCredentials" -}}
+  {{- end -}}
+{{- end -}}
 {{- if $queue.httpConsumers -}}
   {{- if ($queue.kodoCompatibility).enabled -}}
     {{- fail "queue.httpConsumers cannot be used with queue.kodoCompatibility.enabled" -}}
@@ -78,7 +86,7 @@
 {{- $verifies := eq (toString ($queue.clientTls).clientAuth) "require-verify" -}}
 {{- $certificates := include "rustqueue.requiresCertificates" $queue -}}
 {{- $kodo := ($queue.kodoCompatibility).enabled -}}
-{{- $console := and $managed (or (not .Values.console.allowedFrom) (eq (toString ($queue.networkPolicy).enabled) "false")) -}}
+{{- $console := and $managed (eq (toString ($queue.networkPolicy).enabled) "false") -}}
 {{- $ways := list -}}
 {{- if not $kodo -}}
   {{- if not (or $auth $certificates) -}}
@@ -94,7 +102,7 @@
   {{- $ways = append $ways "read live feeds" -}}
 {{- end -}}
 {{- if $console -}}
-  {{- $ways = append $ways (printf "%s through the Console, which has no login; console.allowedFrom limits who reaches it" (include "rustqueue.managed" . | empty | ternary "discard failed jobs" "delete Topics")) -}}
+  {{- $ways = append $ways (printf "%s through the Console, which has no login; queue.networkPolicy.enabled closes it" (include "rustqueue.managed" . | empty | ternary "discard failed jobs" "delete Topics")) -}}
 {{- end -}}
 {{- if and (not $queue.requireCredentials) (or $queue.clientTlsSecretName $auth $managed) $ways }}
 

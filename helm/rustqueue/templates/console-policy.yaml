@@ -10,7 +10,8 @@ spec:
   podSelector:
     matchLabels: {{- include "rustqueue.consoleSelector" . | nindent 6 }}
   policyTypes: [Ingress]
-  {{- if or .Values.console.allowedFrom (not (and .Values.queue.requireCredentials (include "rustqueue.consoleChanges" .))) }}
+  {{- /* It has no login, so one that can change something admits nobody by default. */}}
+  {{- if or .Values.console.allowedFrom (not (include "rustqueue.consoleChanges" .)) }}
   ingress:
     - from: {{- default (include "rustqueue.peers" . | fromYamlArray) .Values.console.allowedFrom | toYaml | nindent 8 }}
       ports: [{protocol: TCP, port: 4180}]
