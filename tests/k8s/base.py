@@ -5,7 +5,7 @@ from tests.k8s import manual
 from tests.k8s.cluster_under_test import HELM_4
 from tests.k8s.images import NEWER, RENAMED
 from tests.k8s.kube import Failed, at, need, until
-from tests.k8s.manager import HEADER, NAME, Manager, forgetful, kill, reached, record, topics_of
+from tests.k8s.manager import HEADER, NAME, PEERS, Manager, forgetful, kill, reached, record, topics_of
 from tests.k8s.rows import row
 from tests.support import PREVIOUS_RELEASE, ROOT
 
@@ -122,7 +122,8 @@ def observes_only(test):
 
 @row("A7b", "helm upgrade switches management on; the lone Broker is replaced, as its owner allows")
 def managed(test):
-    test.queue.helm("upgrade", {"console": {"management": {"enabled": True, "userHeader": HEADER, "users": [NAME]}}, "queue": {"rollout": {"allowLoneBrokerRestart": True}}})
+    test.queue.helm("upgrade", {"console": {"management": {"enabled": True, "userHeader": HEADER, "users": [NAME]}, "allowedFrom": PEERS},
+                                "queue": {"rollout": {"allowLoneBrokerRestart": True}}})
     test.queue.settled(1)
     test.kube.run("rollout", "status", "deployment/rustqueue-console", "--timeout=120s")
     need(managed_route(test) != 404, "the Broker has no routes for it")

@@ -123,7 +123,7 @@ def quota(test: Any) -> None:
     test.kube.run("create", "quota", "none", "--hard=services.loadbalancers=0")
     try:
         until("the quota is in force", lambda: test.kube.get("quota", "none").get("status"), 30)
-        test.queue.set(proxyService={"type": "LoadBalancer"})
+        test.queue.set(proxyService={"type": "LoadBalancer", "sourceRanges": ["203.0.113.0/24"]})
         test.queue.wait("ReconcileError", 60)
         status, findings = doctor(test)
         need(status == 1 and "quota" in findings.get("cluster_not_ready", ""), str(findings))

@@ -10,6 +10,8 @@ PAGE = "http://" + HOST
 COOKIES = "/tmp/console-cookies"
 # What the chart's values call a proxy's header, and whom it names there.
 HEADER, NAME = "X-Forwarded-User", "operations"
+# For console.allowedFrom: the Pod that makes these requests.
+PEERS = [{"podSelector": {"matchLabels": {"app": "clients"}}}]
 
 
 class Manager:

@@ -5,7 +5,7 @@ from tests.k8s import producers
 from tests.k8s.base import SMALL, backlog, consume, healthy
 from tests.k8s.images import LEVEL_2, NEWER
 from tests.k8s.kube import Failed, at, need, ready, until
-from tests.k8s.manager import Manager, forgetful, kill, reached, record, topics_of
+from tests.k8s.manager import PEERS, Manager, forgetful, kill, reached, record, topics_of
 from tests.k8s.rows import Skipped, row
 
 DISK_MEGABYTES = 400      # of each Broker's volume, so that it can be full
@@ -76,7 +76,7 @@ def larger(test):
 
 @row("M4", "an operation on three Brokers survives a Console that is killed when exactly one has done it")
 def one_of_three(test):
-    test.queue.helm("upgrade", {"console": {"management": {"enabled": True}}})
+    test.queue.helm("upgrade", {"console": {"management": {"enabled": True}, "allowedFrom": PEERS}})
     test.queue.settled(3)
     for broker in BROKERS:
         need(test.clients.ask(url(broker, "/topic/create?topic=shared"), "POST", test.queue.token("admin-token"))[0] == 200, "%s makes no Topic" % broker)

@@ -1,4 +1,4 @@
-"""queue.requireCredentials on Nodes that enforce NetworkPolicies: what is open without it, and that nothing is with it. Each row needs those before it."""
+"""Credentials on Nodes that enforce NetworkPolicies: nothing is open, and no upgrade opens it by accident. Each row needs those before it."""
 import json, re, subprocess
 
 from tests.k8s import manual
@@ -115,20 +115,17 @@ def install(test):
     for broker in BROKERS:
         for path in ("/topic/create?topic=" + TOPIC, "/channel/create?topic=%s&channel=%s" % (TOPIC, CHANNEL), "/topic/create?topic=" + FEED):
             post(test, broker, path, admin)
-        post(test, broker, "/pub?topic=" + TOPIC, None, BODY)
     status, said = ctl(test, "topic", "configure", FEED, "--ttl", "60s", "--yes")
     need(status == 0, said)
 
 
-@row("S2", "without the switch a stranger gets in, as the notes and doctor say", machine=True)
-def open_without(test):
-    found = Stranger(test, [PASSWORD]).open_ways(WITHOUT_CERTIFICATE)
-    expected = {"%s: POST %s" % (component, path) for component in ("broker", "proxy") for path in ("/pub", "/mpub")}
-    expected |= {"console: POST /api/v1/management/unlock", "a client with the secret and no TLS publishes", "a client with the secret and no TLS shows " + BODY}
-    need(found == expected, "also open: %s; not open: %s" % (sorted(found - expected), sorted(expected - found)))
-    doctor = ctl(test, "doctor")[1]
-    for words in ("publish over HTTP", "certificate by not using TLS", "delete Topics through the Console"):
-        need(words in test.notes_of_helm and words in doctor, "\"%s\" is missing in the notes or in: %s" % (words, doctor))
+@row("S2", "without the switch, a stranger is kept out too, and HTTP producers need the token that the notes name", machine=True)
+def closed_without(test):
+    need("publish-token of the Secret rustqueue-auth" in test.notes_of_helm and "WARNING" not in test.notes_of_helm, test.notes_of_helm)
+    need(test.clients.ask(url(BROKERS[0], "/pub?topic=" + TOPIC), "POST", None, BODY)[0] == 401, "it takes a publish without a token")
+    manual.paste(test, manual.block("docs/reference/security.md", "publish-token"))
+    test.queue.settled(3)
+    nothing_is_open(test, WITHOUT_CERTIFICATE, has_feed=True)
 
 
 @row("S3", "the command of the security page switches it on, unless the CRD would drop the field", machine=True)
@@ -194,7 +191,8 @@ def other_secret(test):
     put_secret(test, "tokens", {**{name + "-token": "another-%s-token" % name for name in ("admin", "registry", "publish")}, "console-token": test.queue.token("console-token")})
     serving = [one["metadata"]["name"] for one in test.kube.list("pods", "app.kubernetes.io/component=discovery") if ready(one)]
     # The same rollout leaves client certificates as the only credentials, for the next row.
-    test.queue.helm("upgrade", {"queue": {"registrySecretName": "tokens", "auth": {"addresses": []}, "websocket": {"enabled": False}}})
+    test.queue.helm("upgrade", {"queue": {"registrySecretName": "tokens", "auth": {"addresses": []}, "websocket": {"enabled": False},
+                                          "confirmTurnOff": at(test.queue.object(), "metadata", "generation") + 1}})
     test.queue.wait("Rolling")
     test.kube.run("delete", "pod", BROKERS[0])
     volumes = until("it has a new Pod", lambda: at(test.kube.get("pod", BROKERS[0]), "spec", "volumes"))
@@ -228,4 +226,19 @@ def stuck_discovery(test):
     test.note(test.queue.wait("Rolling", 60)["message"][:110])
     need(test.queue.condition("Ready")["status"] == "False", "it is Ready")
     test.label(test.nodes[0], "pool=front")
+    test.queue.settled(3)
+
+
+@row("S11", "neither an upgrade without the earlier values nor an edit of the RustQueue opens the queue", machine=True)
+def stays_closed(test):
+    values, test.queue.values = test.queue.values, {}
+    said = test.queue.refusal("upgrade", {"queue": {"image": NEWER}})
+    test.queue.values = values
+    need("this upgrade turns off queue.requireCredentials" in said, said)
+    test.queue.set(requireCredentials=False, clientTls=None)
+    need("rustqueue.io/confirm-turn-off" in test.queue.wait("ReconcileError", 60)["message"], "the status does not say how to confirm it")
+    test.kube.run("delete", "pod", BROKERS[0])
+    until("it is ready again", lambda: test.queue.broker_ready(BROKERS[0]))
+    need(test.clients.ask(url(BROKERS[0], "/pub?topic=" + TOPIC), "POST", None, BODY)[0] == 401, "it takes a publish without a token")
+    test.queue.set(requireCredentials=True, clientTls={"clientAuth": "require-verify"})
     test.queue.settled(3)

@@ -19,7 +19,7 @@ PASTED = {
     "tests/k8s/base.py": {RUNBOOK: ["on_volume verify", "k delete pod $POD"]},
     "tests/k8s/lost.py": {"README.md": ["helm install"], KUBERNETES: ["out-of-service", "queue.replicas=4"],
                           SECURITY: ["usersSecretName", "new-user soak", "helm test"]},
-    "tests/k8s/secure.py": {SECURITY: ["require-verify"]},
+    "tests/k8s/secure.py": {SECURITY: ["require-verify"], "docs/reference/security.md": ["publish-token"]},
     "tests/k8s/swap.py": {"docs/from-nsqd.md": ["helm upgrade"]},
     "tests/k8s/trial.py": {"docs/operations/trial.md": ["helm install", "ctl()", "helm uninstall"]},
     "tests/k8s/upgrade.py": {KUBERNETES: ["queue.image", "brokerConfig", "helm rollback", "delete pvc"]},
