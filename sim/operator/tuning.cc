@@ -13,10 +13,10 @@ namespace rq::sim::ops {
 namespace {
 
 struct Knob {
-  std::string field, value;  // a dotted path in the spec, and JSON
-  std::string place;         // a key of the Broker, or "Kind/name"
-  std::string mark{};        // what stands there while the field is set, if that is not the value itself
-  std::string needs{};       // a switch of the spec that is turned with it
+  std::string field, value;   // a dotted path in the spec, and JSON
+  std::string place;          // a key of the Broker, or "Kind/name"
+  std::string mark{};         // what stands there while the field is set, if that is not the value itself
+  std::string needs{};        // a switch of the spec that is turned with it
   std::string back = "null";  // what takes the value back
   bool is_set = false;
 };

@@ -6,13 +6,16 @@ namespace rq::op {
 namespace {
 
 constexpr std::string_view kEverybody = R"({"ports":[{"protocol":"TCP","port":4150}]})";
-constexpr std::string_view kRanged = R"(,"maxBrokers":2,"proxyService":{"type":"LoadBalancer","sourceRanges":["203.0.113.0/24"]})";
+constexpr std::string_view kRanged =
+    R"(,"maxBrokers":2,"proxyService":{"type":"LoadBalancer","sourceRanges":["203.0.113.0/24"]})";
 constexpr std::string_view kCredentials =
     R"("requireCredentials":true,"clientTlsSecretName":"tls","clientTls":{"clientAuth":"require-verify"})";
 
 class ProxyExposure : public Incident {
  protected:
-  void SetUp() override { put("Secret", R"({"metadata":{"name":"tls"},"stringData":{"tls.crt":"c","tls.key":"k","ca.crt":"a"}})"); }
+  void SetUp() override {
+    put("Secret", R"({"metadata":{"name":"tls"},"stringData":{"tls.crt":"c","tls.key":"k","ca.crt":"a"}})");
+  }
 
   // The rule for producers outside; null: there is none.
   Json outside_rule() const {
@@ -27,7 +30,8 @@ class ProxyExposure : public Incident {
   }
   void expect_it_opens_only_after_the_rollout() {
     change(fmt::format(R"({{{},"proxyService":{{"type":"LoadBalancer","sourceRanges":null}}}})", kCredentials));
-    ASSERT_TRUE(world.run_until([&] { return service_admits_everybody() || policy_admits_everybody(); }, 300 * kSecond)) << story();
+    ASSERT_TRUE(world.run_until([&] { return service_admits_everybody() || policy_admits_everybody(); }, 300 * kSecond))
+        << story();
     for (const char* pod : {"q-0", "q-1"}) {
       const auto* running = k8s.program<broker::Broker>(pod);
       EXPECT_TRUE(running == nullptr || running->config().security.tls.required) << pod;
@@ -86,7 +90,8 @@ TEST_F(ProxyExposure, a_queue_that_the_previous_release_has_exposed_keeps_its_pr
   change(R"({"proxyService":{"sourceRanges":null}})");
   merge("Service", "q-external", R"({"spec":{"loadBalancerSourceRanges":null,"externalTrafficPolicy":"Cluster"}})");
   const Json first = k8s.find("NetworkPolicy", "q-internal")->at("spec").at("ingress").at(0);
-  merge("NetworkPolicy", "q-internal", fmt::format(R"({{"spec":{{"ingress":[{},{}]}}}})", boost::json::serialize(first), kEverybody));
+  merge("NetworkPolicy", "q-internal",
+        fmt::format(R"({{"spec":{{"ingress":[{},{}]}}}})", boost::json::serialize(first), kEverybody));
   const std::string service = uid("Service", "q-external");
   operators.at("op-1")->boot();
 

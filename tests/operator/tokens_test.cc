@@ -104,8 +104,9 @@ TEST(Tokens, a_Broker_that_cannot_start_waits_for_discovery_unless_its_Secret_is
 class Credentials : public testing::Test {
  protected:
   Credentials() {
-    scene.objects[{"secrets", "tls"}] = Json{{"metadata", {{"name", "tls"}, {"resourceVersion", "5"}}},
-                                             {"data", {{"tls.crt", base64("c")}, {"tls.key", base64("k")}, {"ca.crt", base64("a")}}}};
+    scene.objects[{"secrets", "tls"}] =
+        Json{{"metadata", {{"name", "tls"}, {"resourceVersion", "5"}}},
+             {"data", {{"tls.crt", base64("c")}, {"tls.key", base64("k")}, {"ca.crt", base64("a")}}}};
     scene.settle();
     scene.new_tokens = {"token-d", "token-e", "token-f"};
   }

@@ -114,7 +114,8 @@ void Pass::apply_brokers() {
     const std::string keys = changed_keys(kube::text_at(*config, {"data", "rustqueue.toml"}), blueprint_.config);
     if (!keys.empty()) plan_.events.push_back({"ConfigurationChanged", "changed for all Brokers: " + keys});
   }
-  if (!waits && !dropped_.empty()) plan_.events.push_back({"ProtectionTurnedOff", "as confirmed, this turns off " + dropped_, true});
+  if (!waits && !dropped_.empty())
+    plan_.events.push_back({"ProtectionTurnedOff", "as confirmed, this turns off " + dropped_, true});
   prepare_claims();
   if (!waits) {
     note_level();

@@ -334,7 +334,7 @@ spec:
                       default: none
                     required:
                       type: boolean
-                      description: Refuses NSQ clients that do not use TLS. Without it they can skip clientAuth.
+                      description: Refuses NSQ clients that do not use TLS. clientAuth require and require-verify imply it.
                       default: false
                 proxyTlsSecretName:
                   type: string
@@ -389,7 +389,7 @@ spec:
                   properties:
                     type:
                       type: string
-                      description: "NodePort and LoadBalancer make a further Service, NAME-external, for producers outside the cluster. It has the NSQ port only: over HTTP the proxy passes on every request."
+                      description: "NodePort and LoadBalancer make a further Service, NAME-external, for producers outside the cluster. It has the NSQ port only, and needs sourceRanges or requireCredentials."
                       enum:
                         - ClusterIP
                         - NodePort
