@@ -6,18 +6,17 @@ import pytest
 from tests.clients.drivers import ENVIRONMENT, LANGUAGES, Driver
 from tests.clients.rig import CONFIG, NAMES, numbered, once_each
 from tests.compat import build
-from tests.support import PREVIOUS_RELEASE, ROOT
 from tests.support.broker import merge
 from tests.support.cluster import Cluster
 from tests.support.program import Program
 from tests.support.waiting import until
 from tests.support.web import get
+from tests.upgrade.versions import old_files
 
 
 @pytest.fixture(scope="module")
 def source(shared):
-    archive = subprocess.check_output(["git", "-C", ROOT, "archive", PREVIOUS_RELEASE, "clients", "tests/clients/drivers"])
-    subprocess.run(["tar", "-x", "-C", shared.folder], input=archive, check=True)
+    old_files(shared.folder, "clients", "tests/clients/drivers")
     build.go_build(shared.folder / "tests/clients/drivers/go", shared.folder / "go-driver", ".")
     return shared.folder
 

@@ -18,6 +18,14 @@ def old_file(name):
     return output("git", "-C", ROOT, "show", f"{PREVIOUS_RELEASE}:{name}")
 
 
+def old_files(folder, *paths):
+    """Writes these files and folders of the previous release into `folder`."""
+    folder.mkdir(exist_ok=True)
+    archive = subprocess.check_output(["git", "-C", ROOT, "archive", PREVIOUS_RELEASE, *paths])
+    subprocess.run(["tar", "-x", "-C", folder], input=archive, check=True)
+    return folder
+
+
 def start(workspace, program, level=1, config=None, data="data"):
     config = merge({"limits": {"connection_delivery_inflight_bytes": 100 << 20}}, config)  # Feature level 2 needs this.
     return workspace.broker(config, program=program, data=data, level=level).wait_ready().wait_healthy()

@@ -1,0 +1,163 @@
+"""dpkg installs, upgrades, rolls back and purges the package. Each version is packed by its own script, with its own files."""
+import re, shutil, subprocess, sys
+
+import pytest
+
+from tests.support import ROOT
+from tests.support.ports import reachable
+from tests.support.waiting import until
+from tests.upgrade.machine import (LOCAL, NAMESPACES, REMOTE, Machine, has_all_jobs, post, publish_jobs, pulls, running_version,
+                                   wait_healthy)
+from tests.upgrade.versions import old_file, old_files
+
+pytestmark = pytest.mark.namespaces(*NAMESPACES)
+
+NEW = (ROOT / "version.txt").read_text().strip()
+CONFIG, DATA, UNITS = "/etc/rustqueue/rustqueue.toml", "/var/lib/rustqueue", "/etc/systemd/system"
+DROP_IN = UNITS + "/rustqueued.service.d/00-rustqueue-listen-everywhere.conf"
+RESTART = "systemctl daemon-reload; systemctl restart rustqueued.service"
+PACK = """
+import pathlib, sys, debian
+version, architecture, *programs = sys.argv[1:]
+contents = {path.name: path.read_bytes() for path in map(pathlib.Path, programs)}
+sys.stdout.buffer.write(debian.package(version, architecture, contents, {}, "0"))
+"""
+
+
+def pack(tree, programs):
+    architecture = subprocess.check_output(["dpkg", "--print-architecture"], text=True).strip()
+    return subprocess.check_output([sys.executable, "-B", "-c", PACK, (tree / "version.txt").read_text().strip(), architecture,
+                                    programs / "rustqueued", programs / "rustqueue-discovery"], cwd=tree / "scripts/release")
+
+
+@pytest.fixture(scope="module")
+def packages(shared, options):
+    if not options.older:
+        pytest.skip("it needs --older")
+    old = old_files(shared.folder / "old", "scripts/release", "packaging", "docs/operations", "helm", "README.md", "version.txt",
+                    "rustqueued.example.toml")
+    return {"old.deb": pack(old, options.older.absolute()), "new.deb": pack(ROOT, shared.programs)}
+
+
+@pytest.fixture
+def machine(workspace, packages):
+    machine = Machine(workspace)
+    for name, content in packages.items():
+        machine.path(name).write_bytes(content)
+    machine.run("rm -f /etc/dpkg/dpkg.cfg.d/*")  # This machine's options may answer dpkg's questions.
+    machine.path("/run/systemd/system").mkdir(parents=True)
+    shutil.copy(ROOT / "tests/upgrade/systemctl.py", machine.path("/usr/local/sbin/systemctl"))
+    yield machine
+    machine.run("systemctl stop rustqueued.service; systemctl stop rustqueue@discovery.service")
+
+
+def restart(machine):
+    machine.run(RESTART)
+    wait_healthy()
+
+
+def start_old(machine, **lines):
+    """Installs the previous release, and adds each of `lines` to the section of its name. Returns the version."""
+    machine.run("dpkg --install old.deb")
+    machine.write("/etc/rustqueue/admin.token", "secret")
+    for section, line in lines.items():
+        machine.write(CONFIG, machine.path(CONFIG).read_text().replace(f"\n[{section}]\n", f"\n[{section}]\n{line}\n"))
+    restart(machine)
+    publish_jobs()
+    return running_version()
+
+
+def upgrade(machine, typed=""):
+    said = machine.run("dpkg --install new.deb", typed)
+    wait_healthy()
+    return said
+
+
+def open_ports():
+    """Those that other machines reach."""
+    return [port for port in (4150, 4151, 4161) if reachable(port, REMOTE)]
+
+
+def test_a_new_installation_is_private_and_stays_so(machine):
+    machine.run("dpkg --install new.deb")
+    assert not reachable(4151, LOCAL), "the package has started the Broker"
+    restart(machine)
+    publish_jobs()
+    upgrade(machine)
+    assert open_ports() == [] and pulls() and machine.level(DATA) == 3 and has_all_jobs()
+    assert machine.run(f"stat -c '%U %a' {DATA}; find {DATA} -perm /007") == "rustqueue 700\n"
+
+
+def test_an_unedited_configuration_is_replaced_and_nothing_changes(machine):
+    start_old(machine)
+    before = machine.level(DATA)
+    assert DROP_IN in upgrade(machine)
+    assert re.findall(r"^\w+ = .*", machine.path(CONFIG).read_text(), re.M) == [f'data_path = "{DATA}"']
+    assert running_version() == NEW and open_ports() == [4150, 4151]
+    assert not pulls() and machine.level(DATA) == before and has_all_jobs()
+
+
+def test_an_edited_configuration_keeps_its_addresses_token_and_level(machine):
+    start_old(machine, network='tcp_address = "127.0.0.1:4150"', storage="feature_level = 1",
+              security='admin_token_file = "/etc/rustqueue/admin.token"')
+    machine.run(f"sed -i '/^feature_level/d' {CONFIG}")  # Now only the data has the level.
+    assert "[default=N]" in upgrade(machine, "\n")
+    assert running_version() == NEW and open_ports() == [4151]
+    assert (post("/topic/create?topic=new"), post("/topic/create?topic=new", token="secret")) == (401, 200)
+    assert not pulls() and machine.level(DATA) == 1 and has_all_jobs()
+
+
+def test_accepting_the_new_configuration_opens_nothing(machine):
+    old = start_old(machine, security='admin_token_file = "/etc/rustqueue/admin.token"')
+    assert f"Copy your settings from {CONFIG}.dpkg-old" in upgrade(machine, "Y\n")
+    assert running_version() == old and post("/topic/delete?topic=t") == 401
+    restart(machine)
+    assert open_ports() == [] and has_all_jobs()
+    assert "not restarted" not in upgrade(machine), "the file of an earlier upgrade still counts"
+
+
+def test_a_broker_that_could_not_start_again_keeps_running(machine):
+    """Only the unit's variable names the missing file, so a check of the configuration alone would pass."""
+    machine.write(UNITS + "/rustqueued.service.d/override.conf", "[Service]\nEnvironmentFile=/etc/rustqueue/broker.env\n")
+    machine.write("/etc/rustqueue/broker.env", "RUSTQUEUE_SECURITY_ADMIN_TOKEN_FILE=/etc/rustqueue/admin.token\n")
+    old = start_old(machine)
+    machine.run("mv /etc/rustqueue/admin.token /etc/rustqueue/moved")
+    said = upgrade(machine)
+    assert "was not restarted" in said and "admin_token_file" in said and running_version() == old
+    machine.run("mv /etc/rustqueue/moved /etc/rustqueue/admin.token")
+    restart(machine)
+    assert running_version() == NEW and open_ports() == [4150, 4151] and has_all_jobs()
+
+
+def test_discovery_keeps_its_address_under_the_unit_of_the_manual(machine):
+    machine.write(UNITS + "/rustqueue@.service", old_file("docs/operations/rustqueue@.service"))
+    machine.write("/etc/rustqueue/cluster.env", "RUSTQUEUE_BROKERS=127.0.0.1:4151\n")
+    start_old(machine)
+    assert "rustqueue@.service keeps its addresses" in upgrade(machine)
+    machine.run("systemctl restart rustqueue@discovery.service")
+    until("discovery listens", lambda: reachable(4161, LOCAL))
+    assert open_ports() == [4150, 4151, 4161]
+    machine.run("dpkg --purge rustqueue")
+    assert [path.name for path in machine.path(UNITS).glob("rustqueue*")] == ["rustqueue@.service"]
+    assert machine.path(DATA + "/FORMAT").exists()
+
+
+def test_the_drop_in_outlasts_a_removal_and_stays_away_once_it_is_deleted(machine):
+    start_old(machine)
+    upgrade(machine)
+    machine.run("dpkg --remove rustqueue; dpkg --install new.deb")
+    restart(machine)
+    assert open_ports() == [4150, 4151]
+    machine.path(DROP_IN).unlink()
+    assert DROP_IN not in upgrade(machine)
+    assert open_ports() == [] and has_all_jobs()
+
+
+def test_a_rollback_and_a_second_upgrade_keep_the_addresses(machine):
+    old = start_old(machine)
+    upgrade(machine)
+    machine.run("dpkg --install old.deb")
+    wait_healthy()
+    assert running_version() == old and open_ports() == [4150, 4151] and not machine.path(DROP_IN).exists()
+    upgrade(machine)
+    assert running_version() == NEW and open_ports() == [4150, 4151] and has_all_jobs()
