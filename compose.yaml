@@ -1,7 +1,7 @@
 # Local development: `docker compose up -d` starts one Broker and the Console. The data lives in a named volume.
 #
-#   4150 NSQ, 4151 HTTP   on every interface of the host, without authentication; RUSTQUEUE_BIND=127.0.0.1 keeps them on loopback
-#   4180 the Console      on loopback only
+#   4150 NSQ, 4151 HTTP   on loopback; RUSTQUEUE_BIND=0.0.0.0 opens them to other machines, without authentication
+#   4180 the Console      always on loopback
 #
 # Workers can receive messages on port 4151 too, unless RUSTQUEUE_QUEUE_HTTP_CONSUMERS=false.
 # With RUSTQUEUE_SECURITY_OPEN_BODIES=true, `peek` and the list of dead letters show bodies to everybody who reaches a Broker.
@@ -12,8 +12,8 @@
 # `docker compose --profile cluster up -d` starts both, with the proxy on 4250 and 4251.
 # `docker compose --profile cluster --profile proxy down` stops everything.
 
-# The example configuration refuses publishes on a disk that is 85 % full or has less than 10 GiB free. A developer's disk often
-# is, so these limits replace it. Remove them in production.
+# By default, a Broker refuses publishes on a disk that is 85 % full. A developer's disk often is, so these limits replace the
+# defaults. Remove them in production.
 x-development-disk-limits: &development-disk-limits
   RUSTQUEUE_DISK_HIGH_WATERMARK_PERCENT: "100"
   RUSTQUEUE_DISK_LOW_WATERMARK_PERCENT: "99"
@@ -21,8 +21,7 @@ x-development-disk-limits: &development-disk-limits
 
 x-broker-environment: &broker-environment
   <<: *development-disk-limits
-  # A consumer need not wait for the fsync of each FIN (docs/concepts.md#durability).
-  RUSTQUEUE_UNSYNCED_FINISHES: ${RUSTQUEUE_UNSYNCED_FINISHES:-64}
+  # Only a new volume gets this by default, and workers also pull from those of earlier releases.
   RUSTQUEUE_QUEUE_HTTP_CONSUMERS: ${RUSTQUEUE_QUEUE_HTTP_CONSUMERS:-true}
   RUSTQUEUE_SECURITY_OPEN_BODIES: ${RUSTQUEUE_SECURITY_OPEN_BODIES:-false}
 
@@ -49,8 +48,8 @@ services:
       <<: *broker-environment
       RUST_LOG: ${RUST_LOG:-info}
     ports:
-      - "${RUSTQUEUE_BIND:-}:4150:4150"
-      - "${RUSTQUEUE_BIND:-}:4151:4151"
+      - "${RUSTQUEUE_BIND:-127.0.0.1}:4150:4150"
+      - "${RUSTQUEUE_BIND:-127.0.0.1}:4151:4151"
     volumes:
       - rustqueue-data:/data
       - ./rustqueued.example.toml:/etc/rustqueue/rustqueue.toml:ro
@@ -71,7 +70,7 @@ services:
     pull_policy: never
     depends_on: [rustqueue]
     entrypoint: ["/usr/local/bin/rustqueue-console"]
-    command: ["--brokers", "rustqueue:4151", "--address", ":4180"]
+    command: ["--brokers", "rustqueue:4151"]
     ports: ["127.0.0.1:4180:4180"]
     restart: unless-stopped
     read_only: true
@@ -107,12 +106,12 @@ services:
       RUSTQUEUE_DISCOVERY_EXTERNAL_ADDRESS: ":4162"
       RUSTQUEUE_DISCOVERY_EXTERNAL_BROKERS_FILE: /etc/rustqueue/brokers.txt
     volumes: ["./packaging/compose-brokers.txt:/etc/rustqueue/brokers.txt:ro"]
-    ports: ["${RUSTQUEUE_BIND:-}:4161:4161", "127.0.0.1:4162:4162"]
+    ports: ["${RUSTQUEUE_BIND:-127.0.0.1}:4161:4161", "127.0.0.1:4162:4162"]
     restart: unless-stopped
     stop_grace_period: 15s
   discovery-2:
     <<: *discovery
-    ports: ["${RUSTQUEUE_BIND:-}:4163:4161", "127.0.0.1:4164:4162"]
+    ports: ["${RUSTQUEUE_BIND:-127.0.0.1}:4163:4161", "127.0.0.1:4164:4162"]
   proxy: &proxy
     image: rustqueue:dev
     pull_policy: never
@@ -120,14 +119,14 @@ services:
     depends_on: [discovery, discovery-2]
     entrypoint: ["/usr/local/bin/rustqueue-proxy"]
     command: ["--discovery-urls", "http://discovery:4161,http://discovery-2:4161"]
-    ports: ["${RUSTQUEUE_BIND:-}:4150:4150", "${RUSTQUEUE_BIND:-}:4151:4151"]
+    ports: ["${RUSTQUEUE_BIND:-127.0.0.1}:4150:4150", "${RUSTQUEUE_BIND:-127.0.0.1}:4151:4151"]
     restart: unless-stopped
     stop_grace_period: 45s
   # A profile cannot switch off the single Broker, which has the usual ports.
   cluster-proxy:
     <<: *proxy
     profiles: [cluster]
-    ports: ["${RUSTQUEUE_BIND:-}:4250:4150", "${RUSTQUEUE_BIND:-}:4251:4151"]
+    ports: ["${RUSTQUEUE_BIND:-127.0.0.1}:4250:4150", "${RUSTQUEUE_BIND:-127.0.0.1}:4251:4151"]
 
 volumes:
   broker-1:

@@ -73,8 +73,9 @@ def compose(builder):
     services = verify.compose_file()["services"]
     tcp, http, page = (free_port() for _ in range(3))
     broker = ["rustqueued", *services["rustqueue"]["command"]]
-    console = [word.replace("rustqueue:4151", "127.0.0.1:%d" % http).replace(":4180", "127.0.0.1:%d" % page)
+    console = [word.replace("rustqueue:4151", "127.0.0.1:%d" % http)
                for word in services["console"]["entrypoint"] + services["console"]["command"]]
+    console += ["--address", "127.0.0.1:%d" % page]
     variables = {name: re.sub(r"\$\{\w+:-(.*)\}", r"\1", value) for name, value in services["rustqueue"]["environment"].items()}
     variables |= {"RUSTQUEUE_TCP_ADDRESS": "127.0.0.1:%d" % tcp, "RUSTQUEUE_HTTP_ADDRESS": "127.0.0.1:%d" % http}
     for level in 3, 1:

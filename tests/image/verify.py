@@ -64,10 +64,9 @@ def compose(_):
     service = document["services"]["rustqueue"]
     wanted = {
         "image": "rustqueue:dev", "build": ".", "command": ["--config", "/etc/rustqueue/rustqueue.toml"],
-        "ports": ["${RUSTQUEUE_BIND:-}:4150:4150", "${RUSTQUEUE_BIND:-}:4151:4151"],
+        "ports": ["${RUSTQUEUE_BIND:-127.0.0.1}:4150:4150", "${RUSTQUEUE_BIND:-127.0.0.1}:4151:4151"],
         "volumes": ["rustqueue-data:/data", "./rustqueued.example.toml:/etc/rustqueue/rustqueue.toml:ro"],
         "environment": {"RUST_LOG": "${RUST_LOG:-info}", **DEVELOPMENT_DISK_LIMITS,
-                        "RUSTQUEUE_UNSYNCED_FINISHES": "${RUSTQUEUE_UNSYNCED_FINISHES:-64}",
                         "RUSTQUEUE_QUEUE_HTTP_CONSUMERS": "${RUSTQUEUE_QUEUE_HTTP_CONSUMERS:-true}",
                         "RUSTQUEUE_SECURITY_OPEN_BODIES": "${RUSTQUEUE_SECURITY_OPEN_BODIES:-false}"},
         "restart": "unless-stopped", "read_only": True,
@@ -76,6 +75,8 @@ def compose(_):
     for key, value in wanted.items():
         need(service.get(key) == value, "%s: %s" % (key, service.get(key)))
     need(document["services"]["console"]["ports"] == ["127.0.0.1:4180:4180"], "the Console is not on loopback alone")
+    for port in (port for one in document["services"].values() for port in one["ports"]):
+        need(port.startswith(("127.0.0.1:", "${RUSTQUEUE_BIND:-127.0.0.1}:")), "%s is open to other machines by default" % port)
     need("rustqueue-data" in document["volumes"], "volumes")
     cluster = {name: one for name, one in document["services"].items() if "proxy" in one.get("profiles", [])}
     both = [one for one in document["services"].values() if "cluster" in one.get("profiles", ["cluster"])]
