@@ -33,18 +33,11 @@ export CCACHE_DEPEND=1
 development_config() {
   cat <<END
 # For development only: this Broker may fill the disk. docs/reference/configuration.md lists every key.
-[network]
-tcp_address = "127.0.0.1:4150"
-http_address = "127.0.0.1:4151"
-
 [storage]
 data_path = "$1"
 min_free_bytes = "64MiB"
 disk_high_watermark_percent = 100
 disk_low_watermark_percent = 99
-
-[queue]
-unsynced_finishes = 64
 END
 }
 

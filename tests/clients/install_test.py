@@ -48,7 +48,7 @@ class Project:
     def handles_its_job(self, *argv):
         """The project must no longer need the clone."""
         shutil.rmtree(self.clone)
-        broker = self.workspace.broker({"queue": {"http_consumers": True}}).wait_ready()
+        broker = self.workspace.broker().wait_ready()
         with Program(self.folder, "program", [*build.MEMORY_LIMIT, *argv], env=self.env | {"RUSTQUEUE_URL": "http://" + broker.address}) as program:
             program.wait_until("handles its job", lambda: "sending to ada@example.com" in program.output())
             program.process.send_signal(signal.SIGTERM)

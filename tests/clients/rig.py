@@ -8,7 +8,7 @@ from tests.support.cluster import Cluster
 from tests.support.waiting import until
 from tests.support.web import exchange
 
-CONFIG = {"queue": {"http_consumers": True}, "security": {"open_bodies": True}}
+CONFIG = {"security": {"open_bodies": True}}
 NAMES = "?topic=jobs&channel=workers"
 
 

@@ -4,11 +4,13 @@ programs.
 It needs rustqueued, rustqueue-discovery, rustqueue-proxy and rustqueue-console, already built, and curl, jq and openssl.
 """
 import contextlib, json, re, shutil, subprocess
+from pathlib import Path
 
 import pytest
 
 from tests.docs import sandbox
 from tests.support import ROOT
+from tests.support.ports import reachable
 from tests.support.waiting import until
 from tests.support.web import exchange
 
@@ -48,11 +50,19 @@ def has_documented_metric_types(port):
     assert exported and not wrong, "port %d exports metrics that the reference lacks or gives another type: %s" % (port, wrong)
 
 
-def run_worker_of_the_readme(tree):
+def run_worker_of_the_readme(tree, *earlier):
     (tree / "worker.py").write_text(sandbox.listing("README.md", "python", "queue.worker"))
     command = re.search(r"`(PYTHONPATH=.*?)`", (ROOT / "README.md").read_text())[1]
-    with sandbox.terminal("env " + command, tree, "hello again\n"):
-        pass
+    # Handlers run concurrently, so their lines may run together.
+    with sandbox.terminal("env " + command, tree, "hello again") as worker:
+        until("the worker has the earlier jobs", lambda: all(body in worker.shown() for body in earlier))
+
+
+def is_private(data):
+    """Other machines reach no port, and other users cannot read the messages."""
+    listeners = [row.split() for name in ("tcp", "tcp6") for row in Path("/proc/net", name).read_text().splitlines()[1:]]
+    assert {row[1].split(":")[0] for row in listeners if row[3] == "0A"} == {"0100007F"}
+    assert data.stat().st_mode & 0o077 == 0
 
 
 def test_quick_start(tree):
@@ -60,6 +70,7 @@ def test_quick_start(tree):
         assert sandbox.screen(sandbox.block("README.md", "/v1/finish"), tree) == "OK\nhello\nOK\n"
         run_worker_of_the_readme(tree)
         has_development_disk_limits(4151)
+        is_private(tree / "data")
 
 
 def test_cluster_of_the_readme(tree):
@@ -71,6 +82,7 @@ def test_cluster_of_the_readme(tree):
         has_development_disk_limits(4261)
         for port in (4151, 4161, 4180):
             has_documented_metric_types(port)
+        is_private(tree / "cluster/broker-1")
 
 
 def test_doctor_in_the_readme(tree):
@@ -106,7 +118,7 @@ def test_production_limits(tree):
 def test_http_reference(tree):
     """Against a Broker with all four tokens: every block works, and each route accepts exactly the tokens in its row."""
     config = "[storage]\ndata_path = 'api-data'\nmin_free_bytes = 0\n[metrics]\ndetailed_queue_metrics = true\n"
-    config += "[queue]\nhttp_consumers = true\n[websocket]\nenabled = true\n[security]\nconsole_management_enabled = true\n"
+    config += "[websocket]\nenabled = true\n[security]\nconsole_management_enabled = true\n"
     config += "console_dead_letters = true\n"
     for name, token in TOKENS.items():
         (tree / (name + ".token")).write_text(token + "\n")
@@ -191,3 +203,4 @@ def test_cluster_under_systemd(tree):
             "the proxy took no publish"
         assert "4261" in sandbox.paste("curl --retry 5 http://127.0.0.1:4180/api/v1/snapshot", tree), \
             "the Console lacks the Broker"
+        assert [port for port in (4150, 4151, 4161, 4180) if reachable(port, "127.0.0.2")] == [4161], "beyond 127.0.0.1"

@@ -52,6 +52,7 @@ def test_a_backup_is_restored(workspace, tree, backup):
     sandbox.screen(backup, tree, ADMIN_TOKEN=CONFIG.with_name("admin.token").read_text().strip())
     sandbox.paste("curl -d after 'http://127.0.0.1:4151/pub?topic=orders'", tree)
     [copy] = Path("/var/backups").iterdir()
+    assert copy.stat().st_mode & 0o007 == 0, "other users can read the backup"
     sandbox.screen(sandbox.block("docs/operations/backup.md", "chown").replace("rustqueue-DATE", copy.name), tree)
     assert sandbox.paste("rustqueuectl peek orders --raw --brokers 127.0.0.1:4151", tree) == "before\n"
 
