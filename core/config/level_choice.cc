@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/base/text.h"
 #include "core/storage/format/format_files.h"
 #include "core/storage/format/level_limit.h"
 
@@ -14,6 +15,14 @@ std::uint64_t stored_level(std::string_view compatibility) {
   return stored ? std::clamp<std::uint64_t>(stored->active_writer_level, 1, storage::feature_level_max()) : 1;
 }
 
+// The level that the operator's variables allow beside the one that it has written out; 0 without them.
+std::uint64_t operators_level(const Environment& environment, std::optional<std::string_view> compatibility) {
+  const auto variable = environment.find(std::string(compatibility ? kAdoptLevelVariable : kNewDataLevelVariable));
+  if (variable == environment.end()) return 0;
+  if (compatibility) return variable->second == "true" ? stored_level(*compatibility) : 0;
+  return std::min<std::uint64_t>(parse_decimal(variable->second).value_or(0), highest_level());
+}
+
 // As the operator would have set them: above level 1 the data may hold a message of any size.
 void raise_budgets(Config::Limits& limits) {
   limits.connection_delivery_inflight_bytes = std::max(limits.connection_delivery_inflight_bytes, kMessageBytesCeiling);
@@ -23,15 +32,16 @@ void raise_budgets(Config::Limits& limits) {
 
 }  // namespace
 
+std::uint64_t highest_level() { return storage::feature_level_max(); }
+
 void choose_level(Config& config, const Environment& environment, std::optional<std::string_view> compatibility) {
   if (!config.gives("storage.feature_level")) {
     config.storage.feature_level = compatibility ? stored_level(*compatibility) : storage::kJournalLevel;
     return;
   }
-  const auto adopts = environment.find(std::string(kAdoptLevelVariable));
-  if (!compatibility || adopts == environment.end() || adopts->second != "true") return;
-  if (stored_level(*compatibility) <= config.storage.feature_level) return;
-  config.storage.feature_level = stored_level(*compatibility);
+  const std::uint64_t level = operators_level(environment, compatibility);
+  if (level <= config.storage.feature_level) return;
+  config.storage.feature_level = level;
   raise_budgets(config.limits);
 }
 

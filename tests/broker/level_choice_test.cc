@@ -50,5 +50,19 @@ TEST(LevelChoice, TheOperatorsVariableAdoptsOnlyAHigherStoredLevel) {
   EXPECT_EQ(validate(adopted), std::nullopt);
 }
 
+TEST(LevelChoice, TheOperatorsLevelForNewDataRaisesNoOther) {
+  const auto offer = [](const char* level) {
+    return Environment{{std::string(kAdoptLevelVariable), "true"}, {std::string(kNewDataLevelVariable), level}};
+  };
+  const ConfigFile one{{"storage.feature_level", std::int64_t{1}}};
+  const Config created = chosen(one, offer("3"), kNoData);
+  EXPECT_EQ(created.storage.feature_level, 3U);
+  EXPECT_EQ(created.limits.connection_delivery_inflight_bytes, kMessageBytesCeiling);
+  EXPECT_EQ(validate(created), std::nullopt);
+  for (const std::uint32_t stored : {1U, 2U}) EXPECT_EQ(chosen(one, offer("3"), stored).storage.feature_level, stored);
+  EXPECT_EQ(chosen(one, offer("2"), kNoData).storage.feature_level, 2U);
+  EXPECT_EQ(chosen(one, offer("99"), kNoData).storage.feature_level, highest_level());  // from a newer operator
+}
+
 }  // namespace
 }  // namespace rq::broker
