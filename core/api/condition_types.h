@@ -9,7 +9,8 @@ namespace rq::api {
 inline constexpr std::string_view kConditionTypes[] = {
     "BrokerConfigApplied", "BrokersAvailable", "BrokersReplaceable", "CRDsCurrent", "Degraded", "ExternalAccessReady",
     "KodoCleanupActive", "KodoCutoverReady", "KodoDecommissionConfirmed", "KodoDirectBrokersAdvertised", "KodoGatewaysActive",
-    "KodoGatewaysAdvertised", "KodoGatewaysReady", "KodoProducerRestartConfirmed", "Maintenance", "NodesProtected", "OrphanedPVCs",
+    "KodoGatewaysAdvertised", "KodoGatewaysReady", "KodoProducerRestartConfirmed", "Maintenance", "NewInstallation",
+    "NodesProtected", "OpenToAllNamespaces", "OrphanedPVCs",
     "Progressing", "Ready", "ReconciliationPaused", "ScalingDown", "SecretsObserved", "Stalled", "StorageLevelApplied",
     "StorageReady", "TopicsApplied", "Upgradeable", "UsersApplied"};
 // clang-format on

@@ -154,6 +154,7 @@ std::vector<std::pair<kube::Resource, std::string>> children_of(std::string_view
           {kRoleBindings, runtime_name(queue)},
           {kPolicies, broker_policy_name(queue)},
           {kPolicies, internal_policy_name(queue)},
+          {kPolicies, all_namespaces_policy_name(queue)},
           {kBudgets, brokers_name(queue)},
           {kBudgets, fmt::format("{}-discovery-pdb", queue)},
           {kPolicies, proxy_policy_name(queue)},

@@ -163,7 +163,7 @@ Outcome Store::create(const Place& at, Json object, const Write& write) {
   json::object& all = object.get_object();
   all["apiVersion"] = place.kind->api_version();
   all["kind"] = view(place.kind->name);
-  if (place.kind->has_status && !place.kind->made_with_status) all.erase("status");
+  if (place.kind->has_status && !place.kind->made_with_status && !write.keeps_status) all.erase("status");
   admission.mutate(place.kind->name, object, true);
   complete(*place.kind, object);
   if (auto refused = refuse_new(place, object)) return *refused;

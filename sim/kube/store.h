@@ -55,6 +55,7 @@ class Store {
     std::string manager = "unknown";
     std::string subresource{};  // "status"; "binding" gives a Pod its node
     WallTime now{};
+    bool keeps_status = false;  // of a new object, which then stands for one that an earlier release has left
   };
   Outcome get(const Place& place) const;
   Outcome get_at(std::uint64_t version, const Place& place) const;

@@ -95,7 +95,7 @@ class Controls final : public Part {
         site_.fail("JU5: " + name + " was not restarted for its new tokens");
       const broker::Config& config = site_.broker(name)->config();
       const auto asked = [&](std::string_view field) {
-        return static_cast<std::uint64_t>(kube::number_at(*queue, {"spec", field}).value());
+        return static_cast<std::uint64_t>(kube::number_at(*queue, {"spec", field}).value_or(0));
       };
       if (config.queue.max_topics != asked("maxTopics") || config.queue.max_message_bytes != asked("maxMessageBytes") ||
           config.queue.bootstrap_retention_seconds != asked("bootstrapRetentionSeconds") ||

@@ -15,6 +15,7 @@ MakePart disk_drill;
 MakePart drain_rules;
 MakePart foresight;
 MakePart held_trial;
+MakePart installation;
 MakePart kodo_migration;
 MakePart kodo_rules;
 MakePart lease_rules;
@@ -52,6 +53,7 @@ Parts make_parts(Site& site, Traffic& traffic) {
            data_faults,
            drain_rules,
            foresight,
+           installation,
            kodo_migration,
            kodo_rules,
            lease_rules,

@@ -21,6 +21,7 @@ constexpr Plan::Key kOperatorKeys[] = {
     RQ_KEY(walk),
     RQ_KEY(journal),
     RQ_KEY(raise_ms),
+    RQ_KEY(fresh),
     RQ_KEY(bootstrap_s),
     RQ_KEY(age_s),
     RQ_KEY(follow),
@@ -133,6 +134,7 @@ Plan Plan::draw(const Random& random) {
   plan.overtaken = draws.maybe("overtaken", 3, 10, 300);
   plan.journal = draws.one_of("journal", {0, 1});
   plan.raise_ms = draws.maybe("raise_ms", 2, 10'000, 50'000);
+  plan.fresh = draws.one_of("fresh", {0, 1});
   plan.bootstrap_s = draws.one_of("bootstrap_s", {5, 10, 30, 90});
   plan.age_s = draws.one_of("age_s", {0, 10, 300});
   plan.follow = draws.one_of("follow", {0, 1});

@@ -20,6 +20,7 @@ struct Plan : WrittenPlan<Plan> {
   std::int64_t walk = 0;          // so many events in storms (walk.h), instead of safety_ms and the pauses below
   std::int64_t journal = 0;       // 1: storage feature level 3
   std::int64_t raise_ms = 0;      // when the spec gets that level; 0: from the start
+  std::int64_t fresh = 0;         // 1: a new installation, instead of one that 0.16.0 has created
   std::int64_t bootstrap_s = 90;  // spec.bootstrapRetentionSeconds
   std::int64_t age_s = 300;       // spec.proxyTcpMaxConnectionAgeSeconds
   std::int64_t follow = 0;        // spec.followOwners, and the administrator of owner_rules.cc
@@ -38,7 +39,7 @@ struct Plan : WrittenPlan<Plan> {
   std::int64_t missing = 0;     // 1: one load balancer does not come while the faults last; 2: a quota refuses all for a while
   std::int64_t held = 0;        // the fault of sim/cluster/held_fault.h with which the seed ends (held_trial.cc)
   std::int64_t full = 0;        // The seed ends with 1 a full disk, 2 only full ones, 3 a hung one, 4 only hung ones.
-  std::int64_t reinstall = 0;   // 1: the settled cluster is removed, and installed again at level 1 (reinstall.cc)
+  std::int64_t reinstall = 0;   // 1: the settled cluster is removed, and installed again without a level (reinstall.cc)
   std::int64_t declared = 0;    // 1: spec.topics, with floods and rewinds (spec_topics.cc); 2: a crash follows some rewinds
   std::int64_t keep_s = 0;      // how long one of those Topics keeps finished messages
   std::int64_t tune_ms = 0;     // the mean pause between edits of many fields at once (tuning.cc)
@@ -103,6 +104,7 @@ struct Plan : WrittenPlan<Plan> {
   std::int64_t kodo_ambushes = 0;   // in the whole seed: a Gateway dies just as a Broker is drained
   std::int64_t kodo_edit_s = 0;     // so long after the first advertisement, somebody edits the discovery Service's selector
 
+  bool gets_default_level() const { return fresh != 0 && journal != 0 && raise_ms == 0; }  // Its spec has none.
   void fit_kodo();  // removes what would keep the migration from ending, and stretches the other faults over its length
 
   static Plan draw(const Random& random);

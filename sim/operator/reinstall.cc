@@ -1,7 +1,7 @@
 // A settled cluster is uninstalled with its operators, and installed over the retained volumes with the default storage feature
 // level. The ledger goes on, so the messages that were left are still owed.
 //
-//  JR1 Every Broker serves again, at the level that its volume had, also if an operator dies meanwhile.
+//  JR1 Every Broker serves again, with the level and the pulling that it had, also if an operator dies meanwhile.
 //  JR2 The queue takes the lowest of those levels. They differ if a Broker has started without room for its journal.
 //  JR3 No Broker is replaced or restarted for it.
 #include <fmt/format.h>
@@ -28,7 +28,7 @@ class Reinstall final : public Part {
     if (kube::number_at(*queue, {"spec", "maxMessageBytes"}) > 64 << 20) return;
     const Levels before = levels();
     const std::int64_t level = std::ranges::min_element(before, {}, &Levels::value_type::second)->second;
-    const std::int64_t brokers = site_.replicas();
+    const std::int64_t brokers = site_.replicas(), pulling = pulling_brokers();
     if (!uninstall_and_install(queue->at("spec"))) return;
     const auto serves = [&] { return has_condition(*site_.queue(), "Ready") && site_.replicas() == brokers; };
     if (!holds(site_.wait(serves, kStepNs), "JR1: the cluster does not come back")) return;
@@ -36,6 +36,7 @@ class Reinstall final : public Part {
     if (!holds(site_.wait(serves, kStepNs), "JR1: the cluster does not stay ready")) return;
     watches_ = false;
     holds(level > 0 && levels() == before, "JR1: a Broker has another level");
+    holds(pulling_brokers() == pulling, "JR1: pulling has changed");
     holds(kube::number_at(*site_.queue(), {"status", "activeStorageFeatureLevel"}) == level, "JR2: the queue has another level");
     site_.count(level > 1 ? "reinstalls that adopt a level" : "reinstalls at level 1");
   }
@@ -56,6 +57,12 @@ class Reinstall final : public Part {
       out[pod] = site_.broker(pod) == nullptr ? 0 : site_.broker(pod)->engine().identity().active_writer_level;
     RQ_CHECK(!out.empty());
     return out;
+  }
+
+  std::int64_t pulling_brokers() {
+    return std::ranges::count_if(site_.broker_pods(), [this](const std::string& pod) {
+      return site_.broker(pod) != nullptr && site_.broker(pod)->config().queue.http_consumers;
+    });
   }
 
   bool holds(bool condition, std::string_view otherwise) {

@@ -30,7 +30,7 @@ Plan plan_of(const World& world, const RunOptions& options) {
   if (!options.plain && !options.overrides.empty() && !only_the_level) plan.planned = plan.journal = 0;
   if (!options.overrides.empty() && options.overrides != "journal=1") {
     plan.declared = plan.linger = plan.reinstall = plan.secure = plan.external = plan.tail_s = plan.stall_ms = plan.held = 0;
-    plan.reap_ms = plan.fixed = plan.renew_ms = plan.users = plan.tune_ms = plan.full = 0;
+    plan.reap_ms = plan.fixed = plan.renew_ms = plan.users = plan.tune_ms = plan.full = plan.fresh = 0;
     if (plan.lost == 4) plan.lost = 0;
   }
   std::string error;

@@ -9,6 +9,7 @@
 #include "core/api/scale_down.h"
 #include "core/base/check.h"
 #include "core/base/crc32c.h"
+#include "core/operator/objects/config_text.h"
 #include "io/sim/recorder.h"
 #include "sim/kit/conclusion.h"
 #include "sim/kit/rules.h"
@@ -43,6 +44,10 @@ Site::Site(World& world, const Plan& plan)
   };
   k8s_.store().on_change = [this, controllers = k8s_.store().on_change](const Change& change) {
     controllers(change);
+    if (change.place.name == "q-config" && change.after != nullptr) {
+      const std::string_view text = kube::text_at(*change.after, {"data", "rustqueue.toml"});
+      configs_[crc32c(rq::bytes_of(text))] = text;
+    }
     for (const auto& observer : on_change) observer(change);
   };
 }
@@ -93,16 +98,22 @@ void Site::start_operators() {
 // Only a Channel with a limit of its own gets dead letters (spec_topics.cc).
 void Site::boot() {
   start_operators();
-  create("RustQueue", fmt::format(R"({{"apiVersion":"rustqueue.io/v1alpha1","kind":"RustQueue","metadata":{{"name":"q"}},"spec":{{
-      "image":"rq:1","storageSize":"20Gi","minFreeBytes":1048576,"brokerResources":{{"memoryRequest":"64Mi"}},"minBrokers":{},
+  const std::string queue = fmt::format(
+      R"({{"apiVersion":"rustqueue.io/v1alpha1","kind":"RustQueue","metadata":{{"name":"q"}},"status":{{"observedGeneration":0}},
+      "spec":{{"image":"rq:1","storageSize":"20Gi","minFreeBytes":1048576,"brokerResources":{{"memoryRequest":"64Mi"}},"minBrokers":{},
       "rollout":{{"timeoutSeconds":{}}},"bootstrapRetentionSeconds":{},"proxyTcpMaxConnectionAgeSeconds":{},
       "maintenanceStartupDelaySeconds":5,"consoleManagementEnabled":{},"followOwners":{},
+      "storageClassName":"local-path","storageFeatureLevel":{},
       "podTemplate":{{"broker":{{"env":[{{"name":"RUSTQUEUE_MAX_DELIVERY_ATTEMPTS","value":"60000"}}]}}}}}}}})",
-                                  std::min(plan_.min_brokers, plan_.nodes), plan_.timeout_s, plan_.bootstrap_s, plan_.age_s,
-                                  plan_.console == 2, plan_.follow != 0));
+      std::min(plan_.min_brokers, plan_.nodes), plan_.timeout_s, plan_.bootstrap_s, plan_.age_s, plan_.console == 2,
+      plan_.follow != 0, plan_.fresh == 0 || plan_.gets_default_level() ? "null" : "1");
+  Store::Write write = as_user();
+  write.keeps_status = plan_.fresh == 0;  // With a status, it gets the objects that 0.16.0 would have created.
+  const Outcome made = k8s_.store().create({&kind_named("RustQueue"), "default", ""}, boost::json::parse(queue), write);
+  RQ_CHECK(made.status == 201);
   patch(fmt::format(R"({{"rollout":{{"quiesceTimeoutSeconds":{}}}}})", plan_.quiesce_s));
   if (plan_.fixed != 0) limit_brokers(plan_.nodes);
-  if (plan_.journal == 0) return;
+  if (plan_.journal == 0 || plan_.gets_default_level()) return;
   const auto raise = [this] { patch(R"({"storageFeatureLevel":3})"); };
   plan_.raise_ms == 0 ? raise() : world().at(plan_.raise_ms * kMillisecond, raise);
 }
@@ -213,8 +224,15 @@ bool Site::is_outdated(const kube::Json& broker_pod) {
   const Object set = k8s_.find("StatefulSet", kQueueName), config = k8s_.find("ConfigMap", "q-config");
   if (revision_in(broker_pod) != revision_in(set->at("spec").at("template"))) return true;
   const broker::Broker* process = broker(kube::name_of(broker_pod));
-  return process != nullptr && config != nullptr &&
-         process->config().file_crc32c != crc32c(rq::bytes_of(kube::text_at(*config, {"data", "rustqueue.toml"})));
+  if (process == nullptr || config == nullptr) return false;
+  const std::string_view text = kube::text_at(*config, {"data", "rustqueue.toml"});
+  if (process->config().file_crc32c == crc32c(rq::bytes_of(text))) return false;
+  // A Broker that has chosen its level before the queue adopted it runs with these keys as if it had read them.
+  auto read = op::config_values(configs_[process->config().file_crc32c.value_or(0)]);
+  for (const char* key :
+       {"storage.feature_level", "limits.connection_delivery_inflight_bytes", "limits.node_delivery_inflight_bytes"})
+    read[key] = broker::config_value_text(process->config(), key);
+  return read != op::config_values(text);
 }
 
 std::vector<Object> Site::pods(std::string_view component) {

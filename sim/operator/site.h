@@ -142,7 +142,8 @@ class Site {
   Caller caller_;
   std::vector<std::string> nodes_;
   std::map<std::string, ProgramProcess*> operators_;
-  std::set<std::string> troubled_;  // parts whose span is open
+  std::set<std::string> troubled_;                // parts whose span is open
+  std::map<std::uint32_t, std::string> configs_;  // every text that the Brokers' configuration has had, by its CRC-32C
   std::int64_t nonces_ = 0;
   std::string failure_;
 };

@@ -148,11 +148,7 @@ class TrueStatus final : public Part {
       if (open && reason_of(queue, "Stalled") != "BrokerOpen")
         return fmt::format("JY2: the rollout is complete, and {} is open", name);
       const Object pod = site_.k8s().find("Pod", name);
-      // After a reinstall, a Broker rightly keeps the configuration from before the queue adopted its level.
-      const Object set = site_.k8s().find("StatefulSet", kQueueName);
-      const bool outdated = site_.plan().reinstall == 0 ? site_.is_outdated(*pod)
-                                                        : revision_in(*pod) != revision_in(set->at("spec").at("template"));
-      if ((image_in(*pod) != site_.target_image() || outdated) && !says(queue, name + " keeps its old revision"))
+      if ((image_in(*pod) != site_.target_image() || site_.is_outdated(*pod)) && !says(queue, name + " keeps its old revision"))
         return fmt::format("JY3: the rollout is complete, and {} is outdated", name);
     }
     return {};

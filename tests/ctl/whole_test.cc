@@ -29,7 +29,8 @@ class WholeCluster : public testing::Test {
         [options](io::Host& host, io::Turn&) { return std::make_unique<op::Operator>(host, options); }));
     programs.back()->boot();
     const kube::Json object = boost::json::parse(
-        R"({"apiVersion":"rustqueue.io/v1alpha1","kind":"RustQueue","metadata":{"name":"q"},"spec":{"image":"rq:1"}})");
+        R"({"apiVersion":"rustqueue.io/v1alpha1","kind":"RustQueue","metadata":{"name":"q"},
+            "spec":{"image":"rq:1","storageClassName":"local-path"}})");
     EXPECT_EQ(k8s.store().create({&sim::kind_named("RustQueue"), "default", ""}, object, {.now = k8s.now().wall}).status, 201);
   }
 

@@ -124,13 +124,14 @@ TEST(Access, further_callers_are_admitted_everywhere) {
   scene.settle();
   for (const char* policy : {"q-broker-ingress", "q-internal"}) {
     const Array& from = scene.object(kPolicies, policy).at("spec").at("ingress").at(0).at("from").as_array();
-    ASSERT_EQ(from.size(), 3U) << policy;
-    EXPECT_EQ(from[1], more.at(0));
-    EXPECT_EQ(from[2], more.at(1));
+    ASSERT_EQ(from.size(), 6U) << policy;
+    EXPECT_EQ(from[3], parsed(R"({"podSelector":{}})"));
+    EXPECT_EQ(from[4], more.at(0));
+    EXPECT_EQ(from[5], more.at(1));
   }
 }
 
-TEST(Access, allowed_callers_replace_every_Pod_and_keep_the_installation) {
+TEST(Access, allowed_callers_replace_the_namespace_and_keep_the_installation) {
   Scene scene;
   scene.set("networkPolicy", parsed(R"({"allowedFrom":[{"podSelector":{"matchLabels":{"app":"shop"}}},
                                                        {"ipBlock":{"cidr":"10.1.2.3/16"}}],

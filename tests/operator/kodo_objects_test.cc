@@ -134,6 +134,19 @@ TEST(KodoProfile, allowedFrom_keeps_Kodo_and_leaves_no_rule_for_every_Pod) {
   }
 }
 
+TEST(KodoProfile, a_new_installation_stays_at_level_2_without_pulling_and_admits_Kodo_from_its_own_namespace) {
+  KodoScene scene;
+  scene.set("followOwners", true);
+  scene.install();
+  scene.kodo("allowedNamespaceSelector", Object{{"team", "k"}});
+  scene.advertise();
+  const std::string variables = json_at(scene.object(kStatefulSets, "q"), "/spec/template/spec/containers/0/env");
+  EXPECT_NE(variables.find(R"({"name":"RUSTQUEUE_QUEUE_HTTP_CONSUMERS","value":"false"})"), std::string::npos);
+  EXPECT_EQ(variables.find("NEW_DATA_LEVEL"), std::string::npos);
+  const std::string peers = json_at(scene.object(kPolicies, "q-internal"), "/spec/ingress/0/from");
+  EXPECT_NE(peers.find(R"("namespaceSelector":{"matchLabels":{"team":"k"}}},{"podSelector":{}}])"), std::string::npos) << peers;
+}
+
 TEST(KodoProfile, warns_once_that_no_policy_protects_it) {
   KodoScene scene;
   scene.install();

@@ -26,7 +26,7 @@ class KodoScene : public Scene {
     kodo("decommissionConfirmed", false);
   }
   void disable(bool confirmed) {
-    queue.at("spec") = Object{{"image", "rq:1"}, {"imagePullPolicy", "Never"}};
+    queue.at("spec") = plain_spec(Object{{"image", "rq:1"}, {"imagePullPolicy", "Never"}});
     kodo("decommissionConfirmed", confirmed);
   }
   void kodo(std::string_view member, Json value) {

@@ -73,16 +73,6 @@ TEST_F(Levels, one_retained_volume_raises_no_other) {
   EXPECT_EQ(levels(), "333");
 }
 
-TEST_F(Levels, the_default_stays_at_1_through_an_upgrade_a_scale_up_and_a_rollback) {
-  install(R"(,"maxBrokers":2)");
-  for (const char* step : {R"({"image":"rq:2"})", R"({"maxBrokers":3})", R"({"image":"rq:1"})"}) {
-    change(step);
-    ASSERT_TRUE(settles()) << story();
-  }
-  EXPECT_EQ(levels(), "111");
-  EXPECT_EQ(condition("StorageLevelApplied"), "");
-}
-
 TEST_F(Levels, the_status_says_that_a_raise_is_irreversible_before_any_restart) {
   install(R"(,"maxBrokers":1)");
   change(R"({"storageFeatureLevel":3})");

@@ -12,6 +12,7 @@
 #include "core/operator/cache.h"
 #include "core/operator/pass/reconcile.h"
 #include "services/program/users_file.h"
+#include "tests/operator/plain_spec.h"
 
 namespace rq::op {
 
@@ -19,7 +20,7 @@ class Scene {
  public:
   explicit Scene(std::string_view spec = "{}") {
     queue = boost::json::parse(R"({"metadata":{"name":"q","namespace":"ns","uid":"u1","generation":1}})");
-    queue.as_object()["spec"] = boost::json::parse(to_json(spec));
+    queue.as_object()["spec"] = plain_spec(boost::json::parse(to_json(spec)));
     if (!queue.at("spec").as_object().contains("image")) set("image", "rq:1");
     classes = {boost::json::parse(R"({"metadata":{"name":"local-path"}})")};
   }

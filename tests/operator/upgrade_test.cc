@@ -12,6 +12,7 @@ namespace {
 // One that changes replaces every Broker of every cluster with the operator's upgrade.
 TEST(Upgrade, restarts_no_Broker) {
   Scene scene;
+  scene.set_status(R"({"observedGeneration":0})");  // An earlier operator has been here.
   scene.settle();
   EXPECT_EQ(scene.operation("revision"), "99471fe0d4c2ddc45e7c270cd06ab720");
   const Json& set = scene.object(kStatefulSets, "q");

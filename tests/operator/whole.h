@@ -17,6 +17,7 @@
 #include "services/program/users_file.h"
 #include "sim/kit/program_process.h"
 #include "sim/kube/nodes/kubernetes.h"
+#include "tests/operator/plain_spec.h"
 
 namespace rq::op {
 
@@ -65,7 +66,7 @@ class Whole : public testing::Test {
   void create(std::string_view spec) {
     Json object = boost::json::parse(
         R"({"apiVersion":"rustqueue.io/v1alpha1","kind":"RustQueue","metadata":{"name":"q","namespace":"default"}})");
-    object.as_object()["spec"] = boost::json::parse(to_json(spec));
+    object.as_object()["spec"] = plain_spec(boost::json::parse(to_json(spec)));
     const auto made = k8s.store().create(place("RustQueue", ""), object, write());
     ASSERT_EQ(made.status, 201) << boost::json::serialize(made.body);
   }

@@ -32,6 +32,8 @@ struct Blueprint {
   Array variables;                      // of the Brokers, from spec.brokerConfig
   std::int64_t shutdown_seconds = 0;    // that these give a Broker; 0 without them
   bool adopts_level = false;            // Its Brokers open data of a higher level (storage_level.h).
+  std::int64_t new_data_level = 0;      // They create data at this level, if `config` has a lower one.
+  bool is_new = false;                  // installation.h
   Object level_annotations;             // of the StatefulSet
   // `config` at the lower levels with which Brokers started before the queue adopted theirs. The revision is that of the first.
   std::vector<std::string> configs_before_adoption;
@@ -42,6 +44,9 @@ struct Blueprint {
   Topology topology;                    // where the Kodo cutover stands
 
   bool under_kodo() const { return spec.kodo.enabled || topology.profile; }
+  // A busy HTTP worker doesn't create its Channel on a new Broker, so pulling needs Brokers that follow the other owners.
+  bool pulls_by_default() const { return is_new && spec.follows_owners; }
+  bool admits_all_namespaces() const { return !is_new && spec.only_peers.empty(); }
   bool proxy_serves_https() const { return !spec.proxy_tls_secret.empty() && !under_kodo(); }
 };
 
@@ -92,6 +97,7 @@ Object external_service(const Blueprint& from);
 
 Object broker_policy(const Blueprint& from);
 Object internal_policy(const Blueprint& from);
+Object all_namespaces_policy(const Blueprint& from);
 Object proxy_policy(const Blueprint& from);    // only under the Kodo profile
 Object gateway_policy(const Blueprint& from);  // the same
 

@@ -39,6 +39,11 @@ inline constexpr std::string_view kTopicsAnnotation = "rustqueue.io/topics";  //
 inline constexpr std::string_view kSecuredAnnotation = "rustqueue.io/secured-configuration";
 inline constexpr std::string_view kHeldAnnotation = "rustqueue.io/held-for";    // on the budget, while it refuses evictions
 inline constexpr std::string_view kEmptiedAnnotation = "rustqueue.io/emptied";  // on a retained PVC
+// On a RustQueue. With "IfPulling", the chart leaves spec.proxyPreferSameNode to the operator, which knows whether workers pull
+// by default. It is no field, because an upgrade may keep the CRDs of 0.16.0.
+inline constexpr std::string_view kSameNodeAnnotation = "rustqueue.io/prefer-same-node";
+// On a Pod of the chart that admits the same clients as the queue of this name.
+inline constexpr std::string_view kPeersLabel = "rustqueue.io/peers-of";
 inline constexpr std::string_view kModeLabel = "rustqueue.io/discovery-publisher-mode";
 inline constexpr std::string_view kTopicsKey = "topics.toml";      // in the Brokers' ConfigMap
 inline constexpr std::string_view kLeavingKey = "leaving-broker";  // there too: the Broker that starts drained
@@ -59,6 +64,7 @@ inline std::string proxy_name(std::string_view queue) { return fmt::format("{}-p
 inline std::string external_name(std::string_view queue) { return fmt::format("{}-external", queue); }
 inline std::string broker_policy_name(std::string_view queue) { return fmt::format("{}-broker-ingress", queue); }
 inline std::string internal_policy_name(std::string_view queue) { return fmt::format("{}-internal", queue); }
+inline std::string all_namespaces_policy_name(std::string_view queue) { return fmt::format("{}-all-namespaces", queue); }
 inline std::string proxy_policy_name(std::string_view queue) { return fmt::format("{}-proxy-ingress", queue); }
 inline std::string gateway_name(std::string_view queue) { return fmt::format("{}-kodo-gateway", queue); }
 inline std::string gateways_name(std::string_view queue) { return fmt::format("{}-kodo-gateways", queue); }

@@ -40,20 +40,22 @@ Object kodo_peer(const Spec::Kodo& kodo) {
   return out;
 }
 
-// Every Pod of the cluster, or else the installation's own and those that the user allows. Then the peers that the user adds.
+// The installation's own Pods and those that the user allows, which by default are those of its namespace. An older installation
+// admits every Pod of the cluster instead. Then the peers that the user adds.
 //
 // The operator is named by the labels that every release of the chart and of k8s/operator.yaml has. After a rollback, the older
 // one must still reach the Brokers, or it would never rewrite their policy.
 Array cluster_peers(const Blueprint& from) {
   const Spec& spec = from.spec;
   Array out;
-  if (spec.only_peers.empty()) {
+  if (from.admits_all_namespaces()) {
     out.push_back(Object{{"namespaceSelector", Object()}});
   } else {
     out.push_back(own_peer(from));
     out.push_back(pods_labelled({{to_json(kNameLabel), "rustqueue"}, {to_json(kComponentLabel), "operator"}}));
     out.push_back(pods_labelled({{to_json(kNameLabel), "rustqueue-operator"}}));
     if (from.under_kodo()) out.push_back(kodo_peer(spec.kodo));
+    if (spec.only_peers.empty()) out.push_back(Object{{"podSelector", Object()}});
     out.insert(out.end(), spec.only_peers.begin(), spec.only_peers.end());
   }
   out.insert(out.end(), spec.more_peers.begin(), spec.more_peers.end());
@@ -95,6 +97,14 @@ Object internal_policy(const Blueprint& from) {
   pods["matchExpressions"] =
       Array{Object{{"key", to_json(kComponentLabel)}, {"operator", "In"}, {"values", std::move(components)}}};
   return policy_of(from, internal_policy_name(from.queue), kRuntime, std::move(pods), std::move(rules));
+}
+
+// The chart cannot tell an upgrade from an installation, so by default its policies for the Console and the operator's metrics
+// admit one namespace. Policies add up, and this one gives an older installation the other namespaces back.
+Object all_namespaces_policy(const Blueprint& from) {
+  return policy_of(from, all_namespaces_policy_name(from.queue), kRuntime,
+                   matching({{to_json(kPeersLabel), to_json(from.queue)}}),
+                   Array{ingress_rule(cluster_peers(from), {4180, 8080})});
 }
 
 // These two repeat the rule for the cluster's own Pods, so that they shut nobody out where they are the first policy of a Pod.

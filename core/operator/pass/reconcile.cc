@@ -13,6 +13,7 @@
 #include "core/operator/objects/protections.h"
 #include "core/operator/objects/validation.h"
 #include "core/operator/pass/degradation.h"
+#include "core/operator/pass/installation.h"
 #include "core/operator/pass/pass.h"
 #include "core/operator/pass/secrets.h"
 
@@ -46,8 +47,9 @@ Pass::Pass(const Observation& seen)
   blueprint_.image = blueprint_.spec.target_image();
   dropped_ = dropped_protections(seen, blueprint_.spec);
   blueprint_.topics = topics_.emplace(seen, blueprint_.spec).text();
-  floor_ = level_.emplace(seen, set_, blueprint_.spec.feature_level).floor();
-  broker_config_ = read_broker_config(blueprint_.spec, floor_);
+  describe_installation(seen.queue, set_, blueprint_);
+  floor_ = level_.emplace(seen, set_, blueprint_).floor();
+  broker_config_ = read_broker_config(blueprint_.spec, level_->expected());
   blueprint_.variables = broker_config_.variables;
   blueprint_.shutdown_seconds = broker_config_.shutdown_seconds;
   current_ = set_ == nullptr ? 0 : kube::number_at(*set_, {"spec", "replicas"}).value_or(1);
@@ -90,7 +92,7 @@ Plan Pass::run() {
     }
     // Who does not answer does not say which level its data has: what it was told counts, as it is now.
     if (brokers.gate != Verdict::Gate::ready && !seen_.fresh) return look_first();
-    if (const std::string defect = defect_of(blueprint_.spec, floor_); !defect.empty()) return fail(defect);
+    if (const std::string defect = defect_of(blueprint_.spec, level_->expected()); !defect.empty()) return fail(defect);
   }
   add(remove_old_probes(blueprint_, seen_));
   report_.conditions.push_back({"Upgradeable", true, "PreflightPassed", "the image and the Brokers support the spec"});
@@ -112,7 +114,7 @@ Plan Pass::run() {
 std::string Pass::defect_of_queue() const {
   const Spec& spec = blueprint_.spec;
   if (std::string defect = defect_of_name(blueprint_.queue); !defect.empty()) return defect;
-  if (std::string defect = defect_of(spec, floor_); !defect.empty()) return defect;
+  if (std::string defect = defect_of(spec, level_->expected()); !defect.empty()) return defect;
   if (!broker_config_.defect.empty()) return broker_config_.defect;
   if (!topics_->defect().empty()) return topics_->defect();
   if (!seen_.whole_cluster && spec.min_brokers != spec.max_brokers)

@@ -10,6 +10,7 @@
 #include "core/config/level_choice.h"
 #include "core/operator/objects/config_text.h"
 #include "core/operator/objects/validation.h"
+#include "core/operator/pass/installation.h"
 #include "core/operator/pass/rollout.h"
 
 namespace rq::op {
@@ -18,22 +19,16 @@ namespace {
 constexpr std::string_view kAdoptedAnnotation = "rustqueue.io/adopted-level",
                            kAdoptedFromAnnotation = "rustqueue.io/adopted-from-level";
 
-bool has_adopt_variable(const Json& set) {
-  for (const Json& container : kube::list_at(set, {"spec", "template", "spec", "containers"}))
-    for (const Json& item : kube::list_at(container, {"env"}))
-      if (kube::text_at(item, {"name"}) == broker::kAdoptLevelVariable) return kube::text_at(item, {"value"}) == "true";
-  return false;
-}
-
 }  // namespace
 
 // What the Brokers were told counts as well as what they write: one that started between two looks may have obeyed.
-StorageLevel::StorageLevel(const Observation& seen, const Json* set, std::int64_t asked)
+StorageLevel::StorageLevel(const Observation& seen, const Json* set, const Blueprint& blueprint)
     : seen_(seen),
       set_(set),
-      asked_(asked),
+      asked_(blueprint.spec.feature_level),
       told_(std::max<std::int64_t>(annotation(kLevelAnnotation), 1)),
-      adopts_(set == nullptr || has_adopt_variable(*set)) {
+      is_stated_(blueprint.spec.states_level),
+      adopts_(set == nullptr || template_variable(*set, broker::kAdoptLevelVariable) == "true") {
   if (set != nullptr && is_exact_set(seen.brokers, kube::number_at(*set, {"spec", "replicas"}).value_or(1))) lowest_ = INT64_MAX;
   for (const Pod& pod : seen.brokers) {
     const Answer* answer = seen.answer(pod);
@@ -45,10 +40,18 @@ StorageLevel::StorageLevel(const Observation& seen, const Json* set, std::int64_
   const std::int64_t reported = kube::number_at(seen.queue, {"status", "activeStorageFeatureLevel"}).value_or(1);
   floor_ = std::max({told_, reported, adopts_ && set != nullptr ? lowest_ : highest_});
 
+  if (blueprint.is_new && !is_stated_)
+    new_data_ = static_cast<std::int64_t>(
+        set == nullptr ? broker::highest_level()
+                       : parse_decimal(template_variable(*set, broker::kNewDataLevelVariable)).value_or(0));
+  if (lowest_ > 0) new_data_ = std::min(new_data_, lowest_);
+
   const std::int64_t revised = annotation(kAdoptedAnnotation) == told_ ? annotation(kAdoptedFromAnnotation) : 0;
   if (wanted() == told_) adopted_from_ = revised;
   if (wanted() > told_ && adopts_ && lowest_ >= wanted()) adopted_from_ = revised > 0 ? revised : told_;
 }
+
+std::int64_t StorageLevel::expected() const { return std::max(floor_, new_data_); }
 
 std::int64_t StorageLevel::wanted() const { return std::max(asked_, floor_); }
 
@@ -59,6 +62,7 @@ std::int64_t StorageLevel::annotation(std::string_view name) const {
 
 void StorageLevel::describe(Blueprint& blueprint) const {
   blueprint.adopts_level = adopts_;
+  blueprint.new_data_level = new_data_;
   blueprint.level_annotations = {{to_json(kLevelAnnotation), to_json(fmt::format("{}", blueprint.spec.feature_level))}};
   blueprint.configs_before_adoption.clear();
   if (adopted_from_ == 0) return;
@@ -106,7 +110,7 @@ std::optional<Condition> StorageLevel::condition() const {
     return Condition{kType, false, "MixedLevels",
                      fmt::format("{}. To raise the others, which cannot be undone, set spec.storageFeatureLevel to {}",
                                  levels_text(), highest_)};
-  if (asked_ < lowest_)
+  if (is_stated_ && asked_ < lowest_)
     return Condition{
         kType, true, "AboveSpec",
         fmt::format("the data has level {0}, which cannot be lowered: set spec.storageFeatureLevel to {0}", lowest_)};

@@ -250,11 +250,12 @@ inline constexpr Field kExternalAccess[] = {
 inline constexpr Field kNetworkPolicy[] = {
     {.name = "enabled",
      .type = Type::flag,
-     .about = "Lets Pods of the cluster connect, and nobody else. false removes these policies.",
+     .about = "Lets only allowedFrom and extraFrom connect. false removes these policies.",
      .preset = "true"},
     {.name = "allowedFrom",
      .type = Type::list,
-     .about = "Who may connect instead of every Pod of the cluster. The queue's own Pods and the operator always may.",
+     .about = "Who may connect. Empty means the queue's namespace, or every Pod if the queue was created before 0.17.0. "
+              "The queue's own Pods and the operator always may.",
      .preset = "[]",
      .members = kPeer,
      .items = Type::object},

@@ -19,6 +19,7 @@ class Members {
     return of_ != nullptr && of_->is_string() ? std::optional(text()) : std::nullopt;
   }
   std::int64_t number() const { return of_ == nullptr ? 0 : kube::number_at(*of_, {}).value_or(0); }
+  bool is_number() const { return of_ != nullptr && of_->is_number(); }
   bool flag() const { return of_ != nullptr && kube::flag_at(*of_, {}); }
   boost::json::object object() const { return *this ? of_->get_object() : boost::json::object(); }
   boost::json::array list() const { return of_ == nullptr ? boost::json::array() : kube::list_at(*of_, {}); }
@@ -50,7 +51,8 @@ void read_storage(Spec& out, const Members& from) {
   out.storage_class = trimmed(from["storageClassName"].text(), " \t\r\n");
   out.storage_size = trimmed(from["storageSize"].text(), " \t\r\n");
   out.volume_annotations = from["volumeAnnotations"].object();
-  out.feature_level = from["storageFeatureLevel"].number();
+  out.states_level = from["storageFeatureLevel"].is_number();
+  out.feature_level = out.states_level ? from["storageFeatureLevel"].number() : 1;
   out.index_cache_bytes = from["messageIndexCacheBytes"].number();
   out.startup_delay_seconds = from["maintenanceStartupDelaySeconds"].number();
   out.min_free_bytes = from["minFreeBytes"].number();

@@ -27,6 +27,7 @@ struct Spec {
   std::string storage_class, storage_size;
   boost::json::object volume_annotations;
   std::int64_t feature_level = 0;
+  bool states_level = false;  // Otherwise `feature_level` is 1, which raises nothing (storage_level.h).
   std::int64_t index_cache_bytes = 0, startup_delay_seconds = 0;
   std::int64_t node_delivery_bytes = 0, connection_delivery_bytes = 0;
   std::int64_t min_free_bytes = 0, high_percent = 0, low_percent = 0, pressure_grace_seconds = 0;
@@ -72,7 +73,7 @@ struct Spec {
   } external;
 
   bool has_policies = true;
-  boost::json::array only_peers;  // of these policies, instead of every Pod; empty: every Pod
+  boost::json::array only_peers;  // of these policies; empty: the default, which depends on the installation
   boost::json::array more_peers;  // beside either
 
   struct Websocket {

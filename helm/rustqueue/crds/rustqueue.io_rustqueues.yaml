@@ -94,7 +94,7 @@ spec:
                 storageClassName:
                   type: string
                   description: "Storage class of the Brokers' volumes; empty means the default class of the cluster. It cannot change later."
-                  default: local-path
+                  default: ""
                 storageSize:
                   type: string
                   description: "Size of each Broker's volume. It can grow where the storage class allows it, and never shrink."
@@ -108,9 +108,8 @@ spec:
                 storageFeatureLevel:
                   type: integer
                   format: int32
-                  description: "Level of the data format that Brokers write. Once raised it stays: older Brokers cannot read it."
+                  description: "Level of the data format that Brokers write. Once raised it stays: older Brokers cannot read it. Without it, a new installation gets the highest level, and existing data keeps its own."
                   minimum: 1
-                  default: 1
                 messageIndexCacheBytes:
                   type: integer
                   format: int64
@@ -177,7 +176,7 @@ spec:
                 followOwners:
                   type: boolean
                   description: Brokers learn from discovery which Channels and settings the other owners of their Topics have.
-                  default: false
+                  default: true
                 topics:
                   type: array
                   description: "Topics and Channels with their limits. The first use replaces the Brokers one after another, and later changes restart nothing. The condition TopicsApplied says when a change is in force."
@@ -478,11 +477,11 @@ spec:
                   properties:
                     enabled:
                       type: boolean
-                      description: "Lets Pods of the cluster connect, and nobody else. false removes these policies."
+                      description: "Lets only allowedFrom and extraFrom connect. false removes these policies."
                       default: true
                     allowedFrom:
                       type: array
-                      description: "Who may connect instead of every Pod of the cluster. The queue's own Pods and the operator always may."
+                      description: "Who may connect. Empty means the queue's namespace, or every Pod if the queue was created before 0.17.0. The queue's own Pods and the operator always may."
                       default: []
                       items:
                         type: object
