@@ -24,10 +24,9 @@ spec:
     spec:
       chart: helm/rustqueue
       sourceRef: {kind: GitRepository, name: rustqueue}
-      # This list replaces values.yaml, so it names that file first. Leave out values-new.yaml for a cluster that was installed without it.
+      # This list replaces values.yaml, so it names that file first.
       valuesFiles:
         - helm/rustqueue/values.yaml
-        - helm/rustqueue/values-new.yaml
         - helm/rustqueue/values-production.yaml
   install:
     crds: CreateReplace

@@ -1,4 +1,4 @@
-# For three Nodes or more. In a new installation, add it after values-new.yaml.
+# For three Nodes or more.
 queue:
   # The least that queue.replicas may be. Without that value, every labelled Node gets a Broker.
   minBrokers: 3

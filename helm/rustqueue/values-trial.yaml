@@ -5,13 +5,8 @@ queue:
   # Every Node has this label, so you need not label one.
   eligibleNodeSelector: kubernetes.io/os=linux
   maxBrokers: 1
-  # The client libraries and the README's quick start pull their jobs over HTTP.
+  # A trial from before 0.17.0 would otherwise stop serving the client libraries.
   httpConsumers: true
-  # The settings of values-new.yaml.
-  storageFeatureLevel: 3
-  brokerConfig:
-    queue:
-      unsynced_finishes: 64
   # These clusters provide a directory on the Node's own disk, which may be almost full whatever size the claim asks for.
   storageSize: 2Gi
   minFreeBytes: 256MiB

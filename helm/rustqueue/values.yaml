@@ -110,8 +110,8 @@ queue:
   # Annotations that the operator patches onto the Brokers' PVCs, for example for a backup tool. A change restarts nothing.
   volumeAnnotations: {}
   # The feature level of the data (docs/storage.md). It cannot be lowered, and a Broker that does not know it refuses the data.
-  # values-new.yaml sets 3 for a new installation.
-  storageFeatureLevel: 1
+  # With null, a new installation gets the highest level, and existing data keeps its own.
+  storageFeatureLevel: null
   # A Broker refuses publishes when no more than this is free on its volume. Empty means a tenth of storageSize, at most 10 GiB,
   # so resizing a volume below 100Gi restarts the Brokers.
   minFreeBytes: ""
@@ -143,8 +143,9 @@ queue:
   # Changing it restarts the Brokers. The Kodo profile ignores it.
   followOwners: true
   # Workers may receive messages over HTTP, on the port that takes publishes (docs/reference/pulling.md). It needs followOwners.
+  # null turns it on where that is possible, except in an installation from before 0.17.0.
   # Changing it restarts the Brokers. The Kodo profile refuses it.
-  httpConsumers: false
+  httpConsumers: null
   # Topics and Channels with their limits (docs/operations/topics.md). The first use restarts the Brokers, and later changes do not.
   #   - {name: orders, maxBacklogBytes: 10GiB, keepFinishedSeconds: 24h, channels: [{name: billing, maxDeliveries: 5}, audit]}
   #   - {name: "logs.*", maxBacklogBytes: 1GiB, overflow: drop_oldest}
@@ -177,7 +178,7 @@ queue:
   # Labels of the Nodes that get a proxy. Empty means all.
   proxyNodeSelector: {}
   # Clients use the proxy on their own Node if it is ready, so that the loss of another Node does not stall them. null turns it on
-  # with httpConsumers on Kubernetes 1.34 or later. A change restarts nothing. The Kodo profile ignores it.
+  # where workers may pull, on Kubernetes 1.34 or later. A change restarts nothing. The Kodo profile ignores it.
   proxyPreferSameNode: null
   # After this time the proxy moves a producer's connection to another Broker, to balance the load. It closes a connection that it
   # can only tunnel, such as one with TLS. 0 turns this off.
@@ -214,12 +215,12 @@ queue:
     # The controller that makes the load balancers. Empty means the default one. An existing load balancer cannot change it.
     loadBalancerClass: ""
   networkPolicy:
-    # Creates NetworkPolicies for the queue and the operator. By default they admit every Pod of the cluster and nothing else.
+    # Creates NetworkPolicies for the queue and the operator. They admit only the peers in the next two values.
     enabled: true
-    # The peers to admit instead of every Pod, such as [{namespaceSelector: {matchLabels: {team: shop}}}]. List Prometheus too.
-    # The installation's own Pods stay admitted.
+    # The peers to admit, such as [{namespaceSelector: {matchLabels: {team: shop}}}]. The installation's own Pods stay admitted.
+    # Empty means the queue's namespace, or every Pod of the cluster in an installation from before 0.17.0.
     allowedFrom: []
-    # Further peers to admit, each with ipBlock, podSelector or namespaceSelector.
+    # Further peers to admit, such as Prometheus or another namespace, each with ipBlock, podSelector or namespaceSelector.
     extraFrom: []
   # IP families of the Services: SingleStack, PreferDualStack or RequireDualStack. Empty leaves it to the cluster.
   ipFamilyPolicy: ""

@@ -10,6 +10,7 @@ Object = dict[str, Any]
 
 CHART = ROOT / "helm" / "rustqueue"
 RELEASE, NAMESPACE = "try", "prod"
+KUBERNETES = "1.33.0"   # Helm's own default changes with its version, and from 1.34 the chart renders more.
 
 
 def definition(plural: str) -> Object:
@@ -32,7 +33,7 @@ def helm(*arguments: str, stdin: str = "") -> str:
 
 def render(values: Object | None = None, *arguments: str, release: str = RELEASE, of: pathlib.Path = CHART) -> str:
     """The manifests of an installation with these values, in the form that `kubectl apply` takes."""
-    return helm("template", release, str(of), "--namespace", NAMESPACE, "--values", "-", "--skip-tests", *arguments, stdin=yaml.safe_dump(values or {}))
+    return helm("template", release, str(of), "--namespace", NAMESPACE, "--kube-version", KUBERNETES, "--values", "-", "--skip-tests", *arguments, stdin=yaml.safe_dump(values or {}))
 
 
 def name_of(thing: Object) -> str:

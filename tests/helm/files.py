@@ -66,7 +66,7 @@ def flux() -> Iterator[tuple[str, str | None]]:
     source = release["chart"]["spec"]
     files = [word for name in source["valuesFiles"] for word in ("-f", str(chart.ROOT / name))]
     spec = chart.objects(chart.render(release["values"], *files, "--set", "queue.image=" + release["values"]["queue"]["image"]))["RustQueue/rustqueue"]["spec"]
-    yield "Flux installs this chart with the recommended settings", None if chart.ROOT / source["chart"] == chart.CHART and spec["storageFeatureLevel"] == 3 else str(source)
+    yield "Flux installs this chart with the default feature level", None if chart.ROOT / source["chart"] == chart.CHART and "storageFeatureLevel" not in spec else str(source)
     yield "Flux waits for longer than a rollout may take", None if 60 * int(release["timeout"].removesuffix("m")) > spec["rollout"]["timeoutSeconds"] else release["timeout"]
 
 
@@ -96,12 +96,11 @@ def cases() -> Iterator[tuple[str, str | None]]:
         yield "the operator's %s is that of k8s/operator.yaml" % kind, ", ".join(sorted(differ)) or None
 
     plain = yaml.safe_load((chart.ROOT / "k8s" / "rustqueue.yaml").read_text())
-    new = chart.objects(chart.render({"queue": {"image": plain["spec"]["image"]}}, "-f", str(chart.CHART / "values-new.yaml")))
+    new = chart.objects(chart.render({"queue": {"image": plain["spec"]["image"]}}))
     specs = [completed(each["spec"], chart.definition("rustqueues")["spec"]) for each in (plain, new["RustQueue/rustqueue"])]
-    yield "k8s/rustqueue.yaml is what values-new.yaml installs", faults({}, difference(*specs))
+    yield "k8s/rustqueue.yaml is what the chart installs", faults({}, difference(*specs))
 
-    recommended, trial = (yaml.safe_load((chart.CHART / name).read_text())["queue"] for name in ("values-new.yaml", "values-trial.yaml"))
-    yield "values-trial.yaml has the settings of values-new.yaml", ", ".join(name for name in recommended if trial.get(name) != recommended[name]) or None
+    yield "values-new.yaml can still be named, and changes nothing", None if chart.render({}, "-f", str(chart.CHART / "values-new.yaml")) == chart.render() else "it has values"
     yield from flux()
 
     dashboard = (chart.CHART / "dashboards" / "rustqueue.json").read_text()

@@ -17,7 +17,8 @@ NO_POD, NO_POLICIES = "It admits no Pod until console.allowedFrom lists one", {"
 TLS = {"clientTlsSecretName": "tls"}
 VERIFIED = {**TLS, "clientTls": {"clientAuth": "require-verify"}}
 CLEAR, HTTPS = "NOTE: these stay in clear text", "speaks NSQ, https://rustqueue-proxy.prod.svc:4152 HTTPS.\n"
-LEVEL, FINISHES = "- queue.storageFeatureLevel=3:", "- queue.brokerConfig.queue.unsynced_finishes=64:"
+LEVEL, PULLING = "queue.storageFeatureLevel=3 restarts", "needs queue.httpConsumers=true"
+NAMESPACE, LISTING, PROMETHEUS = "admits only namespace prod ", "{networkPolicy: {extraFrom: [{namespaceSelector:", "List the namespace of Prometheus"
 
 
 def values_of(name: str) -> chart.Object:
@@ -31,13 +32,16 @@ CASES: list[tuple[str, chart.Object, list[str], list[str]]] = [
                           "rustqueue-proxy.prod.svc:4150", "http://rustqueue-proxy.prod.svc:4151", "http://rustqueue-discovery.prod.svc:4161",
                           "/v1/ws/topics/<topic> with subprotocol rustqueue.live.v1", "keeps the PVCs", LONE, CONSOLE, READS, "-f helm/rustqueue/crds"],
      [UNLOCK, "WARNING", "Producers outside", "ext-lookup", CLEAR, HTTPS]),
-    ("the recommended settings are missing", {}, [LEVEL, FINISHES, "at level 1,", "helm test -n prod try --logs "], ["test.args"]),
+    ("the defaults", {}, [NAMESPACE, LISTING, PULLING, "helm test -n prod try --logs "], [LEVEL, PROMETHEUS, "test.args"]),
+    ("a low level", {"queue": {"storageFeatureLevel": 1}}, [LEVEL, "ask for storage feature level 1."], []),
+    ("no pulling", {"queue": {"httpConsumers": False}}, [], ["HTTP workers"]),
+    ("ServiceMonitors", {"monitoring": {"serviceMonitor": {"enabled": True}}}, [LISTING, PROMETHEUS], []),
+    ("listed clients", {"queue": {"networkPolicy": {"allowedFrom": [{"podSelector": {}}]}}}, ["only the clients in queue.networkPolicy.allowedFrom", LISTING], [NAMESPACE]),
+    ("no NetworkPolicies", {"queue": {"networkPolicy": {"enabled": False}}}, [], ["NOTE"]),
     ("every way in", {"queue": {**VERIFIED, "requireCredentials": True, "usersSecretName": "users", "websocket": {"enabled": True}, "proxyService": {"type": "NodePort"},
                                 "externalAccess": {"enabled": True, "sourceRanges": ["203.0.113.0/24"]}}, "console": {"management": {"enabled": True}}}, [], ["WARNING"]),
     ("a fixed count needs no Nodes to be counted", {"rbac": {"clusterRead": False}, "queue": {"replicas": 2}}, [], ["WARNING", LONE]),
-    ("they are there", values_of("values-new.yaml"), [], ["NOTE", LEVEL, FINISHES]),
-    ("one is declined", {"queue": {"brokerConfig": {"queue.unsynced_finishes": 0}}}, [LEVEL], [FINISHES]),
-    ("a trial", values_of("values-trial.yaml"), ["minute:\n  kubectl wait", "HTTP workers use the proxy"], ["NOTE", "kubectl label", LONE]),
+    ("a trial", values_of("values-trial.yaml"), ["minute:\n  kubectl wait", "HTTP workers use the proxy"], [LEVEL, PULLING, "kubectl label", LONE]),
     ("the operator alone", {"queue": {"create": False}}, ["is in namespace prod"], ["Broker", "Console"]),
     ("without a Console", {"console": {"enabled": False}}, [], ["Console"]),
     ("a Console that changes things", {"console": {"management": {"enabled": True}}}, [CONSOLE, UNLOCK, "console.management.hosts"], [READS]),
@@ -48,7 +52,7 @@ CASES: list[tuple[str, chart.Object, list[str], list[str]]] = [
     ("producers outside the cluster", {"queue": {"proxyService": {"type": "NodePort", "sourceRanges": ["203.0.113.0/24"]}}},
      ["\nProducers outside the cluster: kubectl get -n prod service/rustqueue-external # for proxyService.sourceRanges\n"], []),
     ("consumers outside the cluster", {"queue": {"externalAccess": {"enabled": True, "sourceRanges": ["203.0.113.0/24"]}}},
-     ["nsqlookupd.\nConsumers outside the cluster: kubectl get -n prod service/rustqueue-ext-lookup\n", "keeps the source address"], []),
+     ["\nConsumers outside the cluster: kubectl get -n prod service/rustqueue-ext-lookup\n", "keeps the source address"], []),
     ("the Kodo profile", {"queue": {"imagePullPolicy": "Never", "kodoCompatibility": {"enabled": True}}},
      ["--for=condition=KodoGatewaysAdvertised", "helm upgrade try CHART -n prod --reset-then-reuse-values", "--set-string queue.kodoCompatibility.producerRestartNonce="], ["WARNING"]),
     ("the Kodo profile without NetworkPolicies", {"queue": {"imagePullPolicy": "Never", "kodoCompatibility": {"enabled": True}, "networkPolicy": {"enabled": False}}},

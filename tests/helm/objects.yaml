@@ -153,6 +153,7 @@ spec:
         app.kubernetes.io/instance: rustqueue
         app.kubernetes.io/component: console
         app.kubernetes.io/managed-by: Helm
+        rustqueue.io/peers-of: rustqueue
     spec:
       serviceAccountName: rustqueue-console
       securityContext:
@@ -263,6 +264,7 @@ spec:
         app.kubernetes.io/managed-by: Helm
         helm.sh/chart: rustqueue-0.17.0
         app.kubernetes.io/component: operator
+        rustqueue.io/peers-of: rustqueue
       annotations:
         prometheus.io/path: /metrics
         prometheus.io/port: '8080'
@@ -402,7 +404,7 @@ spec:
   - Ingress
   ingress:
   - from:
-    - namespaceSelector: {}
+    - podSelector: {}
     ports:
     - protocol: TCP
       port: 4180
@@ -428,7 +430,7 @@ spec:
   - Ingress
   ingress:
   - from:
-    - namespaceSelector: {}
+    - podSelector: {}
     ports:
     - protocol: TCP
       port: 8080
@@ -1144,7 +1146,6 @@ spec:
   rollout:
     quiesceTimeoutSeconds: 60
   storageClassName: ''
-  storageFeatureLevel: 1
   storageSize: 100Gi
   websocket:
     allowedOrigins: []

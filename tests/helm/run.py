@@ -46,12 +46,14 @@ def test_pod(folder: pathlib.Path) -> Iterator[Case]:
 
 
 def same_node() -> Iterator[Case]:
-    pulls = {"httpConsumers": True}
+    pulls, kodo = {"httpConsumers": True}, {"imagePullPolicy": "Never", "kodoCompatibility": {"enabled": True}}
     for version, values, wanted in (("1.34.0", pulls, True), ("v1.34.1-gke.100", pulls, True), ("1.40.0", pulls, True), ("1.33.9", pulls, None),
-                                    ("1.34.0", {}, None), ("1.34.0", {"httpConsumers": None}, None),
+                                    ("1.34.0", {}, "IfPulling"), ("1.33.9", {}, None), ("1.34.0", {"httpConsumers": False}, None),
+                                    ("1.34.0", {"followOwners": False}, None), ("1.34.0", kodo, None), ("1.34.0", {"proxyPreferSameNode": False}, None),
+                                    ("1.34.0", {"brokerConfig": {"queue.http_consumers": False}}, None),
                                     ("1.34.0", {**pulls, "proxyPreferSameNode": False}, None), ("1.33.9", {"proxyPreferSameNode": True}, True)):
-        spec = chart.objects(chart.render({"queue": values}, "--kube-version", version))["RustQueue/rustqueue"]["spec"]
-        found = spec.get("proxyPreferSameNode")
+        queue = chart.objects(chart.render({"queue": values}, "--kube-version", version))["RustQueue/rustqueue"]
+        found = queue["metadata"].get("annotations", {}).get("rustqueue.io/prefer-same-node", queue["spec"].get("proxyPreferSameNode"))
         yield "proxyPreferSameNode on Kubernetes %s with %s" % (version, values), None if found == wanted else str(found)
 
 
@@ -71,6 +73,7 @@ def switches(folder: pathlib.Path) -> Iterator[Case]:
     peers = renamed["RustQueue/rustqueue"]["spec"]["networkPolicy"]["allowedFrom"]
     wanted = [SHOP, {"podSelector": renamed["Deployment/try-jobs-operator"]["spec"]["selector"]}]
     yield "allowedFrom admits an operator with another name", None if peers == wanted else str(peers)
+    yield "no default policy admits other namespaces", "one does" if "namespaceSelector" in chart.render(ALL_OPTIONAL) else None
     long = chart.objects(chart.render(ALL_OPTIONAL, release=53 * "r"))
     yield "a release with the longest name", "; ".join(name for name in long if len(name.partition("/")[2]) > (63 if name.startswith(("Service/", "Job/")) else 253)) or None
 

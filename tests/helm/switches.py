@@ -57,6 +57,7 @@ def queue(name: str, values: Object, **fields: object) -> Switch:
 TOLERATION = {"key": "dedicated", "operator": "Exists", "effect": "NoSchedule"}
 PEER = {"namespaceSelector": {"matchExpressions": [{"key": "team", "operator": "In", "values": ["a", "b"]}]}, "podSelector": {"matchLabels": {"app": "x"}}}
 ORDERS = {"name": "orders", "maxBacklogBytes": 10 << 30, "overflow": "drop_oldest", "keepFinishedSeconds": "24h", "ttlSeconds": 0, "maxDeferSeconds": "30d", "channels": [{"name": "billing", "maxDeliveries": 0}]}
+PULLS_BY_VARIABLE = {"broker": {"env": [{"name": "RUSTQUEUE_QUEUE_HTTP_CONSUMERS", "value": "true"}]}}
 ZONES = {"topologyKey": "topology.kubernetes.io/zone", "whenUnsatisfiable": "ScheduleAnyway"}
 AFFINITY = {"nodeAffinity": {"preferredDuringSchedulingIgnoredDuringExecution": [{"weight": 1, "preference": {"matchExpressions": [{"key": "pool", "operator": "Exists"}]}}]}}
 ADDITIONS = {"affinity": AFFINITY, "env": [{"name": "A", "valueFrom": {"secretKeyRef": {"name": "s", "key": "a"}}}],
@@ -67,7 +68,9 @@ RELABELING = {"action": "labeldrop", "regex": "endpoint"}
 
 READS = ["get", "list", "watch"]
 NO_POD = {CONSOLE[0] + ".spec.ingress": GONE}
-MANAGED = {**NO_POD, SPEC + ".consoleManagementEnabled": True, "Role/rustqueue-console.rules": [
+# Without this label, the operator's policy for an older installation does not open the Console.
+OWN_PEERS = {CONSOLE[-1] + ".spec.template.metadata.labels.rustqueue.io/peers-of": GONE}
+MANAGED = {**NO_POD, **OWN_PEERS, SPEC + ".consoleManagementEnabled": True, "Role/rustqueue-console.rules": [
     {"apiGroups": ["rustqueue.io"], "resources": ["rustqueues"], "resourceNames": ["rustqueue"], "verbs": ["get"]},
     {"apiGroups": [""], "resources": ["pods", "persistentvolumeclaims", "events"], "verbs": READS},
     {"apiGroups": ["rustqueue.io"], "resources": ["rustqueuetopics", "rustqueuechannels"], "verbs": [*READS, "create", "update", "patch", "delete"]},
@@ -76,7 +79,7 @@ MANAGED = {**NO_POD, SPEC + ".consoleManagementEnabled": True, "Role/rustqueue-c
 AMD64 = {"kubernetes.io/arch": "amd64"}
 SECURED = {"requireCredentials": True, "clientTlsSecretName": "tls", "auth": {"addresses": ["auth:80"]}}
 WITH_USERS = {"requireCredentials": True, "clientTlsSecretName": "tls", "proxyTlsSecretName": "proxy-tls", "usersSecretName": "users"}
-LETTERS = {**NO_POD, SPEC + ".consoleDeadLetters": True, CONSOLE_CONTAINER + ".env": console_env(RUSTQUEUE_CONSOLE_DEAD_LETTERS="true")}
+LETTERS = {**NO_POD, **OWN_PEERS, SPEC + ".consoleDeadLetters": True, CONSOLE_CONTAINER + ".env": console_env(RUSTQUEUE_CONSOLE_DEAD_LETTERS="true")}
 
 SWITCHES = [
     Switch("OP-100: one operator has no disruption budget", {"operator": {"replicas": 1}}, {DEPLOYMENT + ".spec.replicas": 1, "PodDisruptionBudget/" + OPERATOR: GONE}),
@@ -189,7 +192,11 @@ SWITCHES = [
     queue("a pinned node port", {"externalAccess": {"lookupNodePort": 30162}}, externalAccess={"lookupNodePort": 30162}),
     queue("classes of load balancers", {"externalAccess": {"loadBalancerClass": "a.example/b"}, "proxyService": {"loadBalancerClass": "c"}},
           externalAccess={"loadBalancerClass": "a.example/b"}, proxyService={"loadBalancerClass": "c"}),
-    queue("Brokers that do not follow other owners", {"followOwners": False}, followOwners=GONE),
+    queue("Brokers that do not follow other owners", {"followOwners": False}, followOwners=False),
+    queue("a feature level", {"storageFeatureLevel": 1}, storageFeatureLevel=1),
+    queue("no HTTP consumers", {"httpConsumers": False}, brokerConfig={"queue.http_consumers": "false"}),
+    queue("the old default yields to the Broker's key", {"httpConsumers": False, "brokerConfig": {"queue.http_consumers": True}}, brokerConfig={"queue.http_consumers": "true"}),
+    queue("and to its variable", {"httpConsumers": False, "podTemplate": PULLS_BY_VARIABLE}, podTemplate=PULLS_BY_VARIABLE),
     queue("HTTP consumers", {"httpConsumers": True, "proxyPreferSameNode": False}, brokerConfig={"queue.http_consumers": "true"}),
     queue("the proxy of the same Node", {"proxyPreferSameNode": True}, proxyPreferSameNode=True),
     queue("declared Topics", {"topics": [ORDERS, "events", {"name": "logs.*", "maxBacklogBytes": "1 GB", "channels": ["archive"]}]},
@@ -199,12 +206,12 @@ SWITCHES = [
     queue("producers outside the cluster", {"proxyService": {"type": "LoadBalancer", "annotations": {"a": "b"}, "sourceRanges": ["203.0.113.0/24"]}},
           proxyService={"type": "LoadBalancer", "annotations": {"a": "b"}, "sourceRanges": ["203.0.113.0/24"]}),
     Switch("network policies", {"queue": {"networkPolicy": {"extraFrom": [PEER]}}},
-           {SPEC + ".networkPolicy": {"extraFrom": [PEER]}, **{policy + ".spec.ingress[0].from": [{"namespaceSelector": {}}, PEER] for policy in (CONSOLE[0], OPERATOR_POLICY)}}),
-    Switch("allowed peers replace every Pod", {"queue": {"networkPolicy": {"allowedFrom": [SHOP], "extraFrom": [PEER]}}},
+           {SPEC + ".networkPolicy": {"extraFrom": [PEER]}, **{policy + ".spec.ingress[0].from": [{"podSelector": {}}, PEER] for policy in (CONSOLE[0], OPERATOR_POLICY)}}),
+    Switch("allowed peers replace the namespace", {"queue": {"networkPolicy": {"allowedFrom": [SHOP], "extraFrom": [PEER]}}},
            {SPEC + ".networkPolicy": {"allowedFrom": [SHOP], "extraFrom": [PEER]},
             **{policy + ".spec.ingress[0].from": [OWN_PODS, SHOP, PEER] for policy in (CONSOLE[0], OPERATOR_POLICY)}}),
     Switch("no network policies", {"queue": {"networkPolicy": {"enabled": False}}}, {SPEC + ".networkPolicy": {"enabled": False}, CONSOLE[0]: GONE, OPERATOR_POLICY: GONE}),
-    Switch("the Console's peers replace all others", {"console": {"allowedFrom": [PEER, PEER, PEER]}}, {CONSOLE[0] + ".spec.ingress[0].from": [PEER, PEER, PEER]}),
+    Switch("the Console's peers replace all others", {"console": {"allowedFrom": [PEER, PEER, PEER]}}, {**OWN_PEERS, CONSOLE[0] + ".spec.ingress[0].from": [PEER, PEER, PEER]}),
     Switch("--reuse-values of a chart without these values", {"console": {"allowedFrom": None}, "queue": {"networkPolicy": None, "kodoCompatibility": None}}),
     queue("a selector for Kodo replaces the default one", {"kodoCompatibility": {"allowedPodSelector": {"app": "k"}, "allowedNamespaceSelector": {"team": "k"}}},
           kodoCompatibility={"allowedPodSelector": {"app": "k"}, "allowedNamespaceSelector": {"team": "k"}}),

@@ -71,11 +71,12 @@ def queue() -> Schema:
     spec["brokerConfig"] = {"type": "object"}   # The chart also takes sections, booleans and lists. The operator judges the keys.
     spec["imagePullPolicy"] = PULL
     spec["minFreeBytes"].update(type=["integer", "string", "null"])
+    spec["storageFeatureLevel"].update(type=["integer", "null"])
     spec["proxyPreferSameNode"].update(type=["boolean", "null"])
     spec["kodoCompatibility"]["properties"].update(brokerMemoryRequest={"type": ["string", "number"]}, brokerCpuRequest={"type": ["string", "number"]})
     # The names of its Services and Pods begin with it.
     name = {"type": "string", "pattern": "^[a-z]([-a-z0-9]*[a-z0-9])?$", "maxLength": 52}
-    return fields("create name", create=FLAG, name=name, replicas={**number(1), "type": ["integer", "null"]}, httpConsumers=FLAG, confirmTurnOff=number(0), **spec)
+    return fields("create name", create=FLAG, name=name, replicas={**number(1), "type": ["integer", "null"]}, httpConsumers={"type": ["boolean", "null"]}, confirmTurnOff=number(0), **spec)
 
 
 def console() -> Schema:

@@ -41,10 +41,11 @@ app.kubernetes.io/instance: {{ .Values.queue.name }}
 app.kubernetes.io/component: console
 {{- end -}}
 
-{{- /* Whom the chart's NetworkPolicies admit, as the operator's do: every Pod or the allowed ones, and the extra peers. */ -}}
+{{- /* Whom the chart's NetworkPolicies admit, as the operator's do: the namespace or the allowed peers, and the extra ones. If the queue
+is older than 0.17.0, the operator's policy NAME-all-namespaces admits more to the Pods that have the label rustqueue.io/peers-of. */ -}}
 {{- define "rustqueue.peers" -}}
 {{- $policies := default dict .Values.queue.networkPolicy -}}
-{{- $peers := list (dict "namespaceSelector" dict) -}}
+{{- $peers := list (dict "podSelector" dict) -}}
 {{- with $policies.allowedFrom -}}
   {{- $own := dict "app.kubernetes.io/name" "rustqueue" "app.kubernetes.io/instance" $.Values.queue.name -}}
   {{- $peers = prepend . (dict "podSelector" (dict "matchLabels" $own)) -}}
@@ -90,20 +91,38 @@ readOnlyRootFilesystem: true
 capabilities: {drop: [ALL]}
 {{- end -}}
 
-{{- /* For the notes: which settings of values-new.yaml these values of the object lack, and what that costs. */ -}}
-{{- define "rustqueue.missingSettings" -}}
-{{- $low := lt (int .storageFeatureLevel) 3 -}}
-{{- $waits := not (hasKey .brokerConfig "queue.unsynced_finishes") -}}
-{{- if or $low $waits }}
+{{- /* For the notes: what a low feature level costs. An installation also gets one from the default in the CRD of 0.16.0. */ -}}
+{{- define "rustqueue.lowLevel" -}}
+{{- $level := (include "rustqueue.values" . | fromJson).storageFeatureLevel -}}
+{{- $preset := "" -}}
+{{- if and (not $level) .Release.IsInstall .Values.rbac.clusterRead -}}
+  {{- range ((lookup "apiextensions.k8s.io/v1" "CustomResourceDefinition" "" "rustqueues.rustqueue.io").spec).versions -}}
+    {{- $preset = .schema.openAPIV3Schema.properties.spec.properties.storageFeatureLevel.default -}}
+  {{- end -}}
+{{- end -}}
+{{- with or $level $preset }}
+{{- if lt (int .) 3 }}
 
-NOTE: these values lack settings that values-new.yaml recommends, and that the published performance figures assume.
-{{- if $low }}
-  - queue.storageFeatureLevel=3: at level {{ .storageFeatureLevel }}, each busy Topic and Channel needs its own fsyncs, which use up a cloud volume's IOPS,
-    and a delayed message keeps later messages on disk. Raising the level restarts the Brokers, and cannot be undone.
+NOTE: {{ if $level }}these values ask{{ else }}the cluster's outdated CRD asks{{ end }} for storage feature level {{ . }}. Below level 3, each busy Topic and Channel needs its own
+fsyncs, which use up a cloud volume's IOPS, and a delayed message keeps later messages on disk. Raising the level with
+queue.storageFeatureLevel=3 restarts the Brokers, and cannot be undone.
 {{- end }}
-{{- if $waits }}
-  - queue.brokerConfig.queue.unsynced_finishes=64: without it, a consumer with a small RDY waits for an fsync after each message.
-    With it, a crash can repeat 64 more messages for each consumer, and loses none. Set it to 0 to keep the wait without this note.
+{{- end }}
+{{- end -}}
+
+{{- /* For the notes. A NetworkPolicy drops a connection in silence, so nothing else tells a client why it is locked out. */ -}}
+{{- define "rustqueue.admitted" -}}
+{{- $policies := default dict .Values.queue.networkPolicy -}}
+{{- if ne (toString $policies.enabled) "false" }}
+{{ if $policies.allowedFrom }}
+NOTE: only the clients in queue.networkPolicy.allowedFrom and extraFrom can connect. Others time out until you list them:
+{{- else }}
+NOTE: a new installation admits only namespace {{ .Release.Namespace }} and queue.networkPolicy.extraFrom, while one from before 0.17.0
+admits every Pod until you set queue.networkPolicy.allowedFrom. Other clients time out until you list them:
+{{- end }}
+  queue: {networkPolicy: {extraFrom: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: NAMESPACE}}}]}}
+{{- if .Values.monitoring.serviceMonitor.enabled }}
+List the namespace of Prometheus too, or it cannot scrape the ServiceMonitors' targets.
 {{- end }}
 {{- end }}
 {{- end -}}

@@ -99,7 +99,7 @@ and does not say which came last, so they must agree. .seen has the values so fa
 {{- end -}}
 
 {{- /* The values of the object: those below queue, what holds for every Pod, what the Console needs, and what the Kodo profile fixes. No storage class is the default one,
-which is not what the definition does without that field. */ -}}
+which is not what the definition of 0.16.0 does without that field. */ -}}
 {{- define "rustqueue.values" -}}
 {{- $queue := .Values.queue -}}
 {{- $managed := eq "true" (include "rustqueue.managed" .) -}}
@@ -149,19 +149,36 @@ which is not what the definition does without that field. */ -}}
 {{- $_ := set $all "topics" (include "rustqueue.entries" $queue.topics | fromJsonArray) -}}
 {{- $_ := set $all "brokerConfig" dict -}}
 {{- include "rustqueue.dotted" (dict "from" $queue.brokerConfig "prefix" "" "into" $all.brokerConfig "seen" dict) -}}
-{{- /* The key is written only when it is on, because any new key restarts the Brokers. */ -}}
+{{- if kindIs "invalid" $all.storageFeatureLevel -}}
+  {{- $_ := unset $all "storageFeatureLevel" -}}
+{{- end -}}
 {{- if $queue.httpConsumers -}}
   {{- if ne (get $all.brokerConfig "queue.http_consumers" | default "true") "true" -}}
     {{- fail "queue.httpConsumers is true, but queue.brokerConfig turns queue.http_consumers off; remove that key" -}}
   {{- end -}}
   {{- $_ := set $all.brokerConfig "queue.http_consumers" "true" -}}
+{{- else if kindIs "bool" $queue.httpConsumers -}}
+  {{- /* --reuse-values brings the false of 0.16.0's values.yaml, which must not contradict the key or its variable. */ -}}
+  {{- $variable := contains "\"RUSTQUEUE_QUEUE_HTTP_CONSUMERS\"" (toJson (($queue.podTemplate).broker).env) -}}
+  {{- if not (or $variable (hasKey $all.brokerConfig "queue.http_consumers")) -}}
+    {{- $_ := set $all.brokerConfig "queue.http_consumers" "false" -}}
+  {{- end -}}
 {{- end -}}
 {{- if kindIs "invalid" $queue.proxyPreferSameNode -}}
-  {{- /* The -0 admits the versions of cloud providers, such as v1.34.1-gke.100. */ -}}
-  {{- $supported := semverCompare ">=1.34.0-0" .Capabilities.KubeVersion.Version -}}
-  {{- $_ := set $all "proxyPreferSameNode" (and $supported (default false $queue.httpConsumers)) -}}
+  {{- $_ := set $all "proxyPreferSameNode" (and (not (empty (include "rustqueue.knowsSameNode" .))) (default false $queue.httpConsumers)) -}}
 {{- end -}}
 {{- toJson $all -}}
+{{- end -}}
+
+{{- /* The -0 admits the versions of cloud providers, such as v1.34.1-gke.100. */ -}}
+{{- define "rustqueue.knowsSameNode" -}}
+{{- if semverCompare ">=1.34.0-0" .Capabilities.KubeVersion.Version }}true{{ end -}}
+{{- end -}}
+
+{{- /* Not empty if workers can pull in a new installation, and not in an older one. Only the operator knows which this is. */ -}}
+{{- define "rustqueue.pullsIfNew" -}}
+{{- $values := include "rustqueue.values" . | fromJson -}}
+{{- if and $values.followOwners (not ($values.kodoCompatibility).enabled) (not (hasKey $values.brokerConfig "queue.http_consumers")) }}true{{ end -}}
 {{- end -}}
 
 {{- define "rustqueue.spec" -}}
@@ -169,7 +186,7 @@ which is not what the definition does without that field. */ -}}
 {{- $fields := .specSchema.properties -}}
 {{- $values := include "rustqueue.values" . | fromJson -}}
 {{- /* What the command line sets as well, or an older definition does not know, is written only where it says something. */ -}}
-{{- $sparse := list "auth" "brokerConfig" "brokerDisruptionBudget" "clientTls" "consoleDeadLetterErrors" "consoleDeadLetters" "consoleManagementEnabled" "externalAccess" "followOwners" "imagePullSecrets" "ipFamilies" "ipFamilyPolicy" "kodoCompatibility" "networkPolicy" "podSecurity" "podTemplate" "proxyPreferSameNode" "proxyService" "requireCredentials" "rollout" "topics" "volumeAnnotations" -}}
+{{- $sparse := list "auth" "brokerConfig" "brokerDisruptionBudget" "clientTls" "consoleDeadLetterErrors" "consoleDeadLetters" "consoleManagementEnabled" "externalAccess" "imagePullSecrets" "ipFamilies" "ipFamilyPolicy" "kodoCompatibility" "networkPolicy" "podSecurity" "podTemplate" "proxyPreferSameNode" "proxyService" "requireCredentials" "rollout" "topics" "volumeAnnotations" -}}
 {{- /* Were rollout to go when its last value does, Helm would take with it what the command line has set there. */ -}}
 {{- $spec := dict "rollout" dict -}}
 {{- range $name, $schema := omit $fields "maintenance" -}}

@@ -1,6 +1,6 @@
 {{- $policies := default dict .Values.queue.networkPolicy }}
 {{- if and .Values.queue.create .Values.console.enabled (ne (toString $policies.enabled) "false") }}
-# NetworkPolicies only add up, so no other policy selects the Console: these peers are the only ones.
+# NetworkPolicies only add up, so no other policy selects the Console unless its Pod has the label rustqueue.io/peers-of.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

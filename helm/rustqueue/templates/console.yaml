@@ -67,6 +67,9 @@ spec:
   template:
     metadata:
       labels: {{- include "rustqueue.consoleLabels" . | nindent 8 }}
+        {{- if not (or .Values.console.allowedFrom (include "rustqueue.consoleChanges" .)) }}
+        rustqueue.io/peers-of: {{ quote .Values.queue.name }}
+        {{- end }}
       {{- with .Values.console.podAnnotations }}
       annotations: {{- toYaml . | nindent 8 }}
       {{- end }}

@@ -18,6 +18,7 @@ spec:
       labels:
         {{- include "rustqueue.labels" . | nindent 8 }}
         app.kubernetes.io/component: operator
+        rustqueue.io/peers-of: {{ quote .Values.queue.name }}
       {{- $scraped := dict "prometheus.io/scrape" "true" "prometheus.io/port" "8080" "prometheus.io/path" "/metrics" }}
       annotations: {{- merge (dict) (default dict .Values.operator.podAnnotations) $scraped | toYaml | nindent 8 }}
     spec:

@@ -5,9 +5,15 @@ kind: RustQueue
 metadata:
   name: {{ .Values.queue.name }}
   labels: {{- include "rustqueue.labels" . | nindent 4 }}
+  {{- $annotations := dict }}
   {{- with include "rustqueue.losses" . }}
-  annotations:
-    rustqueue.io/confirm-turn-off: {{ quote . }}
+    {{- $_ := set $annotations "rustqueue.io/confirm-turn-off" . }}
+  {{- end }}
+  {{- if and (kindIs "invalid" .Values.queue.proxyPreferSameNode) (include "rustqueue.knowsSameNode" .) (include "rustqueue.pullsIfNew" .) }}
+    {{- $_ := set $annotations "rustqueue.io/prefer-same-node" "IfPulling" }}
+  {{- end }}
+  {{- with $annotations }}
+  annotations: {{- toYaml . | nindent 4 }}
   {{- end }}
 spec: {{- include "rustqueue.spec" . | nindent 2 }}
 {{- end }}
