@@ -1,4 +1,4 @@
-# A worker for the Channel orders/billing that uses one of the client libraries. The chart needs queue.httpConsumers=true.
+# A worker for the Channel orders/billing that uses one of the client libraries. Run it in the queue's namespace.
 # Change the image, the command and the namespace. To scale it by its backlog, add the ScaledObject from worker.yaml.
 apiVersion: apps/v1
 kind: Deployment
