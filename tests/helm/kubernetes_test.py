@@ -4,11 +4,12 @@ import json, os, pathlib, re, subprocess
 import pytest
 
 from tests.cluster.api_server import Api, enter_own_network
-from tests.support import ROOT
+from tests.support import PREVIOUS_RELEASE, ROOT
 from tests.support.waiting import until
 
 pytestmark = pytest.mark.namespaces("--net")
 CHART = ROOT / "helm" / "rustqueue"
+RELEASED_CHART = ROOT / "tests/k8s/released" / f"{PREVIOUS_RELEASE}.tgz"
 
 
 @pytest.fixture(scope="module")
@@ -36,7 +37,7 @@ def test_a_value_that_the_CRD_would_drop_is_refused_and_arrives_with_the_new_CRD
     run("kubectl", "patch", "crd/rustqueues.rustqueue.io", "--type=json", "-p", json.dumps([{"op": "remove", "path": fields + name} for name in lacking]))
     run("kubectl", "wait", "--for=condition=Established", "crd", "--all")
     run("helm", "install", "q", CHART, "--skip-crds")
-    upgrade = ("helm", "upgrade", "q", CHART, "-f", CHART / "values-new.yaml", "--set",
+    upgrade = ("helm", "upgrade", "q", CHART, "--set",
                "queue.topics[0].name=orders,nodeSelector.pool=a,queue.brokerConfig.queue.max_defer_ms=7d")
     said = run(*upgrade, status=1)
     for words in ("spec.topics", "spec.brokerConfig", "spec.podTemplate.proxy.nodeSelector", "requires the CRDs of this chart"):
@@ -48,10 +49,27 @@ def test_a_value_that_the_CRD_would_drop_is_refused_and_arrives_with_the_new_CRD
     until("the new CRD is served", lambda: "brokerConfig" in spec())
     run(*upgrade)
     assert spec()["topics"][0]["name"] == "orders"
-    assert spec()["brokerConfig"] == {"queue.max_defer_ms": "7d", "queue.unsynced_finishes": "64"}
+    assert spec()["brokerConfig"] == {"queue.max_defer_ms": "7d"}
     run("helm", "rollback", "q")
     assert spec()["brokerConfig"] == {}
     run("kubectl", "create", "-n", "kube-public", "--dry-run=server", "-f", ROOT / "k8s/rustqueue.yaml", "-f", ROOT / "k8s/ledger.yaml")
+
+
+def test_an_upgrade_from_the_previous_release_asks_for_nothing_new_with_either_CRD(run):
+    def asked():
+        spec = json.loads(run("kubectl", "get", "rustqueue/rustqueue", "-o", "json"))["spec"]
+        pulls = spec["brokerConfig"].get("queue.http_consumers", "false")
+        return spec.get("storageFeatureLevel", 1), pulls, spec["networkPolicy"]["allowedFrom"], spec["followOwners"], spec["storageClassName"]
+    run("helm", "install", "q", RELEASED_CHART)
+    before = asked()
+    assert "outdated CRD asks for storage feature level 1" in run("helm", "install", "r", CHART, "--set", "queue.name=r", "--dry-run=server")
+    for _ in ("the old CRD", "the new CRD"):
+        for reuse in ("--reuse-values", "--reset-then-reuse-values"):
+            run("helm", "upgrade", "q", CHART, reuse)
+            assert asked() == before
+            run("helm", "rollback", "q", "1")
+            assert asked() == before
+        run("kubectl", "apply", "--server-side", "--force-conflicts", "-f", CHART / "crds")
 
 
 def test_an_upgrade_that_forgets_the_earlier_values_is_refused(run):

@@ -1,11 +1,14 @@
 """One Broker, from `helm install` to `helm uninstall`."""
 import json, shlex
 
+from tests.docs.sandbox import listing
 from tests.k8s import manual
+from tests.k8s.brokers import HIGHEST_LEVEL, need_level
 from tests.k8s.cluster_under_test import HELM_4
-from tests.k8s.images import NEWER, RENAMED
+from tests.k8s.images import NEWER, PYTHON, RENAMED
 from tests.k8s.kube import Failed, at, need, until
 from tests.k8s.manager import HEADER, NAME, PEERS, Manager, forgetful, kill, reached, record, topics_of
+from tests.k8s.pods import pod
 from tests.k8s.rows import row
 from tests.support import PREVIOUS_RELEASE, ROOT
 
@@ -17,15 +20,19 @@ BROKER = "http://rustqueue-0.rustqueue-brokers:4151"
 SMALL = {"storageSize": "1Gi", "minFreeBytes": 0, "diskHighWatermarkPercent": 99, "diskLowWatermarkPercent": 98, "maintenanceStartupDelaySeconds": 0}
 
 
-@row("A1", "the chart is installed, and its RustQueue gets ready")
+@row("A1", "the chart is installed with only the images set, and its RustQueue gets ready at the highest level")
 def install(test):
     test.kube.run("apply", "--server-side", "-f", str(test.chart / "crds"))
     test.kube.run("wait", "--for=condition=Established", "--timeout=60s", "-f", str(test.chart / "crds"))
     test.label(test.nodes[0], "rustqueue.io/eligible=true")
-    test.queue.helm("install", {"queue": {**SMALL, "image": NEWER, "minBrokers": 1, "maxBrokers": 1}, "operator": {"image": {"tag": "newer"}}}, "--skip-crds",
+    disks = {} if test.machine else SMALL   # Those of another cluster may be small or almost full.
+    test.queue.helm("install", {"queue": {**disks, "image": NEWER}, "operator": {"image": {"tag": "newer"}}}, "--skip-crds",
                     *["--wait"] * HELM_4)
     need(not HELM_4 or test.queue.condition("Ready").get("status") == "True", "Helm 4 did not wait for the Broker")
-    test.queue.settled(1)
+    need(test.queue.settled(1)["activeStorageFeatureLevel"] == HIGHEST_LEVEL, str(test.queue.status()))
+    if test.machine:
+        need_level(test, HIGHEST_LEVEL, 1)
+    need(not (replaced := test.kube.run("get", "events", "--field-selector=reason=BrokerReplaced")), replaced)
 
 
 @row("A1b", "the first message goes through the proxy, and comes by discovery")
@@ -40,12 +47,22 @@ def first_message(test):
     test.note("%.0f s after helm install" % test.since("A1"))
 
 
+@row("A1c", "the README's worker runs in the queue's namespace")
+def readme_worker(test):
+    program = listing("README.md", "python", "queue.worker").replace("127.0.0.1", "rustqueue-proxy")
+    worker = pod("worker", ["/usr/bin/python3", "-u", "-c", program])
+    worker["spec"]["containers"][0]["image"] = PYTHON
+    test.kube.apply(worker)
+    until("it prints its job", lambda: "hello again" in test.kube.run("logs", "worker").splitlines(), 60, 1)
+    test.kube.run("delete", "pod", "worker", "--wait=false")
+
+
 @row("A2", "discovery, proxy and Broker run, with a claim for the Broker")
 def everything_runs(test):
     test.rolled_out()
     need(test.queue.broker_ready("rustqueue-0"), "rustqueue-0 is not ready")
     if test.machine and test.machine.ipv6:
-        addresses = [each["ip"] for pod in test.kube.list("pods") for each in at(pod, "status", "podIPs", default=[])]
+        addresses = [each["ip"] for one in test.kube.list("pods") for each in at(one, "status", "podIPs", default=[])]
         need(addresses and all(":" in address for address in addresses), "Pods have the addresses %s" % addresses)
         test.note("%d Pods, with IPv6 only" % len(addresses))
     claims = test.kube.list("pvc", "app.kubernetes.io/component=broker")
@@ -278,7 +295,7 @@ def changed_by_hand(test):
         return at(test.queue.object(), "spec", "rollout", "retryNonce")
     forced = ["--force-conflicts"] * HELM_4
     test.queue.helm("upgrade", {"queue": {"rollout": {"retryNonce": "first"}}})
-    for number, change in enumerate((("rollout", "retry"), ("storage", "1024Mi"))):
+    for number, change in enumerate((("rollout", "retry"), ("storage", "102400Mi" if test.machine else "1024Mi"))):
         test.queue.ctl(*change)
         values = {"queue": {"rollout": {"retryNonce": "upgrade-%d" % number}}}
         if HELM_4:

@@ -5,12 +5,11 @@ from typing import Any
 from tests.k8s import lost, pull
 from tests.k8s.kube import at, need, until
 from tests.k8s.multi import BROKERS, ELIGIBLE
-from tests.k8s.policies import CONTROL_PLANE, EVERYBODY, LOGIN, Callers
+from tests.k8s.policies import CONTROL_PLANE, EVERYBODY, FAR_NAMESPACE, LOGIN, NEAR_AND_HOST, PORTS, Callers
 from tests.k8s.rows import row
 
 DISK_MEGABYTES = 2048  # The volumes claim to have half of that until they are expanded.
 TIMEOUT_SECONDS = 20  # of a rollout, where one must not open or has to fail
-PORTS = ("broker:4150", "broker:4151", "proxy:4150", "proxy:4151", "discovery:4161", "console:4180", "operator:8080")
 
 
 def upgrade(test: Any, *flags: str) -> None:
@@ -133,21 +132,27 @@ def quota(test: Any) -> None:
     test.queue.settled(4)
 
 
-@row("F7", "in a namespace that denies by default, every Pod reaches the queue and the operator's metrics", machine=True)
+def admit(test: Any, policy: dict[str, list[Any]]) -> None:
+    upgrade(test, "--set", "queue.storageSize=2Gi", "--set", "queue.minFreeBytes=%d" % test.queue.object()["spec"]["minFreeBytes"],
+            "--set-json", "queue.networkPolicy=" + json.dumps(policy))
+    test.queue.settled(4)
+
+
+@row("F7", "the queue's namespace is admitted although it denies by default, and another reaches nothing until it is listed", machine=True)
 def default_deny(test: Any) -> None:
     test.callers = Callers(test.kube)
     test.callers.start()
     test.kube.apply({"apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy", "metadata": {"name": "deny"},
                      "spec": {"podSelector": {}, "policyTypes": ["Ingress"]}})
     # The last port shows that the denial is in force. No policy keeps a Pod from its own address.
-    test.note(test.callers.expect({**dict.fromkeys(PORTS, EVERYBODY), "namesake:8080": {"namesake"}}))
+    test.note(test.callers.expect({**dict.fromkeys(PORTS, NEAR_AND_HOST), "namesake:8080": {"namesake"}}))
+    admit(test, {"extraFrom": [CONTROL_PLANE, FAR_NAMESPACE]})
+    test.note(test.callers.expect(dict.fromkeys(PORTS, EVERYBODY)))
 
 
 @row("F8", "with allowedFrom only the listed Pod connects, and the installation works", machine=True)
 def allowed_from(test: Any) -> None:
-    upgrade(test, "--set", "queue.storageSize=2Gi", "--set", "queue.minFreeBytes=%d" % test.queue.object()["spec"]["minFreeBytes"],
-            "--set-json", "queue.networkPolicy.allowedFrom=" + json.dumps([{"podSelector": {"matchLabels": LOGIN}}]))
-    test.queue.settled(4)
+    admit(test, {"allowedFrom": [{"podSelector": {"matchLabels": LOGIN}}], "extraFrom": [CONTROL_PLANE]})
     test.note(test.callers.expect(dict.fromkeys(PORTS, {"clients", "host"})))
     # New Pods have no connection from before the change.
     test.kube.run("delete", "pods", "-l", "app.kubernetes.io/component in (operator,console,discovery,proxy)")

@@ -116,7 +116,7 @@ def install(test: Any) -> None:
     for node in test.nodes[:2]:
         test.label(node, ELIGIBLE + "=true")
     test.clients.start(APPLICATIONS_NODE)
-    test.queue.helm("install", {"queue": {**SMALL, "image": NEWER, "httpConsumers": True}, "console": {"enabled": False},
+    test.queue.helm("install", {"queue": {**SMALL, "image": NEWER}, "console": {"enabled": False},
                                 "operator": {"replicas": 1, "image": {"tag": "newer"}}})
     test.queue.settled(2)
     notes = lost.paste(test, "".join(sandbox.blocks(lost.SECURITY)[:3]))

@@ -1,4 +1,4 @@
-"""The images of the tests: the product's two, those of the previous release, a Broker for a lower feature level, and one with clients."""
+"""The images of the tests: the product's two, those of the previous release, a Broker for a lower feature level, one with clients and one with Python."""
 import pathlib, platform, struct, subprocess, tempfile
 
 from tests.k8s.kube import need
@@ -6,6 +6,7 @@ from tests.support import PREVIOUS_PROGRAMS, PREVIOUS_RELEASE, ROOT
 
 ARCHIVE = ROOT / "k8s" / "images" / "archive.py"
 NEWER, CLIENTS = "rustqueue:newer", "localhost/clients:test"
+PYTHON = "localhost/python:test"
 RENAMED = "rustqueue:renamed"   # the programs of NEWER
 MIRROR = "mirror.example/"      # in front of the name of an image
 RELEASED = "rustqueue:released"
@@ -37,6 +38,16 @@ class Images:
         run(ARCHIVE, clients, CLIENTS, "--base", self.folder.parent / "busybox.tar", *with_libraries(*tools), *("%s=/usr/local/bin/%s" % (tool, tool.name) for tool in tools))
         run(ARCHIVE, self.folder / "mirrored.tar", MIRROR + NEWER, "--base", newer)
         return [newer, self.folder / "rustqueue-operator.tar", renamed, clients, self.folder / "mirrored.tar"]
+
+    def with_python(self):
+        """The archive of PYTHON: the system's interpreter, with our library in /library."""
+        python, out = pathlib.Path("/usr/bin/python3"), self.folder / "python.tar"
+        standard = pathlib.Path(subprocess.check_output([python, "-c", "import sysconfig; print(sysconfig.get_path('stdlib'))"], text=True).strip())
+        modules, extensions = [path for path in standard.rglob("*.py") if "test" not in path.parts and path.exists()], list(standard.glob("lib-dynload/*.so"))
+        library = ("%s=/library/rustqueue/%s" % (path, path.name) for path in (ROOT / "clients/python/rustqueue").glob("*.py"))
+        run(ARCHIVE, out, PYTHON, "--env", "PYTHONPATH=/library", *with_libraries(python, *extensions), *library,
+            *("%s=%s" % (path.resolve(), path) for path in (python, *modules, *extensions)))
+        return out
 
     def for_two_processors(self, out, base):
         """RENAMED as a release joins it. The other processor comes first, with a program that cannot run here, so a Node has to choose."""

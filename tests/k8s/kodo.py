@@ -10,7 +10,7 @@ from tests.k8s.base import SMALL
 from tests.k8s.images import NEWER
 from tests.k8s.kube import at, need, ready, until
 from tests.k8s.pods import Ledger
-from tests.k8s.policies import CONTROL_PLANE, EVERYBODY, KODO, LOGIN, STANDARD, Callers
+from tests.k8s.policies import CONTROL_PLANE, KODO, LOGIN, NEAR_AND_HOST, PORTS, STANDARD, Callers
 from tests.k8s.rows import row
 
 GRACE_SECONDS, BACKLOG = 630, 3000
@@ -90,14 +90,14 @@ def bodies(lines):
     return [line.split()[0] for line in lines]
 
 
-@row("KD1", "a standard installation with three Brokers")
+@row("KD1", "a standard installation with three Brokers at level 1")
 def install(test):
     test.kube.run("apply", "--server-side", "-f", str(test.chart / "crds"))
     for node in test.nodes[:3]:
         test.label(node, "rustqueue.io/eligible=true")
     for node in test.nodes[-3:]:
         test.label(node, "pool=gateways")
-    test.queue.helm("install", {"queue": {**SMALL, "image": NEWER, "imagePullPolicy": "Never", "minBrokers": 3, "proxyNodeSelector": {"pool": "gateways"}},
+    test.queue.helm("install", {"queue": {**SMALL, "image": NEWER, "imagePullPolicy": "Never", "minBrokers": 3, "storageFeatureLevel": 1, "proxyNodeSelector": {"pool": "gateways"}},
                                 "operator": {"image": {"tag": "newer"}}}, "--skip-crds")
     test.callers, test.kodo = Callers(test.kube), Kodo(test.kube)
     test.callers.start()
@@ -105,7 +105,7 @@ def install(test):
     test.rolled_out()
 
 
-@row("KD2", "the standard policies admit Pods only, and select no Pod of another application", machine=True)
+@row("KD2", "the standard policies admit only the Pods of the queue's namespace, and select no Pod of another application", machine=True)
 def standard_policies(test):
     test.note(test.callers.expect(STANDARD))
 
@@ -114,7 +114,7 @@ def standard_policies(test):
 def own_peers(test):
     upgrade(test, "--set-json", "queue.networkPolicy.extraFrom=" + json.dumps([CONTROL_PLANE]),
             "--set-json", "console.allowedFrom=" + json.dumps([{"podSelector": {"matchLabels": LOGIN}}]))
-    test.note(test.callers.expect({**dict.fromkeys(STANDARD, EVERYBODY), "console:4180": {"clients"}}))
+    test.note(test.callers.expect({**STANDARD, **dict.fromkeys(PORTS, NEAR_AND_HOST), "console:4180": {"clients"}}))
 
 
 @row("KD4", "Kodo publishes to the Brokers and leaves a backlog; the ledger starts")
@@ -157,14 +157,14 @@ def stage_is_shown(test):
 
 @row("KD7", "only Kodo reaches an NSQ port, whatever extraFrom says, and HTTP publishes nothing through a Gateway", machine=True)
 def profile_policies(test):
-    test.note(test.callers.expect(policies.under_the_profile({"kodo"}, EVERYBODY)))
+    test.note(test.callers.expect(policies.under_the_profile({"kodo"}, NEAR_AND_HOST)))
     for port in (4151, 4154, 4155):
         status = test.kodo.shell("curl -s -o /dev/null -w '%%{http_code}' -d x 'http://rustqueue-kodo-publish:%d/pub?topic=events'" % port)
         need(status == "404", "/pub on port %d answers %s" % (port, status))
     # With a namespace selector, a caller needs the labels of both its Pod and its namespace.
     test.kube.run("label", "namespace", test.kube.namespace, "team=kodo")
     profile(test, allowedNamespaceSelector={"team": "kodo"})
-    test.note(test.callers.expect(policies.under_the_profile({"kodo", "far-kodo"}, EVERYBODY)))
+    test.note(test.callers.expect(policies.under_the_profile({"kodo", "far-kodo"}, NEAR_AND_HOST)))
 
 
 @row("KD8", "restarted publishers use the Gateways and survive the loss of one; a maintenance has to wait")
@@ -236,7 +236,7 @@ def too_early(test):
     profile(test, enabled=False)
     need("decommissionConfirmed" in test.queue.wait("KodoDecommissionBlocked")["message"], "the status does not say what to do")
     if test.machine:
-        test.callers.expect(policies.under_the_profile({"kodo", "far-kodo"}, EVERYBODY))
+        test.callers.expect(policies.under_the_profile({"kodo", "far-kodo"}, NEAR_AND_HOST))
     need(generations() == before and advertised(test) == gateway_addresses(test), "something was changed")
     untouched(test)
 
@@ -287,4 +287,4 @@ def removed(test):
     need(test.queue.settled(3, GRACE_SECONDS + 180)["activeStorageFeatureLevel"] == 2, "the storage feature level went down")
     need(not test.kube.list("statefulsets,services,poddisruptionbudgets,networkpolicies", GATEWAY_OBJECTS), "an object of the Gateways is left")
     if test.machine:
-        test.note(test.callers.expect({**dict.fromkeys(STANDARD, EVERYBODY), "console:4180": {"clients"}}))
+        test.note(test.callers.expect({**STANDARD, **dict.fromkeys(PORTS, NEAR_AND_HOST), "console:4180": {"clients"}}))

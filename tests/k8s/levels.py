@@ -1,24 +1,34 @@
-"""A cluster of the previous release at storage feature level 1 is upgraded, scaled up and rolled back. No volume leaves that level."""
+"""Two installations of the previous release are upgraded under load and scaled up: one with the chart's defaults, and a secured one.
+
+Neither gets a higher storage feature level or pulling, and neither loses a job, a client or a protection.
+"""
 import json, subprocess
 from typing import Any
 
+from tests.docs.sandbox import blocks
+from tests.k8s import manual
+from tests.k8s.brokers import need_level, need_pulling
 from tests.k8s.images import NEWER
-from tests.k8s.kube import at, need
-from tests.k8s.multi import ELIGIBLE
+from tests.k8s.incidents import clear
+from tests.k8s.kube import need
+from tests.k8s.multi import ELIGIBLE, url
+from tests.k8s.pods import Ledger
+from tests.k8s.policies import NEAR, PODS, PORTS, Callers
 from tests.k8s.rows import row
-from tests.k8s.upgrade import add_backlog, install_release, paste, rolled_back, runs
+from tests.k8s.upgrade import add_backlog, install_release, paste, rolled_back, runs, start_load
+
+# Short connections take the ledger's publishes to a new Broker soon.
+SHORT_CONNECTIONS = {"proxyTcpMaxConnectionAgeSeconds": 5}
 
 
-def need_level_1(test: Any, brokers: int) -> None:
-    """Reads the volumes themselves."""
-    levels = []
-    for pod in test.queue.brokers():
-        claim = test.kube.get("pvc", "data-" + pod["metadata"]["name"])
-        path = at(test.kube.get("pv", claim["spec"]["volumeName"]), "spec", "local", "path")
-        stored = json.loads(test.machine.node("enter", pod["spec"]["nodeName"], "cat", path + "/COMPATIBILITY"))
-        levels.append((stored["active_writer_feature_level"], stored["minimum_reader_feature_level"]))
-    need(levels == [(1, 1)] * brokers, "the volumes have the levels %s" % levels)
-    need(test.queue.status()["activeStorageFeatureLevel"] == 1, "the status has another level")
+def need_old_defaults(test: Any, brokers: int) -> None:
+    need_level(test, 1, brokers)
+    need_pulling(test, False)
+
+
+def need_admitted(test: Any, callers: frozenset[str]) -> None:
+    test.kube.run("rollout", "status", "deployment/rustqueue-console", "--timeout=180s")
+    test.callers.expect(dict.fromkeys(PORTS, callers))
 
 
 def leave_a_volume(test: Any) -> None:
@@ -32,38 +42,86 @@ def leave_a_volume(test: Any) -> None:
 
 @row("V1", "the previous release runs two Brokers at its default level", machine=True)
 def install(test: Any) -> None:
-    # Short connections take the ledger's publishes to a new Broker soon.
-    install_release(test, 2, {"proxyTcpMaxConnectionAgeSeconds": 5})
+    install_release(test, 2, SHORT_CONNECTIONS)
+    start_load(test)
+    test.callers = Callers(test.kube)
+    test.callers.start()
     leave_a_volume(test)
-    need_level_1(test, 2)
+    need_old_defaults(test, 2)
 
 
-@row("V2", "the manual's commands upgrade it beside a retained volume, and it is never Stalled", machine=True)
+@row("V2", "it is upgraded with its old CRDs, beside a retained volume, and it is never Stalled", machine=True)
 def upgraded(test: Any) -> None:
-    # A watch ends when the CRD changes, and the next one begins with the present state.
+    # A watch may end, and the next one begins with the present state.
     line = r'jsonpath={.status.conditions[?(@.type=="Stalled")].reason}{"\n"}'
     follow = 'while sleep 0.1; do kubectl -n "$0" get rustqueues --watch -o "$1"; done'
     watch = subprocess.Popen(["timeout", "1500", "sh", "-c", follow, test.kube.namespace, line], stdout=subprocess.PIPE, text=True)
     try:
-        paste(test, "Upgrade")
+        paste(test, "Upgrade", keeps_crds=True)
         runs(test, NEWER, 2)
     finally:
         watch.terminate()
     reasons = watch.communicate()[0].split()
     need(len(reasons) > 5 and set(reasons) == {"None"}, "Stalled had the reasons %s" % reasons)
     need("data-rustqueue-2" in test.queue.status()["message"], "the status does not name the volume")
-    need_level_1(test, 2)
+    need_old_defaults(test, 2)
 
 
-@row("V3", "a third Broker creates its volume at level 1", machine=True)
+@row("V3", "a third Broker creates its volume at level 1, and has no pulling", machine=True)
 def scaled_up(test: Any) -> None:
     test.label(test.nodes[2], ELIGIBLE + "=true")
     runs(test, NEWER)
     add_backlog(test, "new-")
-    need_level_1(test, 3)
+    need_old_defaults(test, 3)
+
+
+@row("V3b", "every Pod is still admitted, as a condition says, until allowedFrom is stated", machine=True)
+def stated(test: Any) -> None:
+    need(test.queue.condition("OpenToAllNamespaces").get("status") == "True", str(test.queue.status()["conditions"]))
+    need_admitted(test, PODS)
+    test.queue.run_helm("upgrade", "rustqueue", str(test.chart), "--reuse-values", "--set-json",
+                        "queue.networkPolicy.allowedFrom=" + json.dumps([{"podSelector": {}}]))
+    need_admitted(test, NEAR)
+    test.queue.settled(3)
+    need(test.queue.condition("OpenToAllNamespaces")["status"] == "False", "the condition stays")
 
 
 @row("V4", "the manual's commands roll all three back, and nothing is missing", machine=True)
 def back(test: Any) -> None:
     rolled_back(test)
-    need_level_1(test, 3)
+    need_old_defaults(test, 3)
+    need_admitted(test, PODS)
+
+
+def need_protections(test: Any) -> None:
+    """Checks the proxy and every Broker. The user's secret is right, but comes without TLS."""
+    secret = (manual.clone(test) / "credentials" / "shop.secret").read_text().strip()
+    for http in ("http://rustqueue-proxy:4151", *(url(broker, "") for broker in test.queue.uids())):
+        need((status := test.clients.ask(http + "/pub?topic=orders", "POST", body="x")[0]) == 401, "%s: a stranger's publish gets %d" % (http, status))
+        tcp = http.removeprefix("http://").replace(":4151", ":4150")
+        said = test.clients.shell("timeout 2 go-client steady --tcp %s --topic orders --auth-secret %s 2>&1 || true" % (tcp, secret))
+        need(said.startswith("error: ") and "\norders." not in said, "%s without TLS: %s" % (tcp, said[:300]))
+
+
+@row("V5", "the previous release runs two Brokers with the recipe of the security page", machine=True)
+def install_secured(test: Any) -> None:
+    test.kube.run("delete", "pod", "namesake")
+    test.machine.disks(clear(test, []))
+    users, certificates, secure, new_user, helm_test = blocks("docs/security.md")[:5]
+    secrets = [line for line in (secure + helm_test).splitlines(keepends=True) if line.startswith("kubectl create secret")]
+    manual.paste(test, "".join([users, new_user.splitlines(keepends=True)[0], certificates, *secrets]))
+    install_release(test, 2, {**SHORT_CONNECTIONS, "requireCredentials": True, "usersSecretName": "rustqueue-users",
+                              "clientTlsSecretName": "rustqueue-tls", "proxyTlsSecretName": "rustqueue-proxy-tls"})
+    test.ledger = Ledger(test.kube, "secured-ledger", rate=200)
+    test.ledger.start(secret="rustqueue-test", flags=["--tls-ca=/secret/ca.crt", "--auth-secret-file=/secret/auth"])
+
+
+@row("V6", "the manual's commands upgrade it, a third Broker is like the others, and nothing is missing", machine=True)
+def upgraded_secured(test: Any) -> None:
+    paste(test, "Upgrade")
+    need("storageFeatureLevel" not in test.queue.object()["spec"], "the spec still has a level")
+    test.label(test.nodes[2], ELIGIBLE + "=true")
+    runs(test, NEWER)
+    need_old_defaults(test, 3)
+    need_protections(test)
+    test.note("%(acknowledged)d acknowledged, %(missing)d missing" % test.ledger.finish())

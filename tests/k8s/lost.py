@@ -45,7 +45,7 @@ def need_one_loss(test: Any, broker: str, operation: object) -> None:
 
 
 def install_as_printed(test: Any, more_flags: str = "") -> str:
-    """Returns the chart's notes."""
+    """With a fixed count, as the checklist advises, so that the fourth Node can be a spare. Returns the chart's notes."""
     version = (ROOT / "version.txt").read_text().strip()
     for name in ("rustqueue", "rustqueue-operator"):
         pushed = test.images.folder / ("pushed-%s.tar" % name)
@@ -54,7 +54,7 @@ def install_as_printed(test: Any, more_flags: str = "") -> str:
             test.machine.load(node, pushed)
     test.clients.start("worker-3")
     # The Nodes have the images already, because there is no registry.
-    script = block("README.md", "helm install").replace("--create-namespace", "--create-namespace " + more_flags)
+    script = block("README.md", "helm install").replace("--create-namespace", "--create-namespace --set queue.replicas=3 " + more_flags)
     notes = paste(test, "skopeo() { :; }; k8s/images/build() { :; }\n" + script).partition("NOTES:\n")[2]
     test.queue.settled(3)
     return notes

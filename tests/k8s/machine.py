@@ -60,14 +60,19 @@ class Machine:
     def load(self, node, *archives):
         self.node("load", node, *archives)
 
-    def disks(self, name, size="1Gi", megabytes=None):
-        """A fresh volume on every node, of the default storage class. With megabytes it is a file system of its own, which can be full."""
+    def disks(self, name, size="1Gi", megabytes=None, in_memory=False):
+        """A fresh volume on every node, of the default storage class. With megabytes it is a file system of its own, which can be full.
+
+        One in memory is empty and has its size, so that the default disk limits hold however full this machine is.
+        """
         kube = Kube()
         kube.apply({"apiVersion": "storage.k8s.io/v1", "kind": "StorageClass", "provisioner": "kubernetes.io/no-provisioner", "allowVolumeExpansion": True,
                     "metadata": {"name": STORAGE, "annotations": {"storageclass.kubernetes.io/is-default-class": "true"}}, "volumeBindingMode": "WaitForFirstConsumer"})
         for node in self.nodes:
             path = "/var/disks/" + name
             self.node("enter", node, "mkdir", "-p", path)
+            if in_memory:
+                self.node("enter", node, "mount", "-t", "tmpfs", "-o", "size=%s,mode=755" % size.removesuffix("i"), "tmpfs", path)
             if megabytes:
                 self.node("enter", node, "sh", "-c", "truncate -s %dM %s.img && mkfs.ext4 -q -m 0 %s.img && mount -o loop %s.img %s" % (megabytes, path, path, path, path))
             kube.apply({"apiVersion": "v1", "kind": "PersistentVolume", "metadata": {"name": "%s-%s" % (name, node), "labels": {"disk": name}},

@@ -171,7 +171,7 @@ def level_refused(test):
     test.queue.set(storageFeatureLevel=3)
     test.note(test.queue.wait("PreflightBlocked")["message"])
     need(test.queue.uids() == before, "Brokers were replaced")
-    test.queue.set(storageFeatureLevel=1)
+    test.queue.set(storageFeatureLevel=None)
     test.queue.settled(3)
 
 

@@ -13,14 +13,17 @@ LOGIN = {"app": "clients"}
 CONTROL_PLANE = {"ipBlock": {"cidr": "10.89.0.1/32"}}
 
 # `clients` is an ordinary Pod beside the queue, `far` means another namespace, and `host` is the API server's host, which is no Pod.
-PODS = frozenset({"clients", "kodo", "namesake", "far", "far-kodo"})
-EVERYBODY = PODS | {"host"}
-STANDARD = {"broker:4150": PODS, "broker:4151": PODS, "proxy:4150": PODS, "proxy:4151": PODS, "discovery:4161": PODS, "console:4180": PODS,
-            "namesake:8080": EVERYBODY}
+NEAR = frozenset({"clients", "kodo", "namesake"})
+PODS = NEAR | {"far", "far-kodo"}
+EVERYBODY, NEAR_AND_HOST = PODS | {"host"}, NEAR | {"host"}
+FAR_NAMESPACE = {"namespaceSelector": {"matchLabels": {"team": "kodo"}}}
+PORTS = ("broker:4150", "broker:4151", "proxy:4150", "proxy:4151", "discovery:4161", "console:4180", "operator:8080")
+STANDARD = {**dict.fromkeys(PORTS, NEAR), "namesake:8080": EVERYBODY}
 
 
 def under_the_profile(kodo, others):
-    """`kodo` are the callers that match the Kodo peer, and `others` those that the queue's other ports admit."""
+    """`kodo` are the callers that match the Kodo peer, and `others` those that the queue's other ports admit beside them."""
+    others = others | kodo
     return {"broker:4150": kodo, "broker:4151": others, "proxy:4150": kodo, "proxy:4151": others, "discovery:4161": others,
             "kodo-gateway:4160": others, "kodo-publish:4160": others,
             **{"kodo-gateway:%d" % port: kodo for port in (4150, 4151, 4154, 4155)},

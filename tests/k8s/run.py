@@ -7,7 +7,7 @@
 base has one Broker and multi three; kodo, which runs like them, takes the Kodo profile through its life on six Nodes that enforce NetworkPolicies.
 secure tries queue.requireCredentials on three such Nodes, declared tries queue.topics, and upgrade comes from the previous release.
 external tries queue.externalAccess, and trial pastes the manual's page of that name.
-levels upgrades the previous release at level 1, and leaving has a scale-down that cannot end.
+levels upgrades the previous release with its defaults and secured, on Nodes that enforce NetworkPolicies. leaving has a scale-down that cannot end.
 users pastes the recipe of the security page.
 https pastes that recipe too, captures the traffic between the Nodes, renews both certificates and drains a Node.
 lost installs by the README on four Nodes, loses some, and pastes the recipes for a dead Node, security and cert-manager.
@@ -30,7 +30,7 @@ from tests.k8s.rows import Runner
 from tests.support import ROOT
 from tests.support.report import Report
 
-WITH_POLICIES = ("kodo", "secure", "https", "external", "degraded")
+WITH_POLICIES = ("kodo", "secure", "https", "external", "degraded", "levels")
 AS_PRINTED = ("degraded", "https", "lost", "pull", "secure", "upgrade", "levels")  # They paste blocks that name the manual's namespace.
 
 
@@ -81,6 +81,8 @@ def make_images(line, folder):
     archives = images.make()
     if line.which == "multi" and line.part != "incidents":
         archives.append(images.for_level_2())
+    if line.which == "base":
+        archives.append(images.with_python())
     if line.which == "declared":
         archives.append(images.released()[0])
     return images, archives
@@ -138,7 +140,7 @@ def main():
             for node in nodes:
                 machine.load(node, *archives)
             megabytes = {"multi": multi.DISK_MEGABYTES, "trial": trial.DISK_MEGABYTES, "pull": pull.DISK_MEGABYTES, "degraded": degraded.DISK_MEGABYTES}.get(line.which)
-            machine.disks(name, "8Gi" if line.which == "trial" else "1Gi", megabytes)
+            machine.disks(name, {"trial": "8Gi", "base": "100Gi"}.get(line.which, "1Gi"), megabytes, in_memory=line.which == "base")
             if line.which == "multi" and len(nodes) < len(multi.BROKERS):
                 machine.network_disks(name, len(multi.BROKERS) - len(nodes))
             if line.which == "lost":    # The README's claims are too large for the Nodes' own disks.

@@ -37,7 +37,7 @@ def changed(test: Any) -> None:
     queue = type(test.queue)(Kube(namespace="trial"), test.queue.chart, test.queue.folder, test.queue.program)
     before = queue.uids()
     need("Did you mean queue.max_defer_ms?" in queue.refusal("upgrade", {}, "--reset-then-reuse-values", "--set", "queue.brokerConfig.queue.max_defer=7d"), "no hint")
-    for value, keys in (("7d", 3), ("null", 2)):
+    for value, keys in (("7d", 2), ("null", 1)):
         queue.helm("upgrade", {}, "--reset-then-reuse-values", "--set", "queue.brokerConfig.queue.max_defer_ms=" + value)
         need(len(queue.object()["spec"]["brokerConfig"]) == keys, "with %s: %s" % (value, queue.object()["spec"]["brokerConfig"]))
         queue.settled(1)

@@ -1,9 +1,10 @@
-"""From the previous release to this tree and back, by the commands of the manual, with a backlog and a ledger throughout."""
+"""From the installation in the previous release's README to this tree and back, by the commands of the manual, with a backlog and a ledger throughout."""
 import re
 from typing import Any
 
 from tests.k8s import manual
 from tests.k8s.base import SMALL, consume
+from tests.k8s.brokers import need_level, need_pulling
 from tests.k8s.images import NEWER, RELEASED
 from tests.k8s.incidents import apply_definitions, backlog_on, released_chart
 from tests.k8s.kube import at, need, until
@@ -13,12 +14,12 @@ from tests.k8s.rows import row
 from tests.support import ROOT
 
 
-def paste(test: Any, heading: str) -> None:
+def paste(test: Any, heading: str, keeps_crds: bool = False) -> None:
     """Runs the first block under a heading of the manual, with this test's images."""
     page = (ROOT / "docs/operations/kubernetes.md").read_text().partition("# %s\n" % heading)[2]
     block = re.findall(r"^```sh\n(.*?)^```$", page, re.M | re.S)[0]
     block = re.sub(r"REGISTRY/rustqueue:\S+", NEWER + " --set operator.image.tag=newer", block).replace("REVISION", "1")
-    manual.paste(test, block)
+    manual.paste(test, re.sub(r"kubectl apply .*/crds\n", "", block) if keeps_crds else block)
 
 
 def runs(test: Any, image: str, brokers: int = 3) -> None:
@@ -37,7 +38,7 @@ def need_long_delay(test: Any, status: int) -> None:
     need(found == [status] * 3, "a delay of two days gets %s" % found)
 
 
-def install_release(test: Any, brokers: int, values: dict[str, Any]) -> None:
+def install_release(test: Any, brokers: int, values: dict[str, Any], *flags: str) -> None:
     chart = released_chart(test.folder)
     for node in test.nodes:
         test.machine.load(node, *test.images.released())
@@ -46,16 +47,21 @@ def install_release(test: Any, brokers: int, values: dict[str, Any]) -> None:
     apply_definitions(test, chart)
     test.kube.run("wait", "--for=condition=Established", "--timeout=60s", "-f", str(chart / "crds"))
     test.queue.values = {"queue": {**SMALL, "image": RELEASED, **values}, "operator": {"image": {"tag": "released"}}}
-    test.queue.run_helm("install", "rustqueue", str(chart), "-f", test.queue.values_file(), "--skip-crds")
+    test.queue.run_helm("install", "rustqueue", str(chart), "-f", test.queue.values_file(), "--skip-crds", *flags)
     runs(test, RELEASED, brokers)
+
+
+def start_load(test: Any) -> None:
     test.backlogs, test.ledger = {}, Ledger(test.kube, rate=200)
     add_backlog(test, "old-")
     test.ledger.start()
 
 
-@row("U1", "the chart and the images of the previous release run three Brokers with a backlog", machine=True)
+@row("U1", "the previous release runs two Brokers with the settings of its README, and a backlog", machine=True)
 def install(test: Any) -> None:
-    install_release(test, 3, {"storageFeatureLevel": 3})
+    # Labels give the count instead of queue.replicas, so that the rollback need not wait for a scale-down.
+    install_release(test, 2, {"httpConsumers": True}, "-f", str(released_chart(test.folder) / "values-new.yaml"))
+    start_load(test)
 
 
 @row("U2", "the manual's commands upgrade it, and change no count of Brokers", machine=True)
@@ -66,9 +72,19 @@ def upgraded(test: Any) -> None:
         return queue["spec"]["minBrokers"], queue["spec"]["maxBrokers"], scalings
     before = counts()
     paste(test, "Upgrade")
-    runs(test, NEWER)
+    runs(test, NEWER, 2)
     need(counts() == before, "%s, and before %s" % (counts(), before))
+
+
+@row("U2b", "it keeps its level without the value of values-new.yaml, and a third Broker gets that level and pulling", machine=True)
+def scaled_up(test: Any) -> None:
+    test.queue.run_helm("upgrade", "rustqueue", str(test.chart), "--reset-then-reuse-values", "--set", "queue.storageFeatureLevel=null")
+    need("storageFeatureLevel" not in test.queue.object()["spec"], "the spec still has a level")
+    test.label(test.nodes[2], ELIGIBLE + "=true")
+    runs(test, NEWER)
     add_backlog(test, "new-")
+    need_level(test, 3, 3)
+    need_pulling(test, True)
 
 
 @row("U3", "a wrong key is refused with its name, and no Pod is touched", machine=True)
