@@ -54,7 +54,7 @@ constexpr Entry kRoutes[] = {
     {"/v1/dead-letters", "GET", Route::dead_letters},
     {"/v1/dead-letters/redrive", "POST", Route::letters_redrive},
     {"/v1/dead-letters/purge", "POST", Route::letters_purge},
-    // Ids have routes of their own, because an older Broker would ignore them, and redrive or purge everything.
+    // Ids have routes of their own, so that a request that has lost its ids cannot redrive or purge everything.
     {"/v1/dead-letters/redrive-ids", "POST", Route::letters_redrive_ids},
     {"/v1/dead-letters/redrive-one", "POST", Route::letters_redrive_ids},
     {"/v1/dead-letters/purge-ids", "POST", Route::letters_purge_ids},
