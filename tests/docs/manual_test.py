@@ -105,8 +105,12 @@ def test_doctor_in_the_readme(tree):
 
 def test_production_limits(tree):
     """The example as it is installed must protect the disk, and the variables that the manual gives must lift that."""
-    broker = "env RUSTQUEUE_DATA_PATH=example-data $PROGRAMS/rustqueued --config rustqueued.example.toml"
-    with sandbox.terminal(broker, tree, "disk_pressure_on"):
+    broker = ("env RUSTQUEUE_DATA_PATH=example-data RUSTQUEUE_STORAGE_MAX_RESERVE_BYTES=2097152 "  # so the free space hardly moves
+              "$PROGRAMS/rustqueued --config rustqueued.example.toml")
+    with sandbox.terminal(broker, tree, "serving") as shell:
+        # 72 MiB are less than 15 % of the disk, and more than the relaxed limits keep free. The next test removes the file.
+        (tree / "example-data/filler").write_bytes(bytes(shutil.disk_usage(tree).free - (72 << 20)))
+        until("the Broker is under disk pressure", lambda: "disk_pressure_on" in shell.shown())
         disk = json.loads(request(4151, "GET", "/v1/observe/head")[1])["disk"]
         assert (disk["high_watermark_percent"], disk["low_watermark_percent"], disk["min_free_bytes"]) == (
             85, 75, min(disk["total_bytes"] // 10, 10 << 30)), disk

@@ -7,7 +7,7 @@ from tests.support.waiting import need, until
 
 NAMESPACES = ("--map-root-user", "--net", "--mount", "--pid", "--fork", "--kill-child")
 SECONDS = 60  # only a failing step waits this long
-DISK = "512m"  # holds the journals and reserves of four Brokers, far below the 10 GiB that production limits keep free
+DISK = "512m"  # holds the journals and reserves of four Brokers
 
 
 def enter(workspace, *more_programs):
