@@ -477,7 +477,7 @@ spec:
                   properties:
                     enabled:
                       type: boolean
-                      description: "Lets only allowedFrom and extraFrom connect. false removes these policies."
+                      description: Lets only allowedFrom and extraFrom connect. false removes these policies.
                       default: true
                     allowedFrom:
                       type: array
