@@ -60,6 +60,7 @@ class Secured(Cluster):
     def ask(self, port, method, path, headers=None):
         """The status and the body. A refused handshake counts as 403."""
         target = path + (ARGUMENTS.get(path, "delete") if path.endswith("/") else "") + "?topic=t" + "&channel=c" * ("/topic" not in path)
+        target += "&id=0001000000000001" * (path == "/topic/cancel")  # Without one, the proxy knows no Broker to ask.
         try:
             return self.ports[port].request(method, target, b"m" if path.endswith("pub") else None, headers)
         except (ssl.SSLError, ConnectionError):
