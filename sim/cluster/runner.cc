@@ -85,7 +85,7 @@ class ClusterRun {
       plan.brokers = 3;
       plan.http_producers = plan.tls = plan.https = plan.auth = 0;
     }
-    if (plan.kodo > 0 || plan.auth == 1) plan.workers = 0;  // Gateways have no such routes, and an auth server has no tokens.
+    if (plan.kodo > 0 || plan.auth == 1) plan.workers = 0;  // Gateways have no such routes, and an auth server has no users.
     if (plan.workers == 0) plan.job_ms = plan.slow_worker = plan.pull_max = plan.long_jobs = 0;
     if (!can_hold(plan, static_cast<Held>(plan.held))) plan.held = 0;
     if (plan.workers == 0 || plan.auth > 0 || plan.held > 0) plan.crowd = 0;

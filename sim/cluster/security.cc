@@ -12,7 +12,7 @@
 namespace rq::sim::cluster {
 namespace {
 
-constexpr const char* kUsersFile = "users.toml";
+constexpr const char *kUsersFile = "users.toml", *kHttpTokenFile = "http.token";
 constexpr std::string_view kSecretMark = "s3cret";  // Every secret and token begins with it.
 
 std::shared_ptr<const std::string> secret_of(std::string_view owner) {
@@ -49,7 +49,12 @@ Security::Security(Stage& stage, Members& members) : stage_(stage), members_(mem
       Certificate& certificate = broker.process->process().tls.certificate.emplace(good_certificate());
       certificate.only_name = broker.process->config.node.broadcast_address;
     }
-    if (stage.plan.auth == 1) security.auth_http_addresses = {server_->process().ip() + ":80"};
+    if (stage.plan.auth == 1) {
+      security.auth_http_addresses = {server_->process().ip() + ":80"};
+      // An auth server isn't asked about HTTP, so the application keeps its first token, which opens those routes.
+      security.publish_token_file = security.admin_token_file = kHttpTokenFile;
+      broker.disk.put(kHttpTokenFile, token_beside(*secret_of("0")));
+    }
     if (stage.plan.auth == 2) security.users_file = kUsersFile;
   }
   for (Members::Program& proxy : members.proxies())
@@ -116,7 +121,7 @@ void Security::rotate() {
   after_reload([this] {
     remove_once_unused(stage_.credentials.secret);
     stage_.credentials.secret = std::make_shared<const std::string>(secrets_.back());
-    stage_.credentials.token = token_beside(secrets_.back());
+    if (server_ == nullptr) stage_.credentials.token = token_beside(secrets_.back());
   });
 }
 

@@ -16,6 +16,7 @@ Shell::Shell(Stage& stage, Members& members, std::string_view name)
 kube::Json Shell::run(ctl::Action action, const std::string& topic, const std::string& channel) {
   constexpr std::int64_t kLimitNs = 180 * kSecond;
   command_ = {.action = action, .argument = topic, .format = ctl::Format::json, .channel = channel, .yes = true};
+  if (stage_.plan.auth == 1) command_.tokens.admin = stage_.credentials.token;
   for (const Members::Broker& broker : members_.brokers()) command_.brokers.push_back(broker.name + ":4151");
   for (const Members::Program& proxy : members_.proxies()) command_.proxies.push_back(proxy.name + ":4151");
   output_.clear();

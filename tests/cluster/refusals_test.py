@@ -47,10 +47,10 @@ class Queue:
     def __init__(self, workspace, brokers_from, proxy_from, auth=None):
         self.workspace, self.auth, token = workspace, auth, workspace.file("token", "console")
         security = {"console_token_file": token, "console_management_enabled": True, "auth_http_addresses": [auth] if auth else []}
-        cluster = Cluster(workspace, {**CONFIG, "security": security}, brokers=1, program=brokers_from / "rustqueued")
+        cluster = Cluster(workspace, {**CONFIG, "security": security}, brokers=1, admin_token="admin", program=brokers_from / "rustqueued")
         self.broker = cluster.brokers[0]
         fences = {"topics": {"gone": int(time.time() + 3600) * 1000}}
-        self.broker.post("/v1/manage/fences/sync", fences, {"X-RustQueue-Token": "console"})
+        self.broker.post("/v1/manage/fences/sync", fences, {"Authorization": "Bearer console"})
         self.broker.create("t")
         cluster.add_discovery("--registry-token-file", token, programs=proxy_from)
         self.proxy = cluster.add_proxy(programs=proxy_from)

@@ -60,7 +60,7 @@ class Secured(Cluster):
     def ask(self, port, method, path, headers=None):
         """The status and the body. A refused handshake counts as 403."""
         target = path + (ARGUMENTS.get(path, "delete") if path.endswith("/") else "") + "?topic=t" + "&channel=c" * ("/topic" not in path)
-        target += "&id=0001000000000001" * (path == "/topic/cancel")  # Without one, the proxy knows no Broker to ask.
+        target += "&id=0001000000000001" * (path == "/topic/cancel")
         try:
             return self.ports[port].request(method, target, b"m" if path.endswith("pub") else None, headers)
         except (ssl.SSLError, ConnectionError):
@@ -143,11 +143,13 @@ def test_bodies_and_errors_are_not_shown_under_a_foreign_host(unsecured, port, p
 
 
 @pytest.mark.parametrize("host", ["rustqueue-proxy.prod.svc.cluster.local:4151", "queue.shop.example", "localhost:8080"])
-def test_workers_work_under_the_name_of_a_service_an_ingress_or_a_port_forward(unsecured, host):
-    for port, server in unsecured.ports.items():
-        def post(target, body=None):
-            return exchange(server.address, "POST", f"{target}topic={port}", body, {"Host": host}, context=server.https_context)
-        assert post("/pub?", b"job")[0] == 200
-        status, body, headers = post("/v1/receive?channel=c&")
-        assert (status, body) == (200, b"job")
-        assert post(f"/v1/finish?channel=c&receipt={headers['X-RustQueue-Receipt']}&")[0] == 200
+@pytest.mark.parametrize("port", ["broker", "broker_tls", "broker_https", "proxy", "proxy_https"])
+def test_workers_work_under_the_name_of_a_service_an_ingress_or_a_port_forward(unsecured, port, host):
+    server = unsecured.ports[port]
+
+    def post(target, body=None):
+        return exchange(server.address, "POST", f"{target}topic={port}", body, {"Host": host}, context=server.https_context)
+    assert post("/pub?", b"job")[0] == 200
+    status, body, headers = post("/v1/receive?channel=c&")
+    assert (status, body) == (200, b"job")
+    assert post(f"/v1/finish?channel=c&receipt={headers['X-RustQueue-Receipt']}&")[0] == 200

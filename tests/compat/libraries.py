@@ -1,5 +1,5 @@
 """The cases that each client library's program has, and how to run them."""
-import re, subprocess
+import os, re, subprocess
 
 from tests.compat import build
 from tests.support.waiting import need
@@ -30,7 +30,8 @@ def run_cases(library, server, names, *flags):
     # Without --only it runs all that it has, so a case that is missing above gets noticed.
     only = [] if set(names) == set(CASES[library]) else ["--only", ",".join(names)]
     done = subprocess.run([*build.client(library, "cases"), *flags, "--tcp", server.tcp_address, "--http", server.address, *only],
-                          stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=900)
+                          stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=900,
+                          env={**os.environ, "RUSTQUEUE_ADMIN_TOKEN": server.token})
     lines = list(re.finditer(r"^(ok|FAIL) ([\w-]+).*", done.stdout, re.M))
     need(done.returncode in (0, 1) and sorted(line[2] for line in lines) == sorted(names),
          f"{library} ended with status {done.returncode}, and had to run {names}:\n{done.stdout[-3000:]}")

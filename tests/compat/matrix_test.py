@@ -11,6 +11,7 @@ import pytest
 
 from tests.compat import build
 from tests.compat.certificates import certificates
+from tests.compat.differential.wire import ADMIN_TOKEN, ADMIN_TOKEN_FILE
 from tests.compat.libraries import CONFIG, OVER_EVERY_TRANSPORT, run_cases
 from tests.support.web import Site
 
@@ -56,7 +57,10 @@ def secured(shared, file, security):
         auth = shared.enter_context(contextlib.closing(auth_server(json.dumps(encrypted), NAME if mutual else "")))
         config["security"] = {"auth_http_addresses": [f"http://{auth.address}/auth" if mutual else auth.address]}
         flags += ["--auth-secret", SECRET]
+    if mutual or authorized:  # Some cases create their Topics over HTTP.
+        config["security"] = config.get("security", {}) | {"admin_token_file": str(ADMIN_TOKEN_FILE)}
     broker = shared.broker(config, data=security, name=security)
+    broker.token = ADMIN_TOKEN
     yield broker.wait_ready(), flags
     broker.stop()
 

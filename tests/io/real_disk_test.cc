@@ -337,7 +337,7 @@ TEST_F(RealDiskTest, AReadBesideARunningSyncHoldsUpTheWriteBehindIt) {
 }
 
 // With a group's umask the group can open what another user's process has made.
-TEST_F(RealDiskTest, ModesAreTheUmasks) {
+TEST_F(RealDiskTest, TheUmaskDecidesForTheGroupAndOthersGetNothing) {
   const mode_t before = ::umask(002);
   WaitOp make;
   disk().make_dir(make, root_ + "/dir");
@@ -345,8 +345,8 @@ TEST_F(RealDiskTest, ModesAreTheUmasks) {
   open(root_ + "/dir/file", io::OpenMode::create);
   ::umask(before);
   using std::filesystem::perms;
-  EXPECT_EQ(std::filesystem::status(root_ + "/dir").permissions(), perms{0775});
-  EXPECT_EQ(std::filesystem::status(root_ + "/dir/file").permissions(), perms{0664});
+  EXPECT_EQ(std::filesystem::status(root_ + "/dir").permissions(), perms{0770});
+  EXPECT_EQ(std::filesystem::status(root_ + "/dir/file").permissions(), perms{0660});
 }
 
 // Whoever reads a name that is a FIFO gets an error, and nobody waits for its other end.

@@ -19,7 +19,8 @@ def secured_cluster(workspace, **options):
     workspace.callback(auth.close)
     workspace.file("topics.toml", "")
     tls = {"certificate_file": certificate, "private_key_file": key, "client_ca_file": ca, "client_auth": "require-verify", "required": True}
-    secured = {"queue": {"topics_file": "topics.toml"}, "security": {"auth_http_addresses": [auth.address]}, "security.tls": tls}
+    security = {"auth_http_addresses": [auth.address], "publish_token_file": workspace.file("publish.token", "the admin")}
+    secured = {"queue": {"topics_file": "topics.toml"}, "security": security, "security.tls": tls}
     cluster = Cluster(workspace, secured, admin_token="the admin", **options)
     cluster.add_discovery().wait_healthy()
     cluster.ca, cluster.certificate, cluster.key = ca, certificate, key

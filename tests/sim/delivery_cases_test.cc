@@ -69,7 +69,7 @@ TEST(DeliveryCases, Q_22_WhileAWalBarrierRunsDeliveryAndPublishingGoOnAndTheNext
 
 TEST(DeliveryCases, Q_23_AFinWhoseRoomCameBackIsFinalOverACrash) {
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
-    BrokerHarness h(seed);
+    BrokerHarness h(seed, [](broker::Config& config) { config.queue.unsynced_finishes = 0; });
     ASSERT_TRUE(h.start());
     Client& c = h.consumer("t", "c", 1);
     h.consumer("t", "other", 0);

@@ -145,7 +145,7 @@ def forget(server, patience=60.0):
         if not document["topics"] and not document["producers"]:
             return
         for topic in document["topics"]:
-            server.request("POST", "/topic/delete?topic=" + topic["topic_name"].replace("#", "%23"))
+            server.request("POST", "/topic/delete?topic=" + topic["topic_name"].replace("#", "%23"), None, {"X-RustQueue-Token": wire.ADMIN_TOKEN})
         time.sleep(0.005)
     raise TimeoutError("Topics or producers of a script do not go")
 

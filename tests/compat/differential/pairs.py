@@ -24,8 +24,9 @@ def authorize(method, path, query, body):
 
 def asking(address):
     """(configuration of this Broker, flags of nsqd) with an auth server that may take its time: it runs in this process, beside
-    the clients."""
-    return {**NSQ_SIZES, "limits": {**NSQ_SIZES["limits"], "auth_timeout_ms": 60000}, "security": {"auth_http_addresses": [address]}}, [
+    the clients. Unlike nsqd, this Broker then wants a token for administration."""
+    security = {"auth_http_addresses": [address], "admin_token_file": str(wire.ADMIN_TOKEN_FILE)}
+    return {**NSQ_SIZES, "limits": {**NSQ_SIZES["limits"], "auth_timeout_ms": 60000}, "security": security}, [
         "-auth-http-address", address, "-http-client-connect-timeout", "60s", "-http-client-request-timeout", "60s"]
 
 

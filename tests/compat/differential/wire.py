@@ -5,7 +5,11 @@ dates and times, host names. Everything else stays as it came, byte for byte.
 """
 import json, re, socket, ssl, struct, time, zlib
 
+from tests.support import ROOT
+
 WAIT = 60.0     # for what must come; it only ends what hangs
+ADMIN_TOKEN_FILE = ROOT / "tests/compat/admin.token"  # for a Broker whose NSQ port asks for credentials; nsqd ignores it
+ADMIN_TOKEN = ADMIN_TOKEN_FILE.read_text().strip()
 KINDS = {0: "response", 1: "error", 2: "message"}
 
 
@@ -296,7 +300,7 @@ class Probe:
 
     def call(self, method, path, body=None, *headers):
         """One request on a connection of its own, answered and closed."""
-        self.http(request(method, path, body, b"Connection: close", *headers), half_close=False)
+        self.http(request(method, path, body, b"Connection: close", b"X-RustQueue-Token: " + ADMIN_TOKEN.encode(), *headers), half_close=False)
 
     def until(self, holds):
         """Asks /stats until `holds(topics, producers)` says yes: Topics by name, in them Channels by name."""
