@@ -22,6 +22,7 @@ std::string batch_error(const nsq::MpubScanner& batch) {
     case Defect::count:
       return "E_BAD_BODY invalid batch count";
     case Defect::message_size:
+    case Defect::message_too_big:
     case Defect::overrun:
       return "E_BAD_MESSAGE invalid message length";
     case Defect::trailing_bytes:
