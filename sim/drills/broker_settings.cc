@@ -85,14 +85,15 @@ void a_refused_publish_closes_as_configured(BrokerScene& s) {
 
 void plain_clients_are_refused_only_where_tls_is_required(BrokerScene& s) {
   broker::Config::Tls& tls = s.config.security.tls;
-  tls.present = tls.require_client_certificate = true;
+  tls.present = true;
   s.start();
   for (const auto& [over_nsq, over_http] : {std::pair(true, false), std::pair(false, true), std::pair(false, false)}) {
-    tls.required = over_nsq;
+    tls.required = tls.require_client_certificate = over_nsq;
     tls.required_for_http = over_http;
     s.restart();
     s.expect(is_accepted(s.connect("broker")) != over_nsq, "a plain publish as configured");
     s.equal(status_of(s, "broker", "GET", "/ping"), over_http ? 403 : 200, "a status");
+    if (over_nsq) s.equal(status_of(s, "broker", "POST", "/pub?topic=t"), 401, "the status of a publish without a certificate");
   }
 }
 
@@ -113,6 +114,7 @@ void ephemeral_topics_keep_their_budget_and_get_it_back(BrokerScene& s) {
 void a_letter_shows_its_body_and_error_only_if_bodies_are_open(BrokerScene& s) {
   s.config.queue.dead_letter_suffix = ".dead";
   s.config.queue.max_delivery_attempts = 2;
+  s.config.security.http_origins = {"https://app.example"};
   s.start();
   Client& consumer = s.consumer(1, R"({"feature_negotiation":true,"reject":true})");
   s.publish(1);
@@ -126,6 +128,13 @@ void a_letter_shows_its_body_and_error_only_if_bodies_are_open(BrokerScene& s) {
     const std::string letters = s.must("broker", "GET", "/v1/dead-letters?topic=t&channel=c");
     for (const Text secret : {"no such card", "Li4uLi4u"})
       s.expect((letters.find(secret) != Text::npos) == open, "bodies as configured in " + letters);
+    const auto status_with = [&](const char* header, const char* value) {
+      Client& page = s.send_http("broker", http_request("GET", "/v1/dead-letters?topic=t&channel=c", "", {{header, value}}));
+      return s.reply_to(page, kAtOnce).value_or(HttpReply{}).status;
+    };
+    s.equal(status_with("Origin", "https://app.example"), 200, "the status for a listed page");
+    s.equal(status_with("Origin", "https://other.example"), 403, "the status for a foreign page");
+    s.equal(status_with("X-Forwarded-Host", "rebound.example"), open ? 403 : 200, "the status under a foreign name");
   }
 }
 
