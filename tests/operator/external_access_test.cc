@@ -248,7 +248,7 @@ TEST(ExternalSpec, is_refused_where_it_would_be_open_or_lose_messages) {
   const std::string follows = R"("followOwners":true,)", ranges = R"(,"sourceRanges":["203.0.113.0/24"])";
   EXPECT_EQ(defect(follows, ranges), "");
   const std::array<std::string, 3> cases[] = {
-      {"", ranges, "needs spec.followOwners"},
+      {R"("followOwners":false,)", ranges, "needs spec.followOwners"},
       {follows, "", "needs spec.externalAccess.sourceRanges or spec.requireCredentials"},
       {follows + R"("kodoCompatibility":{"enabled":true},)", ranges, "the Kodo profile requires false"},
       {follows + R"("networkPolicy":{"enabled":false},)", ranges, "needs spec.networkPolicy.enabled"},
