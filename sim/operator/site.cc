@@ -18,11 +18,20 @@
 
 namespace rq::sim::ops {
 
+namespace {
+
+// An old installation has kept the wait for each FIN, so the ledger holds its Brokers to the stricter rule.
+std::uint64_t unsynced_finishes(const Plan& plan) { return plan.fresh == 0 ? 0 : broker::Config().queue.unsynced_finishes; }
+
+}  // namespace
+
 Site::Site(World& world, const Plan& plan)
     : excuses(world.recorder(), "troubled"),
       world_(world),
       plan_(plan),
-      ledger_({.bootstrap_ns = plan.bootstrap_s * kSecond, .dead_letter_suffix = ".DLQ"}),
+      ledger_({.bootstrap_ns = plan.bootstrap_s * kSecond,
+               .unsynced_finishes = unsynced_finishes(plan),
+               .dead_letter_suffix = ".DLQ"}),
       timetable_(world, calm),
       k8s_(world),
       caller_(world, world.make_disk("inspector"), "inspector") {
@@ -104,9 +113,10 @@ void Site::boot() {
       "rollout":{{"timeoutSeconds":{}}},"bootstrapRetentionSeconds":{},"proxyTcpMaxConnectionAgeSeconds":{},
       "maintenanceStartupDelaySeconds":5,"consoleManagementEnabled":{},"followOwners":{},
       "storageClassName":"local-path","storageFeatureLevel":{},
-      "podTemplate":{{"broker":{{"env":[{{"name":"RUSTQUEUE_MAX_DELIVERY_ATTEMPTS","value":"60000"}}]}}}}}}}})",
+      "podTemplate":{{"broker":{{"env":[{{"name":"RUSTQUEUE_MAX_DELIVERY_ATTEMPTS","value":"60000"}},
+                                         {{"name":"RUSTQUEUE_UNSYNCED_FINISHES","value":"{}"}}]}}}}}}}})",
       std::min(plan_.min_brokers, plan_.nodes), plan_.timeout_s, plan_.bootstrap_s, plan_.age_s, plan_.console == 2,
-      plan_.follow != 0, plan_.fresh == 0 || plan_.gets_default_level() ? "null" : "1");
+      plan_.follow != 0, plan_.fresh == 0 || plan_.gets_default_level() ? "null" : "1", unsynced_finishes(plan_));
   Store::Write write = as_user();
   write.keeps_status = plan_.fresh == 0;  // With a status, it gets the objects that 0.16.0 would have created.
   const Outcome made = k8s_.store().create({&kind_named("RustQueue"), "default", ""}, boost::json::parse(queue), write);
