@@ -71,7 +71,7 @@ struct Drain {
   std::optional<bool> quiesced, frozen, empty;  // The Broker that a migration for Kodo replaces may lack them.
   std::string holding;                          // for people: Topics and Channels that still have messages
   std::string holders{};                        // for people: clients that have messages in flight
-  bool unattended = false;  // Some of the messages stay until a person acts, because nobody consumes them.
+  bool unattended = false;                      // Some of the messages stay until a person acts, because nobody consumes them.
   std::optional<std::uint64_t> stalled_seconds{};
   bool dead_letters = false;  // Some of those are dead letters.
   std::optional<std::int64_t> last_due_at_ms{};

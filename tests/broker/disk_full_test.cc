@@ -198,6 +198,7 @@ TEST_F(FullVolume, WhatIsMissingOfTheReserveIsNotFreeForPublishing) {
 
 // Too small for a reserve beside the data.
 TEST_F(Volume, WithoutAReserveAFinWaitsForRoom) {
+  h.config().queue.unsynced_finishes = 0;  // The next message then shows that the FIN is durable.
   h.disk().capacity = 12 * kMiB;
   ASSERT_TRUE(h.start());
   publish(2);

@@ -117,6 +117,7 @@ TEST_F(LastError, ItIsShownOnlyWhereBodiesAre) {
   security.open_bodies = true;
   EXPECT_TRUE(shown());
   security.auth_http_addresses = {"auth:80"};
+  security.leaves_http_open = true;  // Otherwise the route itself is closed.
   EXPECT_FALSE(shown());
 }
 

@@ -373,6 +373,7 @@ class LiveFeedAuth : public LiveFeed {
   void begin(const Tweak& tweak = {}) {
     start([&](broker::Config& c) {
       c.security.auth_http_addresses = {"127.0.0.1:4181"};
+      c.security.leaves_http_open = true;  // for the publishes
       if (tweak) tweak(c);
     });
     server.answer = [this](const std::string&) { return reply; };

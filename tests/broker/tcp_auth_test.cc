@@ -92,11 +92,21 @@ TEST_F(TcpAuth, RoutesWithoutATokenShowNoSecretOfAUrl) {
   EXPECT_EQ(h.http("GET", "/config/auth_http_addresses").body, R"(["http://xxxxx@127.0.0.1:4181/auth?key=xxxxx"])");
 }
 
+TEST_F(TcpAuth, HttpNeedsATokenExceptUnderTheFlagsOfNsqd) {
+  start();
+  for (const bool as_nsqd : {false, true}) {
+    h.config().security.leaves_http_open = as_nsqd;
+    forget();
+    for (const char* target : {"/pub?topic=t", "/topic/empty?topic=t"})
+      EXPECT_EQ(h.http("POST", target, "x").status, as_nsqd ? 200 : 401) << target;
+  }
+}
+
 TEST_F(TcpAuth, ItsObservationSaysWhatItAsksOfClients) {
   start();
   EXPECT_NE(h.http("GET", "/v1/observe/head")
                 .body.find(R"("access":{"tls":false,"tls_required":false,"verifies_certificates":false,"auth":true,)"
-                           R"("live_feed":false,"publish_token":false,"admin_token":false})"),
+                           R"("live_feed":false,"publish_token":true,"admin_token":true})"),
             std::string::npos);
 }
 
@@ -115,6 +125,7 @@ TEST_F(TcpAuth, C_79_AValidAuthIsAnsweredOnceAndASecondOneRefused) {
 
 // From the publish budget, but in no metric of publishes.
 TEST_F(TcpAuth, TheSecretIsChargedForAsLongAsTheSessionLives) {
+  h.config().security.leaves_http_open = true;
   h.config().limits.node_publish_inflight_bytes = 24'576;
   start();
   Client& client = authed(std::string(10'000, 's'));  // 20,480 bytes
@@ -139,6 +150,7 @@ TEST_F(TcpAuth, SecretsThatAreAnnouncedAndDoNotComeHoldUpNobody) {
 }
 
 TEST_F(TcpAuth, ASecretThatOutgrowsTheBudgetIsRefusedWhereItDoesAndGivesBackWhatItHeld) {
+  h.config().security.leaves_http_open = true;
   h.config().limits.node_publish_inflight_bytes = 262'144;
   h.config().limits.connection_publish_inflight_bytes = 262'144;
   start();
@@ -156,6 +168,7 @@ TEST_F(TcpAuth, ASecretThatOutgrowsTheBudgetIsRefusedWhereItDoesAndGivesBackWhat
 
 // A rolling replacement waits for it.
 TEST_F(TcpAuth, ADrainIsQuiescedAlsoWhileAuthenticatedClientsAreConnected) {
+  h.config().security.leaves_http_open = true;
   start();
   authed();
   const std::string drain =

@@ -18,6 +18,7 @@ class SecuredWorker : public Consuming {
       config.security.tls.present = config.security.tls.required = true;
       config.security.tls.certificate_file = config.security.tls.private_key_file = "server.pem";
       config.security.auth_http_addresses = {auth.process().ip() + ":80"};
+      config.security.leaves_http_open = true;  // as with nsqd's flags, so that only the NSQ port can refuse these commands
     };
     add_broker("rustqueue-3", false);
     must("channel create orders billing");
