@@ -76,7 +76,7 @@ def test_every_route_responds_alike(workspace, kind):
         plain = statuses(setup, broker)
     assert statuses(setup, setup.start("secured").over_tls(setup.ca.file)) == plain
     assert (set(plain.values()) == {403}) == (kind == "required_for_http")
-    assert (401 in plain.values()) == (kind in ("token_files", "users"))
+    assert (401 in plain.values()) == (kind not in ("nothing", "required_for_http"))
 
 
 def test_required_for_http_admits_a_client_certificate_only_on_the_https_port(workspace):
@@ -92,7 +92,9 @@ def test_required_for_http_admits_a_client_certificate_only_on_the_https_port(wo
 
 def test_a_live_feed_counts_as_tls_only_on_the_https_port(workspace):
     setup = Setup(workspace, "auth_server")
+    setup.config["security"]["admin_token_file"] = workspace.file("admin.token", "admin")
     broker = setup.start("broker")
+    broker.token = "admin"
     broker.post("/v1/topics/policy?topic=t&create=true&delivery_mode=TTL_DISCARD&message_ttl_seconds=60")
 
     def status(port):
