@@ -23,6 +23,7 @@ def secured_cluster(workspace, **options):
     secured = {"queue": {"topics_file": "topics.toml"}, "security": security, "security.tls": tls}
     cluster = Cluster(workspace, secured, admin_token="the admin", **options)
     cluster.add_discovery().wait_healthy()
+    cluster.environment["RUSTQUEUE_PUBLISH_TOKEN_FILE"] = security["publish_token_file"]
     cluster.ca, cluster.certificate, cluster.key = ca, certificate, key
     cluster.credentials = ["--tls-ca", ca, "--tls-cert", certificate, "--tls-key", key,
                            "--auth-secret-file", workspace.file("secret", "\ufeff" + SECRET + "\r\n")]
