@@ -9,7 +9,8 @@ from tests.support.broker import Broker, merge
 # Segments are small, so that rounds cross rotations. No message times out, however slow the machine is: otherwise the arrival of
 # the next message would not prove that a FIN is durable.
 CONFIG = {
-    "queue": {"max_message_bytes": 16384, "message_timeout_ms": 60000, "max_delivery_attempts": 1000, "bootstrap_retention_seconds": 86400},
+    "queue": {"max_message_bytes": 16384, "message_timeout_ms": 60000, "max_delivery_attempts": 1000, "bootstrap_retention_seconds": 86400,
+              "unsynced_finishes": 0},  # Only then does the next message prove that a FIN is durable.
     "limits": {"max_body_bytes": 65536},
     "storage": {"max_segment_bytes": 131072},
 }

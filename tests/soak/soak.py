@@ -26,7 +26,8 @@ TOPICS, CHANNELS, PRODUCERS = ("alpha", "beta"), ("single", "batch"), 2
 GONE = (OSError, EOFError)
 ROOM = 2048 * MIB       # free space until pressure: others use the volume as well
 CONFIG = {
-    "queue": {"max_message_bytes": 65536, "message_timeout_ms": 5000, "max_delivery_attempts": 10000, "bootstrap_retention_seconds": 2},
+    "queue": {"max_message_bytes": 65536, "message_timeout_ms": 5000, "max_delivery_attempts": 10000, "bootstrap_retention_seconds": 2,
+              "unsynced_finishes": 0},  # Only then does the next message prove that a FIN is durable.
     "limits": {"max_body_bytes": 262144, "connection_delivery_inflight_bytes": 104857600},
     "storage": {"max_segment_bytes": 4 * MIB, "entry_cache_bytes": 8 * MIB, "message_index_cache_bytes": 2 * MIB,
                 "maintenance_startup_delay_seconds": 0, "scrub_interval_seconds": 30},
