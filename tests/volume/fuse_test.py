@@ -41,7 +41,7 @@ def syncs(workspace):
 
 def publish_and_count(workspace, barrier):
     """Each round puts one message into every Topic at once, so that one group commit has enough files for syncfs."""
-    server = workspace.broker({"storage": {"barrier": barrier}}).wait_ready()
+    server = workspace.broker({"storage": {"barrier": barrier}}, level=1).wait_ready()  # The journal never uses syncfs.
     with Nsq(server.tcp) as client:
         for turn in range(ROUNDS + 1):
             if turn == 1:       # The first round has created the Topics.
@@ -68,6 +68,6 @@ def test_an_explicit_syncfs_falls_back_and_warns(workspace):
 
 def test_topics_on_another_file_system_than_the_data_directory_are_synced(workspace):
     mount(workspace, workspace.folder / "data")
-    assert workspace.broker().wait_ready().terminate() == 0
+    assert workspace.broker(level=1).wait_ready().terminate() == 0
     mount_fuse(workspace, workspace.folder / "data" / "topics")
     publish_and_count(workspace, "auto")
