@@ -106,8 +106,7 @@ def test_bodies_need_the_credentials_that_are_configured(workspace):
     secured.publish("t", ["x"])
     assert (secured.peek(), secured.peek({"Authorization": "Bearer the admin"})) == (401, True)
     behind_auth = Throwaway(workspace, "auth", RUSTQUEUE_SECURITY_AUTH_HTTP_ADDRESSES=secured.address)
-    behind_auth.publish("t", ["x"])
-    assert behind_auth.peek() is False
+    assert behind_auth.peek() == 401
 
 
 @pytest.mark.parametrize("words, config, variables, named", [
