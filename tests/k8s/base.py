@@ -23,7 +23,7 @@ SMALL = {"storageSize": "1Gi", "minFreeBytes": 0, "diskHighWatermarkPercent": 99
 @row("A1", "the chart is installed with only the images set, and its RustQueue gets ready at the highest level")
 def install(test):
     test.kube.run("apply", "--server-side", "-f", str(test.chart / "crds"))
-    test.kube.run("wait", "--for=condition=Established", "--timeout=60s", "-f", str(test.chart / "crds"))
+    test.kube.wait_for_crds(test.chart / "crds")
     test.label(test.nodes[0], "rustqueue.io/eligible=true")
     disks = {} if test.machine else SMALL   # Those of another cluster may be small or almost full.
     test.queue.helm("install", {"queue": {**disks, "image": NEWER}, "operator": {"image": {"tag": "newer"}}}, "--skip-crds",

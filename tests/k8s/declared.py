@@ -61,7 +61,7 @@ def administer(test: Any, address: str) -> Any:
 @row("T1", "the chart declares Topics, and a flood ends at the limit of both Brokers")
 def install(test: Any) -> None:
     test.kube.run("apply", "--server-side", "-f", str(test.chart / "crds"))
-    test.kube.run("wait", "--for=condition=Established", "--timeout=60s", "-f", str(test.chart / "crds"))
+    test.kube.wait_for_crds(test.chart / "crds")
     for node in test.nodes[:2]:
         test.label(node, ELIGIBLE + "=true")
     test.queue.helm("install", {"queue": {**SMALL, "image": NEWER, "maxBrokers": 3, **topics("8MiB")}, "console": {"enabled": False},

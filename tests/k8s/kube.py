@@ -53,6 +53,11 @@ class Kube:
             raise Failed("kubectl %s: %s" % (" ".join(arguments)[:200], done.stderr.strip()[-600:]))
         return done.stdout
 
+    def wait_for_crds(self, folder):
+        """kubectl fails at once if a CRD has no conditions yet, which a busy API server takes a moment to write."""
+        until("the CRDs have conditions", lambda: all(at(crd, "status", "conditions") for crd in self.list("crd")))
+        self.run("wait", "--for=condition=Established", "--timeout=60s", "-f", str(folder))
+
     def get(self, kind, name):
         text = self.run("get", kind, name, "-o", "json", "--ignore-not-found")
         return json.loads(text) if text else None

@@ -45,7 +45,7 @@ def install_release(test: Any, brokers: int, values: dict[str, Any], *flags: str
     for node in test.nodes[:brokers]:
         test.label(node, ELIGIBLE + "=true")
     apply_definitions(test, chart)
-    test.kube.run("wait", "--for=condition=Established", "--timeout=60s", "-f", str(chart / "crds"))
+    test.kube.wait_for_crds(chart / "crds")
     test.queue.values = {"queue": {**SMALL, "image": RELEASED, **values}, "operator": {"image": {"tag": "released"}}}
     test.queue.run_helm("install", "rustqueue", str(chart), "-f", test.queue.values_file(), "--skip-crds", *flags)
     runs(test, RELEASED, brokers)
