@@ -13,7 +13,7 @@ from tests.k8s.rows import row
 from tests.support import PREVIOUS_RELEASE, ROOT
 
 # Unlike the gate, this acceptance must run without the git history. After a release, replace the file:
-# git archive --prefix=rustqueue/ --output tests/k8s/released/COMMIT.tgz COMMIT:helm/rustqueue
+# git archive --prefix=rustqueue/ --output COMMIT.tgz COMMIT:helm/rustqueue, saved in tests/k8s/released
 RELEASED_CHART = ROOT / "tests/k8s/released" / f"{PREVIOUS_RELEASE}.tgz"
 
 BROKER = "http://rustqueue-0.rustqueue-brokers:4151"

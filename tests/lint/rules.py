@@ -17,7 +17,7 @@ OF_AN_RFC = re.compile(r"RFC \d+,? (?:[Ss]ections?) [\d.]+(?:(?:,| and| to) [\d.
 # Ids with a list of their own elsewhere. The labels of test cases have other letters.
 IDS = re.compile(r"(?<![\w-])[DIOV]-\d{1,3}[a-z]?(?![\w-])")
 
-FILES = re.compile(r"(?<![\w./<$}-])(?:core|io|sim|services|ledger|bench|fuzz|tests|docs|scripts)/[\w./-]*\w")
+FILES = re.compile(r"(?<![\w./<$}-])(?:core|io|sim|services|ledger|bench|fuzz|tests|docs|scripts)/[\w./@-]*\w")
 MADE = re.compile(r"docs/(\.\./docs/)?evidence\b|fuzz/corpus/NAME")     # written by a program, or a name to be filled in
 
 
