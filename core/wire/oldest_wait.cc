@@ -14,7 +14,7 @@ OldestWait::OldestWait(const MergedChannel& channel) {
 
 OldestWait::OldestWait(const MergedTopic& topic) {
   for (const TopicCounts* share : topic.shares) add(of_unrouted(*share));
-  for (const MergedChannel& channel : topic.channels) add(OldestWait(channel));
+  for (const MergedChannel& channel : topic.channels) seconds_ = std::max(seconds_, OldestWait(channel).seconds_);
 }
 
 OldestWait OldestWait::of_unrouted(const TopicCounts& topic) {
