@@ -64,7 +64,7 @@ std::optional<int> parse(CLI::App& app, int argc, char** argv) {
 std::optional<int> parse_server(CLI::App& app, int argc, char** argv, std::initializer_list<ListenFlag> listeners,
                                 std::string& loopback_reason) {
   if (const auto status = parse(app, argc, argv)) return status;
-  const char* variable = std::getenv(kListenEverywhereVariable.data());
+  const char* variable = std::getenv(std::string(kListenEverywhereVariable).c_str());
   const std::string_view everywhere = variable != nullptr ? variable : "false";
   if (everywhere != "true" && everywhere != "false") {
     std::cerr << "error: " << kListenEverywhereVariable << ": must be true or false\n";
