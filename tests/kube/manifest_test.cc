@@ -39,7 +39,7 @@ TEST_F(Pods, TheManifestOfTheOperatorIsAllThatItNeeds) {
         R"({"roleRef":{"apiGroup":"rbac.authorization.k8s.io","kind":"ClusterRole","name":"rustqueue-operator"},
             "subjects":[{"kind":"ServiceAccount","name":"rustqueue-operator","namespace":"default"}]})");
   ASSERT_TRUE(until([&] { return status("Deployment", "rustqueue-operator", "readyReplicas") == 2; }));
-  apply("RustQueue", "queue", R"({"spec":{"image":"rustqueue:1"}})");
+  apply("RustQueue", "queue", R"({"spec":{"image":"rustqueue:1","storageClassName":"local-path"}})");
   const auto said = [&](std::string_view member) { return std::string(text_at(get("RustQueue", "queue"), {"status", member})); };
   EXPECT_TRUE(until([&] { return said("phase") == "Ready"; }, 300)) << said("phase") << ": " << said("message");
   EXPECT_TRUE(until([&] { return status("Deployment", "queue-discovery", "readyReplicas") == 2; }))
