@@ -35,4 +35,9 @@ void rq::sim::scenarios::cluster_seeds() {
     const char* plan = "orderly=1 brokers=3 notice_ms=0 drained_ms=0 net_us=20000 publishes=600 gap_ms=30";
     ASSERT_EQ(cluster::run_seed(seed, {{}, plan}).failure, "") << seed;
   }
+  // Partitions and resets cut the proxy's handshakes with its Brokers.
+  for (std::uint64_t seed = 1; seed <= 8; ++seed) {
+    const char* plan = "https=2 brokers=3 http_producers=2 cut_ms=4000 reset=20";
+    ASSERT_EQ(cluster::run_seed(seed, {.plants = {}, .overrides = plan, .plain = true}).failure, "") << seed;
+  }
 }

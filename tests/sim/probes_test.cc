@@ -26,6 +26,7 @@ constexpr Row kRows[] = {
     {"journal: a group goes round the end of the ring", "seeds_with_long_groups"},
     {"recovery: an unwritten end is saved", "seeds_with_long_unsynced_ends"},
     {"io.accept_out_of_handles", "accept_without_handles"},
+    {"proxy.https: a handshake with a Broker fails", "cluster_seeds"},
     {"proxy.publish_crossed_a_close", "cluster_seeds"},
     {"broker.auth_memory_short", "auth_memory_used_up"},
     {"broker.connection_budget_full", "connection_budget"},
