@@ -28,6 +28,7 @@ queue::EngineOptions engine_options(const Config& config, const Process& process
   o.message_index_cache_bytes = config.storage.message_index_cache_bytes;
   o.max_message_bytes = config.queue.max_message_bytes;
   o.unsynced_finishes = config.queue.unsynced_finishes;
+  o.max_finish_delay_ms = static_cast<std::int64_t>(config.queue.max_finish_delay_ms);
   o.max_topics = config.queue.max_topics;
   o.max_ack_gap = config.queue.max_ack_gap == kAckGapUnset ? queue::kNoAckWindow : config.queue.max_ack_gap;
   o.node_gap_bytes = config.limits.node_gap_bytes;

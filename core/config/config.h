@@ -101,6 +101,7 @@ struct Config {
     std::uint64_t max_ack_gap = kAckGapUnset;
     std::uint64_t max_topics = 10'000;
     std::uint64_t unsynced_finishes = 64;
+    std::uint64_t max_finish_delay_ms = 1;
     std::uint64_t max_publish_workers = 1'024;
     std::uint64_t publish_worker_idle_seconds = 60;
     rq::queue::AckMode publish_ack_mode = rq::queue::AckMode::durable;

@@ -73,6 +73,7 @@ constexpr ConfigKey kTable[] = {
     RQ_INT(queue.max_defer_ms, kU64, ""),
     RQ_INT(queue.max_ack_gap, kU64, ""),
     RQ_INT(queue.unsynced_finishes, kU64, "RUSTQUEUE_UNSYNCED_FINISHES"),
+    RQ_INT(queue.max_finish_delay_ms, kU64, ""),
     RQ_INT(queue.max_topics, kU64, "RUSTQUEUE_MAX_TOPICS"),
     RQ_INT(queue.max_publish_workers, kU64, "RUSTQUEUE_MAX_PUBLISH_WORKERS"),
     RQ_INT(queue.publish_worker_idle_seconds, kU64, "RUSTQUEUE_PUBLISH_WORKER_IDLE_SECONDS"),

@@ -72,6 +72,7 @@ Failure queue_rules(const Config& c) {
       between("queue.max_message_timeout_ms", q.max_message_timeout_ms, 1'000, kI64Max),
       in_order(c, "queue.message_timeout_ms", q.message_timeout_ms, "queue.max_message_timeout_ms", q.max_message_timeout_ms),
       at_most("queue.max_defer_ms", q.max_defer_ms, kI64Max),
+      between("queue.max_finish_delay_ms", q.max_finish_delay_ms, 1, 250),
       at_least("queue.max_ack_gap", q.max_ack_gap, 1),
       at_least("queue.max_topics", q.max_topics, 1),
       at_least("queue.max_publish_workers", q.max_publish_workers, 1),

@@ -60,6 +60,7 @@ constexpr Swarm::Key kKeys[] = {
     {"long_jobs", &Swarm::long_jobs},
     {"late_channel_ms", &Swarm::late_channel_ms},
     {"unsynced_finishes", &Swarm::unsynced_finishes},
+    {"finish_delay_ms", &Swarm::finish_delay_ms},
     {"ephemeral", &Swarm::ephemeral},
     {"ephemeral_queue", &Swarm::ephemeral_queue},
     {"requests", &Swarm::requests},
@@ -258,6 +259,7 @@ Swarm Swarm::draw(const Random& random, std::string_view overrides) {
   }
   s.late_channel_ms = draws.maybe("late_channel_ms", 2, 500, s.safety_ms);
   s.unsynced_finishes = draws.one_of("unsynced_finishes", {0, 0, 0, 0, 0, 1, 4, 64});
+  s.finish_delay_ms = draws.one_of("finish_delay_ms", {1, 1, 1, 4, 250});
   s.ephemeral = draws.maybe("ephemeral", 1, 1, 1);
   s.ephemeral_queue = draws.one_of("ephemeral_queue", {1, 4, 10'000});
   s.requests = between("requests", 5, 60);
@@ -380,6 +382,7 @@ broker::Config Swarm::config() const {
   config.limits.node_gap_bytes = positive(gap_bytes);
   config.queue.http_consumers = pullers > 0;
   config.queue.unsynced_finishes = static_cast<std::uint64_t>(unsynced_finishes);
+  config.queue.max_finish_delay_ms = static_cast<std::uint64_t>(finish_delay_ms);
   config.queue.ephemeral_queue_messages = positive(ephemeral_queue);
   config.queue.bootstrap_retention_seconds = positive(bootstrap_s);
   config.queue.publish_ack_mode = static_cast<queue::AckMode>(ack_mode);

@@ -60,6 +60,7 @@ struct Swarm {
   std::int64_t late_channel_ms = 0;            // a further Channel per Topic appears then
   std::int64_t ephemeral = 0;                  // one #ephemeral Channel beside them, and an ephemeral Topic with two
   std::int64_t unsynced_finishes = 0;
+  std::int64_t finish_delay_ms = 1;
   std::int64_t ephemeral_queue = 10'000;  // queue.ephemeral_queue_messages
   std::int64_t requests = 100;            // per producer
   std::int64_t publish_gap_ms = 20;       // mean pause between requests

@@ -87,6 +87,7 @@ void a_group_has_a_limit(BrokerScene& s) {
 
 void a_fin_waits_only_while_nobody_needs_it(BrokerScene& s) {
   s.config.queue.unsynced_finishes = s.coin() ? 1 : 0;
+  s.config.queue.max_finish_delay_ms = s.coin() ? 250 : 1;
   s.config.storage.journal_bytes = 1 << 20;
   s.start();
   Client& consumer = s.consumer(100);
@@ -106,8 +107,9 @@ void a_fin_waits_only_while_nobody_needs_it(BrokerScene& s) {
     finish_one();
     s.pass_us(200);
   }
-  s.pass(4);
-  s.at_most(s.io.count("append", ".wal"), 10, "writes for 8 ms of FINs that nobody waits for");
+  const bool may_wait_long = s.has_journal() && others > 0 && s.config.queue.max_finish_delay_ms > 1;
+  s.pass(may_wait_long ? 16 : 4);
+  s.at_most(s.io.count("append", ".wal"), may_wait_long ? 4 : 10, "writes for 8 ms of FINs that nobody waits for");
   s.shows({{"finished_messages_total", 40}});
   s.counts(s.channel().fsync_wait_ms.value_or(0), 0, "milliseconds that a consumer with credit has waited for fsyncs");
   consumer.rdy(2);

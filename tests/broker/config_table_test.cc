@@ -60,6 +60,7 @@ constexpr Row kRows[] = {
     {"queue.max_defer_ms", "3600000", ""},
     {"queue.max_ack_gap", "65536", ""},
     {"queue.unsynced_finishes", "64", "RUSTQUEUE_UNSYNCED_FINISHES"},
+    {"queue.max_finish_delay_ms", "1", ""},
     {"queue.max_topics", "10000", "RUSTQUEUE_MAX_TOPICS"},
     {"queue.max_publish_workers", "1024", "RUSTQUEUE_MAX_PUBLISH_WORKERS"},
     {"queue.publish_worker_idle_seconds", "60", "RUSTQUEUE_PUBLISH_WORKER_IDLE_SECONDS"},

@@ -38,6 +38,7 @@ const OptionRow kOptionRows[] = {
     {"queue.max_defer_ms", number<&EngineOptions::max_defer_ms>},
     {"queue.max_ack_gap", number<&EngineOptions::max_ack_gap>},
     {"queue.unsynced_finishes", number<&EngineOptions::unsynced_finishes>},
+    {"queue.max_finish_delay_ms", number<&EngineOptions::max_finish_delay_ms>},
     {"queue.max_topics", number<&EngineOptions::max_topics>},
     {"queue.max_publish_workers", number<&EngineOptions::max_publish_workers>},
     {"queue.publish_worker_idle_seconds", number<&EngineOptions::publish_worker_idle_seconds>},

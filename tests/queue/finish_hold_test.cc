@@ -99,11 +99,12 @@ TEST_F(FinishHold, HalfOfWhatAConsumerHasEndsTheHold) {
 
 // 100 Topics are being written through the journal.
 struct FinishHoldAmongManyFiles : FinishHold {
-  void begin_with(std::uint64_t unsynced_finishes) {
+  void begin_with(std::uint64_t unsynced_finishes, std::int64_t max_finish_delay_ms = 1) {
     w.set_options([&](EngineOptions& options) {
       options.feature_level = 3;
       options.journal_bytes = 8 << 20;
       options.unsynced_finishes = unsynced_finishes;
+      options.max_finish_delay_ms = max_finish_delay_ms;
     });
     w.restart();
     w.shard().check_invariants = false;
@@ -131,6 +132,14 @@ TEST_F(FinishHoldAmongManyFiles, UnsyncedFinishesAllowNoLongerWait) {
   begin_with(64);
   finish(1);
   EXPECT_LT(settle(), kHold + kHold / 2);
+}
+
+TEST_F(FinishHoldAmongManyFiles, AFinWaitsLongerIfItMayButNeverBeyondTheSetting) {
+  begin_with(64, 8);
+  finish(1);
+  const std::int64_t waited_ns = settle();
+  EXPECT_GT(waited_ns, 5 * kHold);
+  EXPECT_LT(waited_ns, 8 * kHold + kHold / 2);
 }
 
 }  // namespace

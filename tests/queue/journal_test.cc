@@ -139,6 +139,46 @@ TEST(Journal, AReplayOnAFullVolumeGetsItsSpaceFromTheReserve) {
   }
 }
 
+// With many files a FIN waits for more of its kind, but never while its consumer waits for the slot.
+TEST(Journal, AHeldFinDoesNotHoldUpItsConsumer) {
+  EngineOptions options = journaled();
+  options.journal_bytes = 4 << 20;  // so that the files stay unsynced
+  options.max_finish_delay_ms = 250;
+  EngineWorld w(1, options);
+  for (int topic = 0; topic < 300; ++topic) w.publish_and_wait("t" + std::to_string(topic), {"m"});
+  w.subscribe("t", "c", 3);
+  for (int i = 0; i < 3; ++i) {
+    w.shard().deliveries.clear();
+    w.publish_and_wait("t", {"m"});
+    const Delivery delivery = w.shard().deliveries.at(0);
+    w.engine().finish(delivery.consumer, delivery.id, w.now());
+    pass(w, 10 * kMillisecond);
+  }
+  EXPECT_EQ(w.shard().commands.size(), 1u);
+  w.publish("t", {"m", "m", "m"});
+  EXPECT_TRUE(w.wait([&] { return w.shard().deliveries.size() == 4; }, 10 * kMillisecond));
+}
+
+TEST(Journal, AmongManyFilesAFinWaitsBrieflyForTheGroupOfAPublish) {
+  EngineOptions options = journaled();
+  options.journal_bytes = 4 << 20;  // so that the files stay unsynced
+  options.max_finish_delay_ms = 250;
+  EngineWorld w(1, options);
+  for (int topic = 0; topic < 100; ++topic) w.publish_and_wait("t" + std::to_string(topic), {"m"});
+  w.subscribe("t", "c", 10);
+  w.publish_and_wait("t", {"m", "m"});
+  ASSERT_TRUE(w.wait_deliveries(2));
+  const std::vector<Delivery> deliveries = w.shard().deliveries;
+  const std::uint64_t groups = w.engine().metrics().journal.groups;
+  w.engine().finish(deliveries[0].consumer, deliveries[0].id, w.now());
+  pass(w, 3 * kMillisecond);
+  w.publish_and_wait("t0", {"m"});
+  EXPECT_EQ(w.shard().commands.size(), 1u);
+  EXPECT_EQ(w.engine().metrics().journal.groups, groups + 1);
+  w.engine().finish(deliveries[1].consumer, deliveries[1].id, w.now());
+  EXPECT_TRUE(w.wait([&] { return w.shard().commands.size() == 2; }, 40 * kMillisecond));
+}
+
 // --- Each story returns what is wrong after a power loss at its step `crash_at`, or an empty string.
 
 struct Story {

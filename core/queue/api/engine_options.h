@@ -54,6 +54,7 @@ struct EngineOptions {
   bool http_consumers = false;      // The statistics then say when a worker last asked for a Channel's messages.
   AckMode ack_mode = AckMode::durable;
   std::uint64_t unsynced_finishes = 0;  // FINs and REQs of one consumer that return their RDY credit before their fsync
+  std::int64_t max_finish_delay_ms = 1;
   std::uint64_t relaxed_sync_messages = 2'500;
   std::uint64_t relaxed_sync_bytes = 8ull << 20;
   std::int64_t relaxed_sync_interval_ms = 10;

@@ -144,9 +144,17 @@ void ChannelLane::append_group(Now now) {
   if (urgent) return shared_.committer.want_barrier(wal_);
   if (shared_.committer.journaled_files() == 0)
     return shared_.committer.want_barrier(wal_, answered_ + kHoldNs, std::max(answered_ + kHoldNs, now.mono));
+  const Instant first = pending_.front().since;
+  const std::int64_t delay_max_ns = shared_.options.max_finish_delay_ms * kMillisecond;
+  const std::int64_t rest_ns =
+      std::min(static_cast<std::int64_t>(shared_.committer.journaled_files()) * kRestPerFileNs, delay_max_ns);
+  if (rest_ns > kHoldNs) {
+    // With many Channels, some rest ends all the time. Each of them would start an fsync that the next publish has anyway.
+    const Instant latest = std::min(std::max(answered_ + rest_ns, now.mono) + kPatienceNs, first + delay_max_ns);
+    return shared_.committer.want_barrier(wal_, std::min(answered_ + rest_ns, latest), latest);
+  }
   // The commands join a group that starts within their kHoldNs. Among few files one is unlikely, so a lone FIN does not wait.
   // After its last commit the lane rests for half that time, or on a fast disk every group would write every busy WAL.
-  const Instant first = pending_.front().since;
   const Instant latest = (among_many_files() ? first : std::min(first, answered_)) + kHoldNs;
   shared_.committer.want_barrier(wal_, std::min(answered_ + kHoldNs / 2, latest), latest);
 }

@@ -36,9 +36,12 @@ namespace rq::queue {
 class ChannelLane {
  public:
   static constexpr std::uint32_t kGroupMax = 1'024;  // commands in one barrier
-  // The longest that a command waits for others to share its barrier. It doesn't wait if that would hold somebody up.
+  // How long a command waits for others to share its barrier. It doesn't wait if that would hold somebody up.
   static constexpr std::int64_t kHoldNs = kMillisecond;
   static constexpr std::size_t kFewFiles = 5;  // With more in the journal, some other commit is likely to start within kHoldNs.
+  // Each file in a group of the journal costs a system call. So if max_finish_delay_ms allows it, a lane rests longer between its
+  // commits the more files there are, and then waits a little for a group that starts anyway.
+  static constexpr std::int64_t kRestPerFileNs = 200 * kMicrosecond, kPatienceNs = 5 * kMillisecond;
   // What comes while a checkpoint is due and not begun still fits into the WAL.
   static constexpr std::uint32_t kFramesMax = storage::kWalCheckpointCommands + 2 * kGroupMax;
   static_assert(kFramesMax <= storage::kWalCommandsMax, "every released reader refuses a longer WAL");
