@@ -2,6 +2,7 @@
 //
 //  I1 The entry with a Topic's exact name wins, and then the one with the longest prefix. Entries never merge.
 //  I2 No entry matches an ephemeral name, and no prefix matches a dead-letter Topic.
+//  I3 An entry with a schedule, or with a Channel that has a rate or max_running, has a home, except under --dev.
 #pragma once
 
 #include <cstdint>
@@ -10,11 +11,15 @@
 #include <string_view>
 #include <vector>
 
+#include "core/base/rate.h"
+
 namespace rq::declared {
 
 struct Channel {
   std::string name;
   std::optional<std::uint64_t> max_deliveries{};  // 0 means no limit, and without a value the Broker's own limit applies.
+  Rate rate{};                                    // of deliveries to all its consumers
+  std::uint64_t max_running = 0;                  // messages with a lease; 0 means no limit.
   bool operator==(const Channel&) const = default;
 };
 
@@ -29,9 +34,12 @@ struct Entry {
   std::vector<Channel> channels{};             // sorted by name
   std::uint64_t max_defer_seconds = 0;         // of a publish; 0 leaves it to the Broker.
   std::uint64_t max_lease_seconds = 0;         // of an HTTP worker; likewise
+  std::uint64_t home = 0;                      // a node ID; 0 means any Broker. Under --dev it is always 0.
+  std::string schedule{};                      // as written; empty without one
   bool operator==(const Entry&) const = default;
 
   bool exact() const { return !name.ends_with('*'); }
+  bool at_home_on(std::uint64_t node_id) const { return home == 0 || home == node_id; }
   const Channel* channel(std::string_view channel_name) const;
 };
 

@@ -33,7 +33,7 @@ std::string shown_value(const Value& value) {
 std::optional<std::uint64_t> number_in(const Value& value, Kind kind) {
   if (const auto* text = value.if_string()) {
     if (kind == Kind::size) return parse_bytes(*text);
-    if (kind == Kind::count && text->find_first_not_of("0123456789") != boost::json::string::npos) return std::nullopt;
+    if (kind != Kind::duration && text->find_first_not_of("0123456789") != boost::json::string::npos) return std::nullopt;
     return parse_seconds(*text);
   }
   boost::system::error_code error;
@@ -47,6 +47,16 @@ Defect defect_of_name(std::string_view name, bool may_be_prefix) {
   if (prefix) name.remove_suffix(1);
   if ((prefix && name.empty()) || (nsq::valid_name(name) && !nsq::ephemeral_name(name))) return std::nullopt;
   return fmt::format("expected 1 to 64 of A-Z a-z 0-9 . _ -{}", may_be_prefix ? ", with * only at the end" : "");
+}
+
+// Otherwise every Broker would apply them, and a scale-up would multiply a limit or a tick.
+Defect defect_without_home(const Entry& entry) {
+  constexpr std::string_view kFix = "needs a home for the Topic, such as home = 1, or each Broker would apply it separately";
+  if (!entry.schedule.empty()) return fmt::format("its schedule {}", kFix);
+  for (const Channel& channel : entry.channels)
+    if (channel.rate.runs > 0 || channel.max_running > 0)
+      return fmt::format("the limit of Channel \"{}\" {}", channel.name, kFix);
+  return std::nullopt;
 }
 
 class EntryReader {
@@ -101,14 +111,32 @@ class EntryReader {
         if (Defect defect = read_value(*setting, member.value(), fmt::format("{}: {}", place, key), owner)) return defect;
       }
     }
-    if constexpr (std::is_same_v<Owner, Entry>)
-      if (owner.overflow != Overflow::refuse && owner.max_backlog_bytes == 0)
-        warn(place + ": overflow has no effect without a size limit");
+    if constexpr (std::is_same_v<Owner, Entry>) return finish_entry(place, owner);
     return std::nullopt;
   }
 
+  Defect finish_entry(const std::string& place, Entry& entry) {
+    if (entry.overflow != Overflow::refuse && entry.max_backlog_bytes == 0)
+      warn(place + ": overflow has no effect without a size limit");
+    if (reading_.dev) entry.home = 0;
+    const Defect defect = reading_.dev || entry.home != 0 ? std::nullopt : defect_without_home(entry);
+    return defect ? Defect(fmt::format("{}: home is missing: {}", place, *defect)) : std::nullopt;
+  }
+
   Defect read_value(const Setting<Channel>& setting, const Value& value, const std::string& place, Channel& channel) {
-    return read_number(setting, value, place, channel);
+    if (setting.kind != Kind::rate) return read_number(setting, value, place, channel);
+    const std::optional<Rate> rate = value.is_string() ? parse_rate(value.get_string()) : std::nullopt;
+    if (!rate) return fmt::format("{}: expected {}, found {}", place, kRateExpected, shown_value(value));
+    channel.rate = *rate;
+    return std::nullopt;
+  }
+
+  static Defect read_schedule(const Value& value, const std::string& place, Entry& entry) {
+    if (!value.is_string() || value.get_string().empty())
+      return fmt::format(R"({}: expected a cron expression such as "*/5 * * * *", found {})", place, shown_value(value));
+    if (!entry.exact()) return place + ": only an exact name can have a schedule";
+    entry.schedule = std::string_view(value.get_string());
+    return std::nullopt;
   }
 
   Defect read_value(const Setting<Entry>& setting, const Value& value, const std::string& place, Entry& entry) {
@@ -117,6 +145,7 @@ class EntryReader {
         return fmt::format("{}: a Topic has at most {} Channels", place, kEntryChannelsMax);
       return read_list(value, place, channel_settings(), entry.channels);
     }
+    if (setting.kind == Kind::schedule) return read_schedule(value, place, entry);
     if (setting.kind == Kind::overflow) {
       const auto* name = std::ranges::find(kOverflowNames, value.is_string() ? std::string_view(value.get_string()) : "");
       if (name == std::end(kOverflowNames))
@@ -141,6 +170,10 @@ class EntryReader {
       return expected(R"(whole seconds or a duration such as "90s", "24h" or "7d")");
     if (setting.kind == Kind::count && (!number || *number > kDeliveriesMax))
       return expected(fmt::format("a number from 0 to {}", kDeliveriesMax));
+    if (setting.kind == Kind::slots && (!number || *number == 0 || *number > kRunningMax))
+      return expected(fmt::format("a number from 1 to {}", kRunningMax));
+    if (setting.kind == Kind::node && (!number || *number == 0 || *number > kHomeMax))
+      return expected(fmt::format("a Broker's node ID, from 1 to {}", kHomeMax));
     if (setting.kind == Kind::duration && value.is_string())
       if (const std::string doubt = duration_doubt(value.get_string()); !doubt.empty()) warn(place + ": " + doubt);
     setting.set(owner, number.value_or(0));
@@ -200,6 +233,7 @@ std::string file_text(const Declarations& declarations) {
         text += fmt::format("{} = {}\n", setting.key, *value);
     if (entry.overflow != Overflow::refuse)
       text += fmt::format("overflow = \"{}\"\n", kOverflowNames[static_cast<std::size_t>(entry.overflow)]);
+    if (!entry.schedule.empty()) text += fmt::format("schedule = {}\n", json_quoted(entry.schedule));
     if (entry.channels.empty()) continue;
     text += "channels = [";
     for (const Channel& channel : entry.channels) {
@@ -207,6 +241,7 @@ std::string file_text(const Declarations& declarations) {
       for (const Setting<Channel>& setting : channel_settings())
         if (const auto value = setting.get != nullptr ? setting.get(channel) : std::nullopt)
           text += fmt::format(", {} = {}", setting.key, *value);
+      if (channel.rate.runs > 0) text += fmt::format(", rate = \"{}\"", rate_text(channel.rate));
       text += " }";
     }
     text += "]\n";

@@ -38,6 +38,13 @@ constexpr Setting<Entry> kEntrySettings[] = {
         "max_lease_seconds", "maxLeaseSeconds", Kind::duration,
         "How long an HTTP worker may hold a job, such as 4h. Without it the Broker's limit applies, "
         "as it always does to NSQ consumers."),
+    numeric_setting<Entry, &Entry::home>(
+        "home", "home", Kind::node,
+        "The node ID of the only Broker that accepts the Topic's publishes, such as 1. Publishes wait while that Broker is away. "
+        "A schedule and a Channel's limits need it."),
+    {"schedule", "schedule", Kind::schedule,
+     "A cron expression in UTC, such as @daily or 30 2 * * MON-FRI. The home publishes one message for each tick, with the "
+     "tick's time as its body. A prefix cannot have it."},
     {"channels", "channels", Kind::channels, "The Channels that every Broker creates with the Topic."},
 };
 
@@ -47,6 +54,12 @@ constexpr Setting<Channel> kChannelSettings[] = {
         "max_deliveries", "maxDeliveries", Kind::count,
         "How often a message is delivered before it becomes a dead letter. 0 means no limit. Without it the Broker's limit "
         "applies."),
+    {"rate", "rate", Kind::rate,
+     "The maximum rate of deliveries to all the Channel's workers together, including retries, such as 10/s, 500/m or 100/h. "
+     "The Topic needs a home."},
+    numeric_setting<Channel, &Channel::max_running>(
+        "max_running", "maxRunning", Kind::slots,
+        "The most jobs that all the Channel's workers may hold at a time. The Topic needs a home."),
 };
 
 }  // namespace

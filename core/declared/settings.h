@@ -12,6 +12,8 @@ namespace rq::declared {
 
 inline constexpr std::uint64_t kBacklogBytesMin = 8ull << 20;
 inline constexpr std::uint64_t kDeliveriesMax = 65'534;  // The next attempt must still fit the protocol's 16 bits.
+inline constexpr std::uint64_t kRunningMax = 65'534;
+inline constexpr std::uint64_t kHomeMax = 65'535;  // the highest node ID
 inline constexpr std::size_t kEntryChannelsMax = 1'024;
 inline constexpr std::string_view kOverflowNames[] = {"refuse", "drop_oldest"};  // in the order of Overflow
 
@@ -19,7 +21,11 @@ enum class Kind : std::uint8_t {
   name,      // text, required
   size,      // a number of bytes, or text for parse_bytes()
   duration,  // a number of seconds, or text for parse_seconds()
-  count,
+  count,     // 0 to kDeliveriesMax
+  slots,     // 1 to kRunningMax
+  node,      // 1 to kHomeMax
+  rate,      // text for parse_rate()
+  schedule,  // text in cron's five fields
   overflow,  // one of kOverflowNames
   channels,  // a list of tables with channel_settings()
 };

@@ -47,6 +47,9 @@ constexpr Field<ChannelCounts> kChannelCountsFields[] = {
     field<&ChannelCounts::oldest_unfinished_ms>("oldest_unfinished_at_ms", kIfSet),
     field<&ChannelCounts::declared>("declared", kIfSet),
     field<&ChannelCounts::max_deliveries>("max_deliveries", kIfSet),
+    field<&ChannelCounts::rate>("rate", kIfSet),
+    field<&ChannelCounts::max_running>("max_running", kIfSet),
+    field<&ChannelCounts::limited_by>("limited_by", kIfSet),
 };
 Fields<ChannelCounts> fields_of(const ChannelCounts&) { return kChannelCountsFields; }
 
@@ -64,6 +67,10 @@ constexpr Field<DeclaredFigures> kDeclaredFiguresFields[] = {
     field<&DeclaredFigures::counts_from_position>("counts_from_position", kIfSet),
     field<&DeclaredFigures::counts_from_id>("counts_from_id", kIfSet),
     field<&DeclaredFigures::max_lease_seconds>("max_lease_seconds", kIfSet),
+    field<&DeclaredFigures::home>("home", kIfSet),
+    field<&DeclaredFigures::schedule>("schedule", kIfSet),
+    field<&DeclaredFigures::next_tick_at_ms>("next_tick_at_ms", kIfSet),
+    field<&DeclaredFigures::last_timestamp_ms>("last_timestamp_ms", kIfSet),
 };
 Fields<DeclaredFigures> fields_of(const DeclaredFigures&) { return kDeclaredFiguresFields; }
 

@@ -57,6 +57,9 @@ void add_channel(MergedChannel& to, const ChannelCounts& from, const Part& part)
   to.ephemeral = to.ephemeral || from.ephemeral;
   to.declared = to.declared || from.declared;
   if (!to.max_deliveries) to.max_deliveries = from.max_deliveries;
+  if (to.rate.empty()) to.rate = from.rate;
+  if (to.max_running == 0) to.max_running = from.max_running;
+  if (to.limited_by.empty()) to.limited_by = from.limited_by;
   add_earliest(to.oldest_ms, from.oldest_unfinished_ms);
 }
 
@@ -70,6 +73,10 @@ void add_declared(MergedTopic& to, const DeclaredFigures& from, const Part& part
   add_up(to.declared->refused_publishes, other.refused_publishes);
   add_up(to.declared->dropped_messages, other.dropped_messages);
   add_earliest(to.declared->rewindable_since_ms, other.rewindable_since_ms);
+  if (to.declared->home == 0) to.declared->home = other.home;
+  if (to.declared->schedule.empty()) to.declared->schedule = other.schedule;
+  add_earliest(to.declared->next_tick_at_ms, other.next_tick_at_ms);
+  to.declared->last_timestamp_ms = std::max(to.declared->last_timestamp_ms, other.last_timestamp_ms);
 }
 
 void add_topic(MergedTopic& to, const TopicCounts& from, const Part& part) {

@@ -38,6 +38,8 @@ struct MergedChannel {
   std::optional<ChannelRates> rates{};     // if every owner has them
   bool declared = false;                   // on at least one owner
   std::optional<std::uint64_t> max_deliveries{};
+  std::string_view rate{}, limited_by{};  // of the first owner that has one, like `max_running`
+  std::uint64_t max_running = 0;
   Missing missing;
 };
 
@@ -53,6 +55,7 @@ struct MergedTopic {
   std::uint64_t depth = 0, waiting = 0, in_flight = 0, deferred = 0;  // of its Channels; `unrouted` counts as waiting
   std::optional<std::uint64_t> oldest_ms{}, publish_rate{};
   // Of the owner `fullest`, because a limit applies on each Broker. The counters are sums, and the rewind time is the earliest.
+  // The home and the schedule come from any owner that has them, and the next tick from the one that publishes it.
   std::optional<DeclaredFigures> declared{};
   std::string_view fullest{};
   std::vector<MergedChannel> channels;

@@ -28,6 +28,9 @@ struct ChannelRates {
 // The values of `dead_letters_refused` that have a cure of their own.
 inline constexpr std::string_view kRefusedAsFull = "topic_full", kRefusedAtTopicLimit = "topic_limit";
 
+// The values of `limited_by`.
+inline constexpr std::string_view kLimitedByRate = "rate", kLimitedByRunning = "max_running";
+
 struct ChannelCounts {
   std::string name;
   std::uint64_t depth = 0;  // all unfinished messages, including those in flight and deferred
@@ -74,6 +77,11 @@ struct ChannelCounts {
   // two say what causes the gaps.
   std::uint64_t gap_percent = 0, delay_gaps = 0, requeue_gaps = 0;
 
+  // The declared limits on all its consumers together, such as "500/m". They are empty or 0 without one.
+  std::string rate{};
+  std::uint64_t max_running = 0;
+  std::string limited_by{};  // Messages wait and this limit is used up, so more consumers would not help.
+
   std::uint64_t waiting() const { return depth - std::min(depth, in_flight_count + deferred_count); }
 };
 
@@ -99,6 +107,11 @@ struct DeclaredFigures {
   std::string counts_from_id{};
   std::optional<std::uint64_t> dropped_at_ms{};  // the wall time of the latest drop
   std::optional<std::uint64_t> max_lease_seconds{};
+  std::uint64_t home = 0;  // a node ID; 0 without one
+  std::string schedule{};
+  // Only the home of a scheduled Topic has these wall times: its first tick that is not stored yet, which lies in the past while
+  // it is overdue, and the timestamp of its newest message, even if that has been removed.
+  std::optional<std::uint64_t> next_tick_at_ms{}, last_timestamp_ms{};
 
   bool exact() const { return !entry.ends_with('*'); }  // Only then is the Topic itself a declared name.
 };

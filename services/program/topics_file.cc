@@ -52,5 +52,6 @@ declared::Parsed parse_topics_text(std::string_view text, const declared::Readin
 }
 
 declared::Parsed parse_topics_file(std::string_view text) { return parse_topics_text(text, {}); }
+declared::Parsed parse_dev_topics_file(std::string_view text) { return parse_topics_text(text, {.dev = true}); }
 
 }  // namespace rq::service

@@ -8,6 +8,7 @@
 namespace rq::service {
 
 declared::Parsed parse_topics_text(std::string_view text, const declared::Reading& reading);
-declared::Parsed parse_topics_file(std::string_view text);  // a declared::FileParser
+declared::Parsed parse_topics_file(std::string_view text);      // a declared::FileParser
+declared::Parsed parse_dev_topics_file(std::string_view text);  // the one of `rustqueued --dev`
 
 }  // namespace rq::service

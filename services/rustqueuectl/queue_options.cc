@@ -107,18 +107,11 @@ std::string take_rejections(const CtlWords& words, std::set<int>& out) {
   return {};
 }
 
-std::string take_rate(std::string_view text, ctl::Rate& out) {
-  constexpr std::pair<std::string_view, std::int64_t> kUnits[] = {{"s", 1},    {"sec", 1},     {"second", 1}, {"m", 60},
-                                                                  {"min", 60}, {"minute", 60}, {"h", 3'600},  {"hour", 3'600}};
+std::string take_rate(std::string_view text, Rate& out) {
   if (text.empty()) return {};
-  const std::size_t slash = std::min(text.find('/'), text.size());
-  const auto runs = parse_decimal(trimmed(text.substr(0, slash), " \t\r\n"));
-  const std::string unit = lower(trimmed(text.substr(std::min(slash + 1, text.size())), " \t\r\n"));
-  const auto* known = std::ranges::find_if(kUnits, [&](const auto& each) { return each.first == unit; });
-  if (!runs || *runs == 0 || *runs > ctl::RateLimit::kRunsMax || known == std::end(kUnits))
-    return fmt::format("--rate: \"{}\" is not a rate such as 10/s, 500/m or 100/h, with a whole number from 1 to {}",
-                       ctl::printable(text), ctl::RateLimit::kRunsMax);
-  out = {*runs, known->second * kSecond};
+  const std::optional<Rate> rate = parse_rate(text);
+  if (!rate) return fmt::format("--rate: \"{}\" is not {}", ctl::printable(text), kRateExpected);
+  out = *rate;
   return {};
 }
 

@@ -67,7 +67,7 @@ tl::expected<std::vector<std::string>, std::string> check_topics_file(const brok
   if (!FileProbe().exists(path)) return std::vector{fmt::format("topics file {} does not exist, and counts as empty", path)};
   const auto text = read_text(path, "topics file", declared::kFileBytesMax);
   if (!text) return tl::unexpected(text.error());
-  declared::Parsed parsed = parse_topics_file(*text);
+  declared::Parsed parsed = parse_topics_text(*text, {.dev = config.throwaway});
   if (!parsed) return tl::unexpected(fmt::format("topics file {}: {}", path, parsed.error()));
   broker::warn_of_excess(*parsed, config.queue.max_topics);
   declared::warn_of_delays(*parsed, config.storage.feature_level);

@@ -134,7 +134,8 @@ io::End serve(const Loaded& loaded, real::LogOptions log, const RunOptions& run_
   const broker::Config& config = loaded.config;
   const std::optional<std::string> owner_lost = keep_owner(config.storage.data_path);
   keep_private(config.storage.data_path);
-  broker::Process process{real::process_id(), real::raise_file_limit(), &parse_topics_file};
+  broker::Process process{real::process_id(), real::raise_file_limit(),
+                          config.throwaway ? &parse_dev_topics_file : &parse_topics_file};
   if (config.storage.barrier != broker::BarrierStrategy::fdatasync)
     process.write_back = [](void* data_path) noexcept {
       real::write_back_own_volume(*static_cast<const std::string*>(data_path));

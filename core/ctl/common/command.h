@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "core/base/delivery_policy.h"
+#include "core/base/rate.h"
 #include "core/base/time.h"
 #include "core/http/headers.h"
 #include "core/http/url.h"
@@ -106,10 +107,7 @@ struct Endpoint {
   std::int64_t hold_ns = kHoldNs;  // for which a refused message is tried again; 0: a refusal is a failure
 };
 
-struct Rate {
-  std::uint64_t runs = 0;  // 0: no limit
-  std::int64_t per_ns = kSecond;
-};
+using rq::Rate;
 
 struct Command {
   Action action = Action::status;

@@ -16,8 +16,6 @@ namespace rq::ctl {
 
 class RateLimit {
  public:
-  static constexpr std::uint64_t kRunsMax = 1'000'000;
-
   explicit RateLimit(Rate rate);
 
   bool limits() const { return rate_.runs > 0; }

@@ -26,6 +26,17 @@ std::vector<Field> fields_of_settings(std::span<const declared::Setting<Owner>> 
         field.type = Type::int32;
         field.limits = {.least = 0, .most = static_cast<std::int64_t>(declared::kDeliveriesMax)};
         break;
+      case declared::Kind::slots:
+        field.type = Type::int32;
+        field.limits = {.least = 1, .most = static_cast<std::int64_t>(declared::kRunningMax)};
+        break;
+      case declared::Kind::node:
+        field.type = Type::int32;
+        field.limits = {.least = 1, .most = static_cast<std::int64_t>(declared::kHomeMax)};
+        break;
+      case declared::Kind::rate:
+      case declared::Kind::schedule:
+        break;
       case declared::Kind::overflow:
         field.limits.choices = declared::kOverflowNames;
         break;

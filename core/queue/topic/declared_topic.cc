@@ -109,8 +109,12 @@ void DeclaredTopic::add_stats(TopicStats& stats) const {
                     .refused_publishes = topic_.limit.refused_publishes(),
                     .dropped_messages = topic_.limit.dropped_messages(),
                     .keep_finished_seconds = entry_->keep_finished_seconds,
-                    .ttl_seconds = entry_->ttl_seconds};
+                    .ttl_seconds = entry_->ttl_seconds,
+                    .home = entry_->home,
+                    .schedule = entry_->schedule};
   if (entry_->max_lease_seconds > 0) stats.declared->max_lease_seconds = entry_->max_lease_seconds;
+  if (!entry_->schedule.empty() && entry_->at_home_on(shared_.options.node_id) && topic_.disk()->last_timestamp_ns() > 0)
+    stats.declared->last_timestamp_ms = topic_.disk()->last_timestamp_ns() / kMillisecond;
   const std::int64_t oldest_ns = topic_.log()->stored_since(topic_.retention.rewind_floor());
   if (oldest_ns != std::numeric_limits<std::int64_t>::max()) stats.declared->rewindable_since_ms = oldest_ns / kMillisecond;
   if (topic_.limit.dropped_messages() > 0) stats.declared->dropped_at_ms = topic_.limit.dropped_at().ms();
@@ -123,7 +127,10 @@ void DeclaredTopic::add_stats(TopicStats& stats) const {
   for (ChannelStats& row : stats.channels) {
     const declared::Channel* listed = channel(row.name);
     row.declared = listed != nullptr;
-    if (listed != nullptr) row.max_deliveries = listed->max_deliveries;
+    if (listed == nullptr) continue;
+    row.max_deliveries = listed->max_deliveries;
+    row.max_running = listed->max_running;
+    if (listed->rate.runs > 0) row.rate = rate_text(listed->rate);
   }
 }
 
