@@ -219,6 +219,7 @@ void Engine::set_ready(ConsumerId id, std::uint32_t rdy) {
   if (consumer == nullptr || consumer->rdy == rdy) return;
   consumer->rdy = rdy;
   consumer->rdy_since = impl_->host.clock.now();
+  if (consumer->is_lease()) consumer->lane->topic().dispatcher.open_lease(*consumer);
   consumer->lane->mark();
 }
 
@@ -392,7 +393,7 @@ void Engine::check_invariants() const {
     topic->check_invariants();
     bytes += topic->dispatcher.fetch_bytes();
     for (const auto& [channel, lane] : topic->lanes())
-      for (ConsumerId id : lane->consumers) {
+      for (ConsumerId id : lane->all_consumers()) {
         slots += impl_->shared.consumers.find(id)->outstanding;
         bytes += impl_->shared.consumers.find(id)->held_bytes;
       }

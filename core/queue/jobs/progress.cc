@@ -11,7 +11,7 @@ void measure_consumers(const Shared& shared, const ChannelLane& lane, ChannelSta
   if (lane.consumers.empty()) return;
   Instant changed_at{};
   bool all_limited = true;
-  for (const ConsumerId id : lane.consumers) {
+  for (const ConsumerId id : lane.all_consumers()) {
     const Consumer& consumer = *shared.consumers.find(id);
     row.rate_per_hour += consumer.options.rate_per_hour;
     all_limited = all_limited && consumer.options.rate_per_hour > 0;

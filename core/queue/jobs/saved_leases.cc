@@ -81,6 +81,7 @@ void SavedLeases::restore_job(ChannelLane& lane, const storage::SavedJob& job, c
     if (lane.pulls.watcher == ConsumerId::none) topic.dispatcher.attach(lane, {.role = Role::watcher});
     restoring_.watcher = lane.pulls.watcher;
     restoring_.consumer = topic.dispatcher.attach(lane, {.message_timeout_ms = job.lease_ms, .role = Role::lease}).id;
+    topic.dispatcher.open_lease(*shared_.consumers.find(restoring_.consumer));
   }
   Consumer& consumer = *shared_.consumers.find(restoring_.consumer);
   consumer.answered_at = now.mono;

@@ -228,8 +228,8 @@ TopicStats Snapshots::topic_stats(Topic& topic, const Task& task, Now now) {
       if (const std::int64_t since_ns = log.stored_since(channel.ack_floor());
           since_ns != std::numeric_limits<std::int64_t>::max())
         row.oldest_unfinished_ms = since_ns / kMillisecond;
-    row.consumers = lane->consumers;
-    row.client_count = lane->consumers.size();
+    row.consumers = lane->all_consumers();
+    row.client_count = row.consumers.size();
     stats.channels.push_back(std::move(row));
   }
   return stats;

@@ -449,6 +449,12 @@ void ChannelLane::prefetch() const {
   if (!consumers.empty()) shared_.consumers.prefetch(consumers[next_consumer < consumers.size() ? next_consumer : 0]);
 }
 
+std::vector<ConsumerId> ChannelLane::all_consumers() const {
+  std::vector<ConsumerId> all = consumers;
+  all.insert(all.end(), pulls.open_leases.begin(), pulls.open_leases.end());
+  return all;
+}
+
 void ChannelLane::mark() { topic_.dispatcher.mark(*this); }
 
 void ChannelLane::unschedule() {

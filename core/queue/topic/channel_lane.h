@@ -19,6 +19,7 @@
 #include <boost/container/deque.hpp>
 #include <cstdint>
 #include <memory>
+#include <set>
 #include <span>
 #include <string>
 #include <vector>
@@ -79,16 +80,18 @@ class ChannelLane {
   void on_delivery(const Consumer& consumer);                                 // Its held commands may stand in its way now.
   void pump(Now now);  // appends the commands that wait; starts a due checkpoint
 
-  // --- consumers, in order of their subscription; delivery takes turns
+  // --- The consumers that take turns in delivery. Connections are in order of their subscription.
   std::vector<ConsumerId> consumers;
   std::size_t next_consumer = 0;
   struct Pulls {
     ConsumerId watcher = ConsumerId::none;
-    std::size_t leases = 0;  // among `consumers`
+    std::size_t leases = 0;              // among `consumers`: those that wait for their messages
+    std::set<ConsumerId> open_leases{};  // These have their messages and get no more, so they aren't among `consumers`.
     bool watched = false;
     Instant asked_at{};  // the latest receive or watch, or else when the Channel was loaded
   };
   Pulls pulls;
+  std::vector<ConsumerId> all_consumers() const;  // with the open leases
 
   Instant delivers_from{};                 // its place among the CatchUpStarts
   Instant window_said = Instant::never();  // when a full ack window was last logged; never: not yet

@@ -11,6 +11,22 @@
 namespace rq::queue {
 namespace {
 constexpr std::int64_t kWindowSilenceNs = 60 * kSecond;
+
+// Each receive is a new consumer. It joins at the end of the round, or a stream of them would keep the turn from the others.
+void add_turn(ChannelLane& lane, const Consumer& consumer) {
+  if (!consumer.is_lease()) return lane.consumers.push_back(consumer.id);
+  ++lane.pulls.leases;
+  lane.next_consumer = std::min(lane.next_consumer, lane.consumers.size());
+  lane.consumers.insert(lane.consumers.begin() + static_cast<std::ptrdiff_t>(lane.next_consumer++), consumer.id);
+}
+
+void remove_turn(ChannelLane& lane, const Consumer& consumer) {
+  const auto found = std::ranges::find(lane.consumers, consumer.id);
+  RQ_CHECK(found != lane.consumers.end());
+  if (std::cmp_less(found - lane.consumers.begin(), lane.next_consumer)) --lane.next_consumer;
+  lane.consumers.erase(found);
+  if (consumer.is_lease()) --lane.pulls.leases;
+}
 }  // namespace
 
 void Dispatcher::mark(ChannelLane& lane) {
@@ -37,7 +53,6 @@ Consumer& Dispatcher::attach(ChannelLane& lane, const SubscribeOptions& options)
     consumer.options.message_timeout_ms = std::min(options.message_timeout_ms, lease_cap_ns(consumer) / kMillisecond);
   consumer.rdy_since = shared_.host.clock.now();
   if (options.role == Role::connection) consumer.unsynced_max = shared_.options.unsynced_finishes;
-  if (options.role == Role::lease) ++lane.pulls.leases;
   if (options.role == Role::watcher) {
     RQ_CHECK(lane.pulls.watcher == ConsumerId::none);
     lane.pulls.watcher = consumer.id;
@@ -45,8 +60,14 @@ Consumer& Dispatcher::attach(ChannelLane& lane, const SubscribeOptions& options)
   const bool catches_up = lane.consumers.empty() && !lane.in_memory() && lane.channel().depth(*topic_.log()) > 0;
   // A Channel takes a place only once. Otherwise a consumer whose sessions are shorter than the wait might never be served.
   if (catches_up && lane.delivers_from == Instant{}) lane.delivers_from = shared_.catch_ups.take(consumer.rdy_since);
-  lane.consumers.push_back(consumer.id);
+  add_turn(lane, consumer);
   return consumer;
+}
+
+void Dispatcher::open_lease(const Consumer& lease) {
+  RQ_CHECK(lease.is_lease() && lease.rdy == 0);
+  remove_turn(*lease.lane, lease);
+  lease.lane->pulls.open_leases.insert(lease.id);
 }
 
 std::int64_t Dispatcher::lease_cap_ns(const Consumer& consumer) const {
@@ -230,11 +251,10 @@ void Dispatcher::detach(Consumer& consumer, bool abandons, Now now) {
   }
   lane.note_changed();
   shared_.slots_in_use -= consumer.outstanding;
-  std::erase(lane.consumers, consumer.id);
-  if (consumer.options.role == Role::lease) --lane.pulls.leases;
+  if (lane.pulls.open_leases.erase(consumer.id) == 0) remove_turn(lane, consumer);
   if (consumer.is_lease() && consumer.answered_at != Instant{}) lane.lease_ended_at = now.mono;
   if (consumer.options.role == Role::watcher) {
-    RQ_CHECK(lane.pulls.leases == 0);
+    RQ_CHECK(lane.pulls.leases == 0 && lane.pulls.open_leases.empty());
     lane.pulls = {.asked_at = lane.pulls.asked_at};
   }
   mark(lane);
@@ -247,7 +267,7 @@ void Dispatcher::detach(Consumer& consumer, bool abandons, Now now) {
 
 // Subscribers are told to close, and what they held goes with the Channel.
 void Dispatcher::close_consumers(ChannelLane& lane) {
-  for (ConsumerId id : lane.consumers) {
+  for (ConsumerId id : lane.all_consumers()) {
     Consumer* consumer = shared_.consumers.find(id);
     RQ_CHECK(consumer != nullptr);
     give_up_fetches(id);

@@ -23,6 +23,7 @@ class Dispatcher {
   void expire(ChannelLane& lane, Now now);  // its deadline has come
 
   Consumer& attach(ChannelLane& lane, const SubscribeOptions& options);
+  void open_lease(const Consumer& lease);                     // It has its messages, and takes no more turns.
   std::int64_t lease_cap_ns(const Consumer& consumer) const;  // how long it may hold a message, with all extensions
 
   // --- ends

@@ -91,7 +91,7 @@ Operations::Progress Operations::finish_configure(Operation& operation, Now now)
   topic_.listeners().letters->end_policy_change();
   topic_.manifest.confirm();
   for (const auto& [name, lane] : topic_.lanes())
-    for (ConsumerId consumer : lane->consumers)
+    for (ConsumerId consumer : lane->all_consumers())
       shared_.events.policy_changes.push_back({consumer, shared_.events.deliveries.size()});
   bump_revision(operation);
   operation.changed = true;
