@@ -148,11 +148,13 @@ Broker::Broker(io::Host& host, io::Turn& turn, Config config, const Process& pro
 
 Broker::~Broker() = default;
 
-void Broker::start(Now) {
+void Broker::start(Now now) {
   RQ_CHECK(impl_->phase == Impl::Phase::idle);
   impl_->phase = Impl::Phase::binding;
   impl_->topics_file.begin();
   impl_->users_file.begin();
+  impl_->tokens.begin();
+  impl_->tokens.settle(now);
   const Config::Network& network = impl_->config.network;
   impl_->listener.listen(network.tcp_address);
   if (network.http_address != kNoListener) impl_->http_server.listen(network.http_address);

@@ -136,6 +136,7 @@ struct Broker::Impl {
   std::uint64_t discards_told = 0;  // likewise, messages that a TTL has discarded
   Instant tell_discards_at{};
   bool stop_requested = false;
+  std::string start_failure;  // One that follows the opening takes the way of a stop, which saves the restored leases again.
   Instant cut_at = Instant::never(), grace_at = Instant::never(), fault_exit_at = Instant::never();
   Instant stop_began_at{};
   Instant receipts_until = Instant::never();  // when the stop next asks whether it still waits for HTTP workers

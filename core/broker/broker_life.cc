@@ -17,6 +17,7 @@ constexpr std::int64_t kFaultExitNs = 200 * kMillisecond;  // I2: well before 25
 constexpr std::int64_t kCutBeforeGraceNs = 250 * kMillisecond;
 // Outside Kubernetes a Broker may be the only one, so nobody can publish while it stops. `docker stop` also kills it after 10 s.
 constexpr std::int64_t kLeaseWaitNs = 5 * kSecond;
+constexpr std::int64_t kLastResponsesNs = kSecond;  // behind that wait, for the responses that are on their way
 
 const io::Listener* first_failed(const std::vector<std::pair<const char*, const io::Listener*>>& listeners) {
   for (const auto& [protocol, listener] : listeners)
@@ -87,7 +88,6 @@ void Broker::Impl::step_catch_up(Now at) {
 void Broker::Impl::begin_measuring() {
   phase = Phase::measuring;
   guard.begin();
-  tokens.begin();
   statsd.begin();
   if (write_back == nullptr) return;
   writing_back.done = [](io::Op&) noexcept {};
@@ -126,19 +126,25 @@ Instant Broker::Impl::receipts_awaited_until() {
   return std::min(*newest + grace_ns(), config.in_pod ? Instant::never() : stop_began_at + kLeaseWaitNs);
 }
 
-// The HTTP port takes receipts for as long as the stop waits for anybody.
+// The HTTP port takes receipts for as long as the stop waits for a job, also for one of an NSQ consumer.
 void Broker::Impl::step_stop(Now at) {
-  const bool others_done = sessions.size() == 0 && feeds.size() == 0 && node_budget.used() == 0;
   if (api.takes_only_receipts()) {
     const Instant until = receipts_awaited_until();
     receipts_until = until > at.mono ? until : Instant::never();
-    if (!pulls.newest_delivery() || (others_done && until <= at.mono) || at.mono >= cut_at) close_http_port();
+    const bool waits_for_jobs = sessions.size() > 0 || until > at.mono;
+    if (!pulls.newest_delivery() || !waits_for_jobs || at.mono >= cut_at) close_http_port();
+    // The leases are saved last, so a client that has stopped reading or sending must not use up the time until the kill.
+    if (pulls.newest_delivery() && !waits_for_jobs && !config.in_pod) {
+      grace_at = std::min(grace_at, std::max(at.mono, stop_began_at + kLeaseWaitNs) + kLastResponsesNs);
+      cut_at = std::min(cut_at, grace_at + -kCutBeforeGraceNs);
+    }
   }
   if (at.mono >= cut_at) {
     cut_at = Instant::never();
     sessions.for_each([](Session& session) { session.cut(); });
     feeds.cut_all();
   }
+  const bool others_done = sessions.size() == 0 && feeds.size() == 0 && node_budget.used() == 0;
   const bool finished = others_done && !api.takes_only_receipts() && http_server.connections() == 0;
   if (!finished && at.mono < grace_at) return;
   if (!finished) {
@@ -182,8 +188,10 @@ bool Broker::Impl::step(Now at) {
         end(1, topics_file.error());
       } else if (!users_file.error().empty()) {
         end(1, users_file.error());
+      } else if (!tokens.failure().empty()) {
+        end(1, tokens.failure());
       } else if (std::ranges::all_of(all, [](const auto& each) { return each.second->listening(); }) && topics_file.known() &&
-                 users_file.known()) {
+                 users_file.known() && tokens.known()) {
         phase = Phase::importing;
         if (config.network.advertised_tcp_port == 0) config.network.advertised_tcp_port = listener.port();
         if (config.network.advertised_http_port == 0) config.network.advertised_http_port = http_server.port();
@@ -215,12 +223,11 @@ bool Broker::Impl::step(Now at) {
       break;
     case Phase::measuring:
       if (guard.known() && guard.failed()) {
-        end(1, fmt::format("cannot read the free space of {}", config.storage.data_path));
-      } else if (!tokens.failure().empty()) {
-        end(1, tokens.failure());
+        start_failure = fmt::format("cannot read the free space of {}", config.storage.data_path);
+        begin_stop(at);
       } else if (stop_requested) {
         begin_stop(at);
-      } else if (guard.known() && tokens.known() && !statsd.starting() && !writing_back.in_flight) {
+      } else if (guard.known() && !statsd.starting() && !writing_back.in_flight) {
         phase = Phase::serving;
         vitals.expire(at);
         listener.enable();
@@ -246,7 +253,7 @@ bool Broker::Impl::step(Now at) {
       step_stop(at);
       break;
     case Phase::flushing:
-      if (engine.state() == queue::EngineState::stopped && !owners.reading()) end(0, "");
+      if (engine.state() == queue::EngineState::stopped && !owners.reading()) end(start_failure.empty() ? 0 : 1, start_failure);
       break;
     case Phase::idle:
     case Phase::ended:
