@@ -156,6 +156,7 @@ void HttpApi::send_batch(Exchange& exchange, const Pulls::Reply& reply) {
   note_response(exchange, response);
   server_.begin_answer(exchange.id, response, body.size());
   server_.send(exchange.id, bytes_of(body));
+  env_.pulls.queued(lease);
   exchange.sending = std::make_unique<Sending>(Sending{lease});
 }
 

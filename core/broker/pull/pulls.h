@@ -8,6 +8,7 @@
 //  I5 One watch is answered for each waiting message, the oldest first. If messages still wait after kWakeNs, all are, because
 //     the proxies that were woken may have no idle worker any more.
 //  I6 A lease keeps its receipts through any number of clean stops.
+//  I7 Once a whole response is with the network, the end of one of its jobs changes nothing for the others.
 #pragma once
 
 #include <cstdint>
@@ -51,7 +52,7 @@ class Pulls {
       results,   // one for each receipt, in their order. Every change is durable.
       refused,   // `outcome` says why.
       retry,     // The request could not be completed, and `outcome.detail` says why.
-      cut,       // The lease has ended while its messages were being sent.
+      cut,       // The whole lease has ended while its messages were being sent.
     };
     Kind kind;
     Ticket ticket;
@@ -76,6 +77,7 @@ class Pulls {
   // --- messages on their way to the worker
   void put_back(queue::ConsumerId lease, Now now);      // The worker cannot use them, so the attempt does not count.
   void keep_sending(queue::ConsumerId lease, Now now);  // The lease starts again, so a slow link does not use it up.
+  void queued(queue::ConsumerId lease);  // The network has the whole response, so the worker may have it before sent().
   void sent(queue::ConsumerId lease);
   void abandon(queue::ConsumerId lease, Now now);  // The worker has left before it had the whole response.
 
@@ -154,6 +156,8 @@ class Pulls {
     std::vector<Job> jobs{};  // by id; empty while it waits
     std::size_t jobs_left = 0;
     std::uint64_t unsent_bytes = 0;
+    bool is_queued = false;
+    bool has_arrived = false;  // The worker has used one of its receipts.
 
     bool is_sending() const { return !jobs.empty() && receive != Ticket::none; }
     Job* find(queue::MessageId id);  // null if it is over
@@ -185,7 +189,6 @@ class Pulls {
   void on_deliveries(const queue::Events& events, std::size_t first, std::size_t end, Now now);
   void on_policy_changed(queue::ConsumerId consumer, Now now);
   void on_timed_out(const queue::TimedOut& timed_out, Now now);
-  void cancel_jobs(queue::ConsumerId consumer, const Lease& lease);
   void end_job(Lease& lease, Job& job, pull::Ending ending);
   void end_lease(queue::ConsumerId consumer, pull::Ending ending, Now now);
 

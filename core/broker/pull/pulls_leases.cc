@@ -63,13 +63,9 @@ void Pulls::put_back(queue::ConsumerId consumer, Now now) {
   const auto found = leases_.find(consumer);
   if (found == leases_.end()) return;
   found->second.receive = Ticket::none;
-  cancel_jobs(consumer, found->second);
-  end_lease(consumer, pull::Ending::unknown, now);
-}
-
-void Pulls::cancel_jobs(queue::ConsumerId consumer, const Lease& lease) {
-  for (const Job& job : lease.jobs)
+  for (const Job& job : found->second.jobs)
     if (job.is_open()) engine_.cancel(consumer, job.id, job.token);
+  end_lease(consumer, pull::Ending::unknown, now);
 }
 
 void Pulls::keep_sending(queue::ConsumerId consumer, Now now) {
@@ -77,6 +73,10 @@ void Pulls::keep_sending(queue::ConsumerId consumer, Now now) {
   if (found == leases_.end()) return;
   for (Job& job : found->second.jobs)
     if (job.is_open()) extend(consumer, job, job.lease_ms, now);
+}
+
+void Pulls::queued(queue::ConsumerId consumer) {
+  if (const auto found = leases_.find(consumer); found != leases_.end()) found->second.is_queued = true;
 }
 
 void Pulls::sent(queue::ConsumerId consumer) {
@@ -95,15 +95,16 @@ void Pulls::sent(queue::ConsumerId consumer) {
 void Pulls::abandon(queue::ConsumerId consumer, Now now) {
   const auto found = leases_.find(consumer);
   if (found == leases_.end()) return;
-  if (!std::ranges::all_of(found->second.jobs, &Job::is_open)) return sent(consumer);
+  if (found->second.has_arrived) return sent(consumer);
   found->second.receive = Ticket::none;
   end_lease(consumer, pull::Ending::unknown, now);
 }
 
-// What is not written yet must not be written under the old policy.
+// What the network doesn't have yet must not be written under the old policy.
 void Pulls::on_policy_changed(queue::ConsumerId consumer, Now now) {
   const auto found = leases_.find(consumer);
-  if (found != leases_.end() && found->second.is_sending()) end_lease(consumer, pull::Ending::unknown, now);
+  if (found == leases_.end() || !found->second.is_sending() || found->second.is_queued) return;
+  end_lease(consumer, pull::Ending::unknown, now);
 }
 
 // --- the end of a lease
@@ -116,9 +117,7 @@ void Pulls::on_timed_out(const queue::TimedOut& timed_out, Now now) {
   Lease& lease = found->second;
   const pull::Ending ending = job->ending(now);
   end_job(lease, *job, ending);
-  // The rest of this message must not be sent. Half a batch is of no use to the worker, so its other jobs keep their attempts.
-  if (lease.is_sending()) cancel_jobs(timed_out.consumer, lease);
-  if (lease.is_sending() || lease.jobs_left == 0) end_lease(timed_out.consumer, pull::Ending::unknown, now);
+  if (lease.jobs_left == 0) end_lease(timed_out.consumer, pull::Ending::unknown, now);
 }
 
 void Pulls::end_job(Lease& lease, Job& job, pull::Ending ending) {

@@ -52,6 +52,7 @@ std::vector<Pulls::Target> Pulls::find_targets(const pull::Request& request, Ans
     if (job == nullptr) {
       answer.reply.results[index].ending = endings_.find(Endings::key_of(request.topic, request.channel), receipt);
     } else if (job->is_open()) {
+      found->second.has_arrived = true;
       targets.push_back({found->first, job, index});
     } else {
       RQ_SOMETIMES(true, "pull: a receipt is used again before its first answer is durable");
