@@ -38,4 +38,11 @@ const Entry* Declarations::find(std::string_view topic, std::string_view dead_le
   }
 }
 
+Homes Declarations::homes() const {
+  Homes out;
+  for (const Entry& entry : entries_)
+    if (entry.home != 0) out.try_emplace(entry.home, entry.name);
+  return out;
+}
+
 }  // namespace rq::declared

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -43,6 +44,8 @@ struct Entry {
   const Channel* channel(std::string_view channel_name) const;
 };
 
+using Homes = std::map<std::uint64_t, std::string>;  // for each node ID that is a home, the first entry that says so
+
 class Declarations {
  public:
   Declarations() = default;
@@ -50,6 +53,7 @@ class Declarations {
 
   const std::vector<Entry>& entries() const { return entries_; }  // sorted by name
   const Entry* find(std::string_view topic, std::string_view dead_letter_suffix) const;
+  Homes homes() const;
   bool operator==(const Declarations&) const = default;
 
  private:

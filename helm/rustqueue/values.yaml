@@ -148,6 +148,8 @@ queue:
   httpConsumers: null
   # Topics and Channels with their limits (docs/operations/topics.md). The first use restarts the Brokers, and later changes do not.
   #   - {name: orders, maxBacklogBytes: 10GiB, keepFinishedSeconds: 24h, channels: [{name: billing, maxDeliveries: 5}, audit]}
+  #   - {name: webhooks, home: 1, channels: [{name: send, rate: 600/m, maxRunning: 50}]}
+  #   - {name: nightly, home: 1, schedule: "30 2 * * *", channels: [report]}
   #   - {name: "logs.*", maxBacklogBytes: 1GiB, overflow: drop_oldest}
   topics: []
   # Further keys of the Broker (docs/reference/configuration.md), such as {limits: {node_gap_bytes: 1GiB}}.
@@ -305,6 +307,7 @@ queue:
     # A rollout fails if it has not replaced all Brokers within this time.
     timeoutSeconds: 600
     # How long a Broker waits for in-flight messages before it is replaced anyway; 0 means no limit.
+    # Otherwise a Topic's home waits at most 5 s, because that Topic's publishes wait with it.
     quiesceTimeoutSeconds: 60
     # While this is set, it replaces queue.image.
     rollbackToImage: ""

@@ -52,6 +52,7 @@ class Pass {
 
   // ---- pass_scaling.cc
   void scale_up();
+  std::optional<declared::Homes::value_type> last_running_home() const;
   void grow_despite_loss(const BrokersVerdict& brokers);
   void prepare_claims();
   void judge_leaver();

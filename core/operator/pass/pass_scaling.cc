@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <iterator>
 
 #include "core/operator/pass/hand_over.h"
 #include "core/operator/pass/pass.h"
@@ -22,6 +23,14 @@ void Pass::scale_up() {
                                 .revision = blueprint_.revision,
                                 .message = report_.message,
                                 .broker = broker_name(blueprint_.queue, static_cast<std::uint32_t>(current_))};
+}
+
+// A scale-down removes the highest ordinal first, so this Broker and all below it stay.
+std::optional<declared::Homes::value_type> Pass::last_running_home() const {
+  const declared::Homes& homes = topics_->homes();
+  const auto above = homes.upper_bound(static_cast<std::uint64_t>(current_));
+  if (above == homes.begin()) return std::nullopt;
+  return *std::prev(above);
 }
 
 // A Broker whose Node is gone is no reason to keep new Nodes without one.
@@ -167,7 +176,17 @@ void Pass::maintain() {
                          name, blueprint_.queue, blueprint_.queue);
     return;
   }
-  take(choose_maintenance(seen_, current_, name, !maintained_broker().empty(), leaver_.kept_drained()));
+  const bool has_begun = !maintained_broker().empty();
+  const auto home = std::ranges::find_if(topics_->homes(), [&](const auto& each) {
+    return broker_name(blueprint_.queue, static_cast<std::uint32_t>(each.first - 1)) == name;
+  });
+  if (home != topics_->homes().end() && !has_begun) {
+    take({.outcome = Outcome::blocked,
+          .message = fmt::format("{} is the home of {}, which would take no publishes meanwhile: change `home` in spec.topics first",
+                                 name, home->second)});
+  } else {
+    take(choose_maintenance(seen_, current_, name, has_begun, leaver_.kept_drained()));
+  }
   warn_of_history();
   report_.phase = choice_.outcome == Outcome::blocked ? Phase::maintenance_blocked : Phase::maintenance;
   report_.operation = Operation{.id = operation_id("maintenance", name, "enabled"),

@@ -56,6 +56,7 @@ Pass::Pass(const Observation& seen)
   const std::int64_t least = blueprint_.spec.min_brokers, most = std::max(least, blueprint_.spec.max_brokers);
   eligible_ = seen.whole_cluster ? seen.eligible : least;
   desired_ = std::clamp(eligible_, least, most);
+  if (const auto home = last_running_home()) desired_ = std::max(desired_, static_cast<std::int64_t>(home->first));
   placement_.emplace(seen, blueprint_.spec, current_, desired_);
   growth_ = placement_->growth();
   judge_leaver();
@@ -338,6 +339,10 @@ void Pass::want_nodes() {
   report_.phase = Phase::insufficient_nodes;
   report_.message = fmt::format("{} Nodes have the label {}={}, but {} Brokers are required: kubectl label node NODE {}={}",
                                 eligible_, label.first, label.second, desired_, label.first, label.second);
+  const auto home = last_running_home();
+  if (home && std::cmp_equal(home->first, desired_) && desired_ > blueprint_.spec.min_brokers)
+    report_.message += fmt::format(". The scale-down waits, because {} is the home of {}. To let it go, change `home` in spec.topics",
+                                   broker_name(blueprint_.queue, static_cast<std::uint32_t>(desired_ - 1)), home->second);
 }
 
 RolloutRules Pass::rollout_rules() const {
@@ -357,7 +362,8 @@ RolloutRules Pass::rollout_rules() const {
                      .approved = rollout.approved == blueprint_.revision,
                      .restarts_lone = rollout.restarts_lone,
                      .quiesce_ns = rollout.quiesce_seconds * kSecond,
-                     .leaving = std::move(leaving)};
+                     .leaving = std::move(leaving),
+ .homes = topics_->homes()};
   if (!rules.leaving.empty() && leaver_.pod != nullptr) rules.spared = why_spared(*placement_, rules, *leaver_.pod);
   return rules;
 }
@@ -463,7 +469,7 @@ void Pass::replace(const Pod& pod) {
         {"InFlightInterrupted",
          fmt::format("{} is replaced after waiting {} s for in-flight messages: {}. Those of NSQ consumers will "
                      "be redelivered. HTTP jobs keep their leases",
-                     pod.name, blueprint_.spec.rollout.quiesce_seconds, choice_.interrupts),
+                     pod.name, rollout_rules().quiesce_ns_of(pod) / kSecond, choice_.interrupts),
          true});
 }
 

@@ -73,7 +73,7 @@ Choice replace(const Observation& seen, const Pod& pod, const RolloutRules& rule
   if (out.wait_ns > 0) return out;
   if (!is_quiet(*drain)) {
     if (rules.quiesce_ns == 0 || !drain->frozen) return out;
-    out.wait_ns = std::max<std::int64_t>(rules.quiesce_ns - seen.answer(pod)->draining_ns, 0);
+    out.wait_ns = std::max<std::int64_t>(rules.quiesce_ns_of(pod) - seen.answer(pod)->draining_ns, 0);
     if (out.wait_ns > 0) return out;
     out.interrupts = drain->holders;
   }

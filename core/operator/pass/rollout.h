@@ -4,13 +4,16 @@
 //     that has none.
 //  I2 At most one is out of service on purpose. choose_*() names it; whoever else is gets back into service.
 //  I3 A Broker that a scale-down is emptying counts as gone for I1 and I2, because its backlog may take weeks.
+//  I4 No other Broker takes the publishes of a home, so it is never emptied, and its replacement is as short as it can be.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <set>
 #include <string>
 #include <vector>
 
+#include "core/declared/declarations.h"
 #include "core/operator/objects/blueprint.h"
 #include "core/operator/objects/observation.h"
 #include "core/operator/objects/report.h"
@@ -47,8 +50,12 @@ struct RolloutRules {
   std::int64_t quiesce_ns = 0;  // the longest wait for in-flight messages; 0: no limit
   std::string leaving{};        // This Broker comes last, and is neither a canary nor a second Broker (I3).
   std::string spared{};         // why the rollout completes without it, although it is behind; empty: it does not
+  declared::Homes homes{};
 
   std::int64_t staying() const { return leaving.empty() ? brokers : brokers - 1; }
+  std::int64_t quiesce_ns_of(const Pod& pod) const {
+    return pod.ordinal && homes.contains(*pod.ordinal + 1ULL) ? std::min(quiesce_ns, kDrainNoticeNs) : quiesce_ns;
+  }
   bool is_behind(const Pod& pod) const {
     return pod.revision != revision || resized.contains(pod.name) || misconfigured.contains(pod.name);
   }

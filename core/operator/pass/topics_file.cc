@@ -36,6 +36,17 @@ Step merge_into(const Observation& seen, const kube::Resource& resource, std::st
                       .manager = std::string(kManager)}};
 }
 
+// A Topic whose home can never exist would take no publishes.
+std::string defect_of_homes(const declared::Homes& homes, const Spec& spec) {
+  if (homes.empty()) return {};
+  const auto& [highest, topic] = *homes.rbegin();
+  if (spec.kodo.enabled) return fmt::format(R"(spec.topics "{}": home: the Kodo profile has no homes)", topic);
+  if (std::cmp_less_equal(highest, spec.max_brokers)) return {};
+  return fmt::format(R"(spec.topics "{0}": home: Broker {1} can't exist with at most {2} Brokers. Raise {3} to {1}, or choose a lower )"
+                     "home. No Broker is removed until then",
+                     topic, highest, spec.max_brokers, kCountSetting);
+}
+
 }  // namespace
 
 TopicsFile::TopicsFile(const Observation& seen, const Spec& spec)
@@ -48,6 +59,8 @@ TopicsFile::TopicsFile(const Observation& seen, const Spec& spec)
   }
   const std::vector<declared::Entry>& entries = parsed->declarations.entries();
   std::string text = "# Written by the operator from spec.topics.\n" + declared::file_text(parsed->declarations);
+  declared::Homes homes = parsed->declarations.homes();
+  defect_ = defect_of_homes(homes, spec);
   if (const auto exact = std::ranges::count_if(entries, &declared::Entry::exact); exact > spec.topics)
     defect_ = fmt::format("spec.topics names {} Topics, but spec.maxTopics is {}", exact, spec.topics);
   if (text.size() > kBytesMax)
@@ -59,6 +72,7 @@ TopicsFile::TopicsFile(const Observation& seen, const Spec& spec)
   if (!parsed->warnings.empty()) warning_ = "; spec." + parsed->warnings.front();
   crc32c_ = crc32c(bytes_of(text));
   text_ = std::move(text);
+  homes_ = std::move(homes);
 }
 
 bool TopicsFile::is_stored() const {

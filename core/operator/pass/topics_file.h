@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "core/declared/declarations.h"
 #include "core/operator/objects/observation.h"
 #include "core/operator/objects/plan.h"
 #include "core/operator/objects/report.h"
@@ -26,6 +27,7 @@ class TopicsFile {
   const std::string& defect() const { return defect_; }             // names the entry and the key; empty: none
   const std::optional<std::string>& text() const { return text_; }  // while it is valid and in use
   bool keeps_history() const { return keeps_history_; }
+  const declared::Homes& homes() const { return homes_; }  // A Broker's node ID is its ordinal plus one.
 
   // For a pass that does not write the whole ConfigMap, and to make kubelets refresh it.
   std::vector<Step> steps(bool writes_config_map) const;
@@ -44,6 +46,7 @@ class TopicsFile {
   const Json* const config_map_;
   std::string defect_, warning_;
   std::optional<std::string> text_;
+  declared::Homes homes_;
   std::int64_t crc32c_ = 0;
   bool has_entries_ = false, keeps_history_ = false;
 };
