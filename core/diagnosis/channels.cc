@@ -205,7 +205,9 @@ void Diagnoser::judge_backlog(const Topic& topic, const Channel& channel, std::s
                     "但没有消费者；请启动一个，若已在运行，请查看其日志"),
                 "peek " + names, (channel.declared ? "channel empty " : "channel delete ") + names);
   }
-  if (judge_held_leases(topic, channel, flow) || judge_pace(topic, channel, shares, flow) || !grows) return;
+  if (judge_held_leases(topic, channel, flow)) return;
+  if (!channel.limited_by.empty()) return tell("backlog_limited", limit_text(channel), fmt::format("topics {}", topic.name));
+  if (judge_pace(topic, channel, shares, flow) || !grows) return;
   const NsqFlow* nsq = flow.nsq();
   const HttpFlow* http = flow.http();
   if (nsq && nsq->rate_limited()) {

@@ -1,6 +1,6 @@
 // The state of one call of diagnose(). diagnosis.cc judges Topics, brokers.cc Brokers, disks.cc volumes, channels.cc Channels,
 // readers.cc each owner of a Channel, refused_letters.cc its dead letters, and declarations.cc the topics file.
-// leases.cc judges a Channel's HTTP workers.
+// leases.cc judges a Channel's HTTP workers, and homes.cc homes and what needs one: limits and schedules.
 // holds.cc judges what a few unfinished messages, or a Channel that does not exist, hold up.
 // vitals.cc judges the faults that make no call fail, and proxies.cc what the proxies report.
 // access.cc judges what keeps clients out, and requests.cc the publishes and subscriptions that keep failing.
@@ -59,6 +59,10 @@ class Diagnoser {
   void judge_names(std::span<const ProxyReport> proxies, std::vector<Finding>& out) const;
   std::optional<Finding> judge_declared(const BrokerReport& broker) const;
   std::optional<Finding> judge_evictions(const BrokerReport& broker) const;
+  void judge_homes(std::vector<Finding>& out) const;
+  void judge_strays(const Topic& topic);
+  void judge_schedule(const Topic& topic);
+  static Text limit_text(const Channel& channel);
   void judge_history(const Topic& topic);
   void judge_limit(const Topic& topic);
   void judge_dead_letters(const DeadLetters& letters);

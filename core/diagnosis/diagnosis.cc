@@ -31,6 +31,8 @@ constexpr std::string_view kWarningsByHarm[] = {"history_shortened",
                                                 "users_file_differs",
                                                 "topics_file_invalid",
                                                 "topics_file_doubtful",
+                                                "schedule_stalled",
+                                                "away_from_home",
                                                 "owners_differ",
                                                 "consumers_die",
                                                 "consumers_hung",
@@ -45,7 +47,8 @@ constexpr std::string_view kWarningsByHarm[] = {"history_shortened",
                                                 "owner_unready",
                                                 "messages_time_out",
                                                 "consumers_wait_for_fsync",
-                                                "backlog_growing"};
+                                                "backlog_growing",
+                                                "backlog_limited"};
 
 std::ptrdiff_t rank_of(const Finding& finding) {
   return finding.severity == kCritical ? -1 : std::ranges::find(kWarningsByHarm, finding.code) - std::begin(kWarningsByHarm);
@@ -92,6 +95,7 @@ std::vector<Finding> Diagnoser::run(std::span<const ProxyReport> proxies) {
           judge_declared(broker), judge_level(broker), judge_topics_file(broker), judge_admission(broker),
           judge_users_file(broker)})
       if (finding) out.push_back(std::move(*finding));
+  judge_homes(out);
   judge_requests(out);
   judge_names(proxies, out);
   judge_proxies(proxies, out);
@@ -102,6 +106,8 @@ std::vector<Finding> Diagnoser::run(std::span<const ProxyReport> proxies) {
     judge_history(topic);
     if (topic.owners.empty() || topic.name.ends_with(dead_letter_suffix_)) continue;
     judge_topic(topic);
+    judge_strays(topic);
+    judge_schedule(topic);
     for (const Channel& channel : topic.channels) {
       if (channel.owners.empty()) continue;
       judge_channel_owners(topic, channel);

@@ -52,7 +52,7 @@ bool Diagnoser::judge_readers(const Topic& topic, const Channel& channel, std::s
   for (const Share& share : shares) {
     const wire::ChannelCounts& counts = *share.counts;
     any_consumer = any_consumer || counts.client_count > 0;
-    if (share.paused || !share.serves || counts.waiting() == 0) continue;
+    if (share.paused || !share.serves || counts.waiting() == 0 || !counts.limited_by.empty()) continue;
     if (flow.is_unread(share)) unread.add(share);
     if (nsq && nsq->lacks_rdy(share) && share.waited_seconds >= nsq->unready_seconds_min()) unready.add(share);
   }

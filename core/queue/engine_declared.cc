@@ -9,6 +9,9 @@ namespace rq::queue {
 
 void Engine::declare(declared::Declarations declarations) {
   impl_->shared.declarations = std::move(declarations);
+  impl_->shared.metrics.homes.clear();
+  for (const auto& [node_id, topic] : impl_->shared.declarations.homes())
+    impl_->shared.metrics.homes.push_back({node_id, topic, node_id == impl_->options.node_id});
   for (const auto& [name, topic] : impl_->topics) topic->declared.adopt();
   impl_->sweep.restart();
 }

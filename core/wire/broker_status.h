@@ -9,6 +9,7 @@
 
 #include "core/base/bytes.h"
 #include "core/wire/access_state.h"
+#include "core/wire/topic_stats.h"
 
 namespace rq::wire {
 
@@ -127,6 +128,7 @@ struct Health {
   std::string topics_error{};
   std::string topics_doubt{};                                // That file is missing, or has a key without effect.
   std::uint64_t declared_over_limit = 0, declared_lost = 0;  // Topics not created: at queue.max_topics, or for a lost manifest
+  std::vector<Home> homes{};                                 // sorted by node ID
   std::uint64_t evicted_messages = 0;
   std::optional<std::uint64_t> evicted_at_ms{};
   Volume volume{};

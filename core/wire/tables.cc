@@ -74,6 +74,13 @@ constexpr Field<DeclaredFigures> kDeclaredFiguresFields[] = {
 };
 Fields<DeclaredFigures> fields_of(const DeclaredFigures&) { return kDeclaredFiguresFields; }
 
+constexpr Field<Home> kHomeFields[] = {
+    field<&Home::node_id>("node_id"),
+    field<&Home::topic>("topic"),
+    field<&Home::here>("here", kIfSet),
+};
+Fields<Home> fields_of(const Home&) { return kHomeFields; }
+
 constexpr Field<Rewound> kRewoundFields[] = {
     field<&Rewound::messages>("messages", kRequired),
     field<&Rewound::finished>("finished"),
@@ -348,6 +355,7 @@ constexpr Field<Health> kHealthFields[] = {
     field<&Health::topics_error>("topics_error", kIfSet),
     field<&Health::declared_over_limit>("declared_over_limit", kIfSet),
     field<&Health::declared_lost>("declared_lost", kIfSet),
+    field<&Health::homes>("homes", kIfSet),
     field<&Health::evicted_at_ms>("evicted_at_ms", kIfSet),
     part_fields<&Health::vitals>(),
     field<&Health::journal_without_room>("journal_without_room", kIfSet),

@@ -11,6 +11,7 @@ namespace rq::wire {
 
 Fields<ChannelCounts> fields_of(const ChannelCounts&);
 Fields<DeclaredFigures> fields_of(const DeclaredFigures&);
+Fields<Home> fields_of(const Home&);
 Fields<Rewound> fields_of(const Rewound&);
 Fields<TopicFigures> fields_of(const TopicFigures&);
 Fields<TopicCounts> fields_of(const TopicCounts&);

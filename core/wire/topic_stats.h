@@ -116,6 +116,13 @@ struct DeclaredFigures {
   bool exact() const { return !entry.ends_with('*'); }  // Only then is the Topic itself a declared name.
 };
 
+// A Broker that the topics file names as a home. Only the home has its Topics, so the others report this for it.
+struct Home {
+  std::uint64_t node_id = 0;
+  std::string topic{};  // the first entry with this home
+  bool here = false;    // The reporting Broker is that home.
+};
+
 struct TopicFigures {
   std::string name;
   bool paused = false;

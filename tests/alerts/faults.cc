@@ -324,6 +324,13 @@ TEST_F(Scraped, no_room_for_a_declared_Topic) {
   fires({"TopicsNotCreated q-0"});
 }
 
+TEST_F(Scraped, a_home_that_does_not_exist) {
+  begin(R"(,"topics":[{"name":"t","home":1},{"name":"u","home":4}])");
+  watch(3);
+  outage({"home_unavailable"});
+  fires({"HomeUnavailable"});
+}
+
 TEST_F(Scraped, a_history_on_a_volume_that_was_short) {
   begin(R"(,"maxBrokers":1,"topics":[{"name":"t","keepFinishedSeconds":86400,"channels":[{"name":"c"}]}])");
   EXPECT_EQ(post("q-0", "/pub?topic=t", "m"), 200);

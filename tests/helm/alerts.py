@@ -114,6 +114,8 @@ TROUBLES = [
     Trouble("some clients are refused", broker("rustqueue_refuses_some_clients", "1"), (("RustQueueClientsRefused", ONE),)),
     Trouble("a frozen Broker", broker("rustqueue_consume_ready", "0"), (("RustQueueBrokerDeliversNothing", ONE),)),
     Trouble("a declared Topic is missing", broker("rustqueue_declared_topics_not_created", "2"), (("RustQueueTopicsNotCreated", ONE),)),
+    Trouble("a home is not running", broker("rustqueue_is_home", "0", ',home="3"'),
+            (("RustQueueHomeUnavailable", {"namespace": chart.NAMESPACE, "home": "3"}),)),
     Trouble("a proxy is down", {series("up", PROXY, "p-0"): "0"}, (("RustQueueProxyDown", of_pod(PROXY, "p-0")),)),
     Trouble("a certificate without the Broker's name, and only tunnels", broker(LACKS_NAME, "1")),
     Trouble("a certificate without the Broker's name, and a proxy that ends TLS",

@@ -26,7 +26,8 @@ TEST(Homes, AScaleDownWaitsForTheHomeToMoveAndSaysSo) {
   scene.settle();
   scene.nodes = 2;
   scene.settle();
-  EXPECT_NE(scene.message().find("The scale-down waits, because q-2 is the home of webhooks"), std::string::npos) << scene.message();
+  EXPECT_NE(scene.message().find("The scale-down waits, because q-2 is the home of webhooks"), std::string::npos)
+      << scene.message();
   EXPECT_EQ(scene.brokers.size(), 3U);
   EXPECT_FALSE(scene.answers.at("q-2").drain->draining);
   scene.set("topics", topic_with_home(2));

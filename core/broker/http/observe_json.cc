@@ -162,6 +162,7 @@ wire::Health health_of(const NodeView& node, WallTime now) {
                       .topics_doubt = std::string(node.topics_doubt),
                       .declared_over_limit = metrics.declared_over_limit,
                       .declared_lost = metrics.declared_lost,
+                      .homes = metrics.homes,
                       .volume = volume_of(node),
                       .tail = hex16(engine.tail()),
                       .start_id = hex16(engine.start_id()),

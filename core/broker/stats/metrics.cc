@@ -115,6 +115,9 @@ void put_runtime(MetricsText& out, const MetricsInput& input) {
             input.consume_ready ? 1 : 0);
   out.gauge("rustqueue_declared_topics_not_created", "Topics of the topics file that the Broker cannot create.",
             engine.declared_over_limit + engine.declared_lost);
+  out.family("rustqueue_is_home", "gauge", "For each home in the topics file, 1 if this Broker is it.");
+  for (const wire::Home& home : engine.homes)
+    out.sample("rustqueue_is_home", "home=\"" + std::to_string(home.node_id) + "\"", home.here ? "1" : "0");
   out.counter("rustqueue_protective_evictions_total", "Segments given up for space.", engine.protective_evictions);
   out.counter("rustqueue_protective_evicted_messages_total", "Messages in them.", engine.protective_evicted_messages);
 }

@@ -182,8 +182,9 @@ void Pass::maintain() {
   });
   if (home != topics_->homes().end() && !has_begun) {
     take({.outcome = Outcome::blocked,
-          .message = fmt::format("{} is the home of {}, which would take no publishes meanwhile: change `home` in spec.topics first",
-                                 name, home->second)});
+          .message =
+              fmt::format("{} is the home of {}, which would take no publishes meanwhile: change `home` in spec.topics first",
+                          name, home->second)});
   } else {
     take(choose_maintenance(seen_, current_, name, has_begun, leaver_.kept_drained()));
   }

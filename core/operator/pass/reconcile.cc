@@ -341,8 +341,9 @@ void Pass::want_nodes() {
                                 eligible_, label.first, label.second, desired_, label.first, label.second);
   const auto home = last_running_home();
   if (home && std::cmp_equal(home->first, desired_) && desired_ > blueprint_.spec.min_brokers)
-    report_.message += fmt::format(". The scale-down waits, because {} is the home of {}. To let it go, change `home` in spec.topics",
-                                   broker_name(blueprint_.queue, static_cast<std::uint32_t>(desired_ - 1)), home->second);
+    report_.message +=
+        fmt::format(". The scale-down waits, because {} is the home of {}. To let it go, change `home` in spec.topics",
+                    broker_name(blueprint_.queue, static_cast<std::uint32_t>(desired_ - 1)), home->second);
 }
 
 RolloutRules Pass::rollout_rules() const {
@@ -363,7 +364,7 @@ RolloutRules Pass::rollout_rules() const {
                      .restarts_lone = rollout.restarts_lone,
                      .quiesce_ns = rollout.quiesce_seconds * kSecond,
                      .leaving = std::move(leaving),
- .homes = topics_->homes()};
+                     .homes = topics_->homes()};
   if (!rules.leaving.empty() && leaver_.pod != nullptr) rules.spared = why_spared(*placement_, rules, *leaver_.pod);
   return rules;
 }

@@ -42,9 +42,10 @@ std::string defect_of_homes(const declared::Homes& homes, const Spec& spec) {
   const auto& [highest, topic] = *homes.rbegin();
   if (spec.kodo.enabled) return fmt::format(R"(spec.topics "{}": home: the Kodo profile has no homes)", topic);
   if (std::cmp_less_equal(highest, spec.max_brokers)) return {};
-  return fmt::format(R"(spec.topics "{0}": home: Broker {1} can't exist with at most {2} Brokers. Raise {3} to {1}, or choose a lower )"
-                     "home. No Broker is removed until then",
-                     topic, highest, spec.max_brokers, kCountSetting);
+  return fmt::format(
+      R"(spec.topics "{0}": home: Broker {1} can't exist with at most {2} Brokers. Raise {3} to {1}, or choose a lower )"
+      "home. No Broker is removed until then",
+      topic, highest, spec.max_brokers, kCountSetting);
 }
 
 }  // namespace

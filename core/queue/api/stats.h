@@ -54,6 +54,7 @@ struct EngineMetrics {
   std::uint64_t protective_evictions = 0, protective_evicted_messages = 0;
   std::int64_t evicted_at_ms = 0;
   std::uint64_t declared_over_limit = 0, declared_lost = 0;  // as in wire::Health
+  std::vector<wire::Home> homes;                             // likewise
   std::uint64_t compactions = 0, compactions_abandoned = 0, compaction_reclaimed_bytes = 0, compaction_rewritten_bytes = 0;
   storage::JournalMetrics journal;
   std::uint64_t delayed_retained_bytes = 0;  // of all Topics, at the last count

@@ -164,6 +164,13 @@
   annotations:
     summary: "{{ $pod }} cannot create a declared Topic"
     description: It refuses the clients of that Topic. Raise queue.maxTopics or delete Topics, unless rustqueuectl doctor names a lost manifest.
+- alert: RustQueueHomeUnavailable
+  expr: max by (namespace, home) (rustqueue_is_home{{ $brokers }}) == 0
+  for: 1m
+  labels: {severity: critical}
+  annotations:
+    summary: "Broker {{ "{{ $labels.home }}" }} is the home of a Topic, and is not running"
+    description: Its Topics take no publishes. Start that Broker, or change home in queue.topics. rustqueuectl doctor names a Topic.
 - alert: RustQueueUsersFileInvalid
   expr: rustqueue_users_file_invalid{{ $brokers }} == 1
   for: 1m

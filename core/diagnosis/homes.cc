@@ -1,0 +1,134 @@
+// The findings about Topics that have a home, and about their limits and schedules.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+
+#include "core/base/utc.h"
+#include "core/diagnosis/diagnoser.h"
+#include "core/nsq/dead_letter_name.h"
+
+namespace rq::diagnosis {
+namespace {
+
+bool is_home(const BrokerReport& broker, std::uint64_t node_id) {
+  return broker.health != nullptr &&
+         std::ranges::any_of(broker.health->homes, [&](const wire::Home& home) { return home.here && home.node_id == node_id; });
+}
+
+bool name_the_same_homes(const wire::Health& one, const wire::Health& other) {
+  return std::ranges::equal(one.homes, other.homes, [](const wire::Home& a, const wire::Home& b) {
+    return a.node_id == b.node_id && a.topic == b.topic;
+  });
+}
+
+std::uint64_t unfinished_on(const wire::TopicCounts& share) {
+  const wire::ChannelCounts* last = share.furthest_behind();
+  return share.unrouted() + (last != nullptr ? last->depth : 0);
+}
+
+Text time_text(std::uint64_t ms) { return say("{}", "{}", rfc3339_seconds(static_cast<std::int64_t>(ms / 1'000))); }
+
+}  // namespace
+
+// A home that is away reports none of its Topics, so this goes by what the other Brokers have in their files.
+void Diagnoser::judge_homes(std::vector<Finding>& out) const {
+  const BrokerReport* first = nullptr;
+  const BrokerReport* dissenter = nullptr;
+  std::map<std::uint64_t, std::string_view> homes;
+  for (const BrokerReport& broker : brokers_) {
+    if (broker.health == nullptr) continue;
+    if (first == nullptr) first = &broker;
+    if (!name_the_same_homes(*first->health, *broker.health)) dissenter = &broker;
+    for (const wire::Home& home : broker.health->homes) homes.try_emplace(home.node_id, home.topic);
+  }
+  const std::size_t before = out.size();
+  for (const auto& [node_id, topic] : homes) {
+    const auto home = std::ranges::find_if(brokers_, [id = node_id](const BrokerReport& each) { return is_home(each, id); });
+    if ((home != brokers_.end() && home->health->publish_ready) || out.size() - before == kFindingsPerCodeMax) continue;
+    const Text state = home == brokers_.end()
+                           ? say("no Broker responds as that home; start it", "没有 Broker 以该身份应答；请启动它")
+                           : say("{0} takes no publishes; fix that", "{0} 不接受发布；请解决该问题", home->name);
+    out.push_back(
+        about({.name = topic}, kCritical, "home_unavailable",
+              say("publishes fail for it and every other Topic whose home is node ID {0}, because {1}, or change `home`",
+                  "它以及其他以节点 ID {0} 为主 Broker 的 Topic 都无法发布，因为{1}，或修改 `home`", node_id, state),
+              "brokers"));
+  }
+  if (dissenter != nullptr)
+    out.push_back(about(*dissenter, kWarning, "home_unavailable",
+                        say("its topics file names other homes than that of {}, so a Topic may have two homes or none; give all "
+                            "Brokers the same file",
+                            "其 Topic 配置文件指定的主 Broker 与 {} 的不同，Topic 可能有两个主 Broker，或一个也没有；"
+                            "请让所有 Broker 使用同一份文件",
+                            first->name),
+                        "brokers"));
+}
+
+void Diagnoser::judge_strays(const Topic& topic) {
+  if (!topic.declared || topic.declared->home == 0) return;
+  std::vector<std::string_view> owners;
+  const auto count_away = [&](const Topic& of) {
+    std::uint64_t count = 0;
+    for (std::size_t i = 0; i < of.owners.size(); ++i) {
+      const auto broker = std::ranges::find(brokers_, of.owners[i], &BrokerReport::name);
+      const std::uint64_t here = unfinished_on(*of.shares[i]);
+      if (here == 0 || broker == brokers_.end() || is_home(*broker, topic.declared->home)) continue;
+      count += here;
+      if (std::ranges::count(owners, of.owners[i]) == 0) owners.push_back(of.owners[i]);
+    }
+    return count;
+  };
+  const std::uint64_t jobs = count_away(topic);
+  std::uint64_t letters = 0;
+  std::string fix = fmt::format("topics {}", topic.name);
+  for (const Channel& channel : topic.channels) {
+    const std::string name = nsq::dead_letter_target(topic.name, channel.name, dead_letter_suffix_);
+    const auto stored_in = std::ranges::lower_bound(topics_, std::string_view(name), {}, &Topic::name);
+    const std::uint64_t count = stored_in != topics_.end() && stored_in->name == name ? count_away(*stored_in) : 0;
+    if (count > 0 && jobs == 0) fix = fmt::format("dead-letters list {} {}", topic.name, channel.name);
+    letters += count;
+  }
+  if (owners.empty()) return;
+  report(
+      "away_from_home", topic.name, {}, jobs + letters,
+      say("its home is node ID {0}, but it has {1} and {2} on {3}, where its limits apply a second time; let the workers finish "
+          "them, and redrive the dead letters",
+          "其主 Broker 是节点 ID {0}，但 {3} 上还有 {1}和 {2}，限额在那里会另行计算；请让消费者处理完这些消息，并送回死信",
+          topic.declared->home, counted(jobs, "unfinished message", "条未完成消息"), counted(letters, "dead letter", "条死信"),
+          listed(owners)),
+      {fix});
+}
+
+void Diagnoser::judge_schedule(const Topic& topic) {
+  const std::uint64_t grace = std::max<std::uint64_t>(options_.grace_seconds, 1);
+  for (std::size_t i = 0; i < topic.owners.size(); ++i) {
+    const std::optional<wire::DeclaredFigures>& figures = topic.shares[i]->declared;
+    const auto now_ms = counted_at_ms_.find(topic.owners[i]);
+    if (!figures || figures->schedule.empty() || now_ms == counted_at_ms_.end()) continue;
+    const std::string show = fmt::format("topics {}", topic.name);
+    if (const std::uint64_t late = age_seconds(topic.owners[i], figures->next_tick_at_ms); late >= grace)
+      return report("schedule_stalled", topic.name, {}, 0,
+                    say("{0} has not published its tick of {1}; look for a drain, a full disk or the Topic's size limit",
+                        "{0} 尚未发布 {1} 的定时消息；请检查是否正在排空、磁盘已满或该 Topic 达到了容量上限", topic.owners[i],
+                        time_text(figures->next_tick_at_ms.value_or(0))),
+                    {show, {}, late});
+    if (const std::uint64_t last_ms = figures->last_timestamp_ms.value_or(0); last_ms / 1'000 >= now_ms->second / 1'000 + grace)
+      return report(
+          "schedule_stalled", topic.name, {}, 0,
+          say("it gets no tick before {0}, because the clock of {1} was ahead when it stored the last message; wait, or "
+              "move the schedule to a new Topic",
+              "它在 {0} 之前不会有定时消息，因为 {1} 存入上一条消息时时钟偏快；请等待，或把定时计划移到新的 Topic",
+              time_text(last_ms), topic.owners[i]),
+          {show});
+  }
+}
+
+Text Diagnoser::limit_text(const Channel& channel) {
+  const Text limit = channel.limited_by == wire::kLimitedByRate
+                         ? say("rate of {}", "rate（{}）", channel.rate)
+                         : say("max_running of {}", "max_running（{}）", channel.max_running);
+  return say("its {} holds them back; raise that limit if they shouldn't wait", "受其 {}限制；若不应等待，请提高该限额", limit);
+}
+
+}  // namespace rq::diagnosis

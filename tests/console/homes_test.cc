@@ -1,0 +1,116 @@
+// What the Console and `doctor` say about homes, limits and schedules on three real Brokers.
+#include "tests/console/incidents.h"
+
+namespace rq::console {
+namespace {
+
+class HomeIncidents : public Incidents {
+ protected:
+  void SetUp() override {
+    adapt = [](broker::Config& config, sim::SimDisk& own) {
+      config.queue.topics_file = "topics.toml";
+      config.queue.max_delivery_attempts = 2;
+      own.put("topics.toml", "[[topics]]\nname = 'orders'\nchannels = [{ name = 'billing' }]\n");
+    };
+    begin(3);
+    options.refresh_ns = 4 * kSecond;
+    boot();
+  }
+  void declare_on(std::size_t broker, std::string_view settings) {
+    brokers[broker]->process().disk().put("topics.toml", fmt::format("[[topics]]\nname = 'orders'\n{}\n", settings));
+  }
+  void declare(std::string_view settings) {
+    for (std::size_t i = 0; i < brokers.size(); ++i) declare_on(i, settings);
+    pass(15);
+  }
+  void finish_everything() {
+    subscribe(5);
+    answer = [](const std::string& id) { return "FIN " + id + "\n"; };
+  }
+  bool says(std::string_view words) const { return !found.empty() && found[0].detail.find(words) != std::string::npos; }
+};
+
+TEST_F(HomeIncidents, AHomeThatNoBrokerIsNamesItsNodeId) {
+  declare("home = 2");
+  EXPECT_EQ(findings(), "");
+  declare("home = 7");
+  EXPECT_EQ(findings(), "home_unavailable orders: rustqueuectl brokers\n");
+  EXPECT_TRUE(says("node ID 7") && found[0].severity == diagnosis::kCritical);
+}
+
+TEST_F(HomeIncidents, ADrainedHomeTakesNoPublishes) {
+  declare("home = 2");
+  post(2, "/v1/drain", R"({"enabled":true})");
+  pass(10);
+  findings();
+  EXPECT_TRUE(says("b2:4151 takes no publishes"));
+}
+
+TEST_F(HomeIncidents, BrokersThatNameDifferentHomesAreFound) {
+  declare("home = 2");
+  declare_on(2, "home = 3");
+  pass(15);
+  EXPECT_NE(findings().find("home_unavailable b3:4151"), std::string::npos);
+}
+
+TEST_F(HomeIncidents, ABacklogThatStayedBehindIsNamedUntilItIsFinished) {
+  publish(0, "orders", 3);
+  declare("home = 2\nchannels = [{ name = 'billing' }]");
+  EXPECT_EQ(findings(), "away_from_home orders: rustqueuectl topics orders\n");
+  EXPECT_TRUE(says("3 unfinished messages and 0 dead letters on b1:4151"));
+  finish_everything();
+  pass(40);
+  EXPECT_EQ(findings(), "");
+}
+
+TEST_F(HomeIncidents, DeadLettersThatStayedBehindAreNamed) {
+  publish(0, "orders", 1);
+  subscribe(1);
+  answer = [](const std::string& id) { return "REQ " + id + " 0\n"; };
+  declare("home = 2\nchannels = [{ name = 'billing' }]");
+  pass(30);
+  EXPECT_TRUE(findings().starts_with("away_from_home orders: rustqueuectl dead-letters list orders billing\n"));
+}
+
+TEST_F(HomeIncidents, ABacklogBehindARateNamesItAndAsksForNoConsumers) {
+  for (const char* rate : {"30/m", "1/h"}) {
+    declare(fmt::format("home = 1\nchannels = [{{ name = 'billing', rate = '{}' }}]", rate));
+    if (!consumer) finish_everything();
+    each_second = [&] { publish(0, "orders", 5); };
+    pass(130);
+    EXPECT_EQ(findings(), "backlog_limited orders/billing: rustqueuectl topics orders\n");
+    EXPECT_TRUE(says(fmt::format("its rate of {}", rate)));
+  }
+}
+
+TEST_F(HomeIncidents, ABacklogBehindMaxRunningNamesIt) {
+  declare("home = 1\nchannels = [{ name = 'billing', max_running = 1 }]");
+  finish_everything();
+  each_second = [&] { publish(0, "orders", 5); };
+  pass(130);
+  EXPECT_EQ(findings(), "backlog_limited orders/billing: rustqueuectl topics orders\n");
+  EXPECT_TRUE(says("its max_running of 1"));
+}
+
+TEST_F(HomeIncidents, AnOverdueTickIsNamed) {
+  declare("home = 1\nschedule = '* * * * *'\nchannels = [{ name = 'billing' }]");
+  finish_everything();
+  pass(130);
+  EXPECT_EQ(findings(), "");
+  post(1, "/v1/drain", R"({"enabled":true})");
+  pass(160);
+  EXPECT_NE(findings().find("schedule_stalled orders"), std::string::npos);
+}
+
+TEST_F(HomeIncidents, AClockThatWasAheadSuppressesTicks) {
+  declare("home = 1\nschedule = '* * * * *'\nchannels = [{ name = 'billing' }]");
+  finish_everything();
+  brokers[0]->process().wall_offset_ns = 8 * 3'600 * kSecond;
+  publish(0, "orders", 1);
+  brokers[0]->process().wall_offset_ns = 0;
+  pass(40);
+  EXPECT_NE(findings().find("schedule_stalled orders"), std::string::npos);
+}
+
+}  // namespace
+}  // namespace rq::console
