@@ -15,6 +15,7 @@ MakePart disk_drill;
 MakePart drain_rules;
 MakePart foresight;
 MakePart held_trial;
+MakePart homed_topic;
 MakePart installation;
 MakePart kodo_migration;
 MakePart kodo_rules;
@@ -53,6 +54,7 @@ Parts make_parts(Site& site, Traffic& traffic) {
            data_faults,
            drain_rules,
            foresight,
+           homed_topic,
            installation,
            kodo_migration,
            kodo_rules,

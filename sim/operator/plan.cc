@@ -30,6 +30,7 @@ constexpr Plan::Key kOperatorKeys[] = {
     RQ_KEY(drill),
     RQ_KEY(lost),
     RQ_KEY(planned),
+    RQ_KEY(home),
     RQ_KEY(quiesce_s),
     RQ_KEY(network),
     RQ_KEY(webhook),
@@ -144,6 +145,7 @@ Plan Plan::draw(const Random& random) {
   plan.lost = draws.maybe("lost", 1, 1, 3);
   if (plan.lost == 0) plan.lost = draws.maybe("hung for good", 1, 4, 4);
   plan.planned = draws.maybe("planned", 1, 1, 2);
+  plan.home = draws.maybe("home", 6, 1, 1);
   plan.quiet_topic = draws.maybe("quiet_topic", 3, 1, 3);
   plan.shrink = draws.maybe("shrink", 3, 1, 3);
   plan.linger = draws.maybe("linger", 2, 2, 5);

@@ -139,7 +139,8 @@ void Producer::answered(ledger::Answer answer, Now now) {
   sent_at_.pop_front();
   give_up_at_ = outstanding_.empty() ? Instant::never() : now.mono + kResponseNs;
   if (answer != ledger::Answer::ok) return failed(now);
-  has_published_ = !role_.floods;
+  acknowledged_at_ = now.mono;
+  has_published_ = !role_.may_fail;
   if (const auto since = std::exchange(failing_since_, std::nullopt))
     site_.peak("publish outage (ms)", (now.mono - *since) / kMillisecond);
 }
@@ -152,7 +153,7 @@ void Producer::failed(Now now) {
 }
 
 void Producer::report(std::string_view error, Now now) {
-  if (!role_.floods && role_.host == "q-proxy")
+  if (!role_.may_fail && role_.host == "q-proxy")
     site_.on_publish_error({address_, role_.http, error, sent_at_.empty() ? now.mono : sent_at_.front()});
 }
 

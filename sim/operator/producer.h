@@ -21,7 +21,7 @@ class Producer final : public io::Shard {
     bool http = false;
     std::int64_t pause_ms = 0;  // the mean between publishes outside bursts; 0: it publishes only in bursts
     std::int64_t defer_ms = 0;  // at most; 0: it defers nothing
-    bool floods = false;        // Its Topics run full, so its errors say nothing about the cluster.
+    bool may_fail = false;      // Its Topics run full or have a home, so its errors say nothing about the cluster.
   };
 
   Producer(io::Host& host, Site& site, Role role);
@@ -34,6 +34,7 @@ class Producer final : public io::Shard {
   bool idle() const { return !active() && outstanding_.empty(); }
   bool steady() const { return role_.pause_ms > 0; }
   std::uint64_t errors() const { return errors_; }
+  std::optional<Instant> acknowledged_at() const { return acknowledged_at_; }  // its latest publish
 
   void expire(Now now) override;
   void settle(Now now) override;
@@ -63,7 +64,7 @@ class Producer final : public io::Shard {
   std::uint64_t errors_ = 0;
   bool has_published_ = false;  // errors count from the first acknowledgement on: before it, the cluster is being installed
   Instant next_at_{}, give_up_at_ = Instant::never();
-  std::optional<Instant> failing_since_;
+  std::optional<Instant> failing_since_, acknowledged_at_;
 };
 
 }  // namespace rq::sim::ops

@@ -30,13 +30,14 @@ Plan plan_of(const World& world, const RunOptions& options) {
   if (!options.plain && !options.overrides.empty() && !only_the_level) plan.planned = plan.journal = 0;
   if (!options.overrides.empty() && options.overrides != "journal=1") {
     plan.declared = plan.linger = plan.reinstall = plan.secure = plan.external = plan.tail_s = plan.stall_ms = plan.held = 0;
-    plan.reap_ms = plan.fixed = plan.renew_ms = plan.users = plan.tune_ms = plan.full = plan.fresh = 0;
+    plan.reap_ms = plan.fixed = plan.renew_ms = plan.users = plan.tune_ms = plan.full = plan.fresh = plan.home = 0;
     if (plan.lost == 4) plan.lost = 0;
   }
   std::string error;
   RQ_CHECK(plan.apply(options.overrides, error));
   if (plan.kodo != 0) plan.fit_kodo();
   if (plan.walk > 0) plan.planned = 0;
+  if (plan.planned == 0 || plan.declared != 0) plan.home = 0;
   if (plan.planned > 0) {
     plan.nodes = std::max<std::int64_t>(plan.nodes, 3);
     plan.min_brokers = 2;

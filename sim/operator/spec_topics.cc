@@ -109,7 +109,7 @@ class SpecTopics final : public Part {
     traffic_.add_consumer({.topic = "jobs", .channel = "picky", .picky = true});
     traffic_.add_consumer({.topic = "jobs.picky.DLQ", .channel = "reader"});
     const Actor<Producer> flooder =
-        traffic_.add_producer({.host = "q-proxy", .topics = {kCapped, kLossy}, .http = draws_.chance(512), .floods = true});
+        traffic_.add_producer({.host = "q-proxy", .topics = {kCapped, kLossy}, .http = draws_.chance(512), .may_fail = true});
     site_.timetable().every("floods", 12'000, [this, flooder](Random&) {
       if (site_.ledger().acknowledged() > 0 && floods_++ < 6) flooder->burst(kFloodPublishes);
     });
