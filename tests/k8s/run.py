@@ -12,6 +12,7 @@ users pastes the recipe of the security page.
 https pastes that recipe too, captures the traffic between the Nodes, renews both certificates and drains a Node.
 lost installs by the README on four Nodes, loses some, and pastes the recipes for a dead Node, security and cert-manager.
 pull installs by the README on small volumes, and runs HTTP workers through rollouts, a scale-down, full disks, a Node drain and a lost Node.
+homes installs likewise, and takes a Topic that has a home through a rollout, a Node drain, a maintenance and a scale-down.
 degraded installs likewise on four Nodes that enforce NetworkPolicies, fills every disk, lets a rollout fail, and sets allowedFrom.
 IPV6=1 starts a cluster without IPv4, and HELM=helm4 uses Helm 4.
 The rows N1 to N8 of multi (incidents.py) can each run alone. `--part incidents` runs only those, and `--part main` only the others.
@@ -20,7 +21,7 @@ One line a row; logs and objects of what failed are kept; a last line `N passed,
 import argparse, contextlib, os, pathlib, shutil, subprocess, sys, time
 
 from tests.compat import build
-from tests.k8s import base, declared, degraded, external, https, incidents, kodo, leaving, levels, lost, manual, multi, pull, secure, trial, upgrade, users  # noqa: F401  They hold the rows.
+from tests.k8s import base, declared, degraded, external, homes, https, incidents, kodo, leaving, levels, lost, manual, multi, pull, secure, trial, upgrade, users  # noqa: F401  They hold the rows.
 from tests.k8s.cluster_under_test import Queue
 from tests.k8s.images import Images
 from tests.k8s.kube import Kube, until
@@ -31,7 +32,7 @@ from tests.support import ROOT
 from tests.support.report import Report
 
 WITH_POLICIES = ("kodo", "secure", "https", "external", "degraded", "levels")
-AS_PRINTED = ("degraded", "https", "lost", "pull", "secure", "upgrade", "levels")  # They paste blocks that name the manual's namespace.
+AS_PRINTED = ("degraded", "homes", "https", "lost", "pull", "secure", "upgrade", "levels")  # They paste blocks that name the manual's namespace.
 
 
 class Test:
@@ -81,7 +82,7 @@ def make_images(line, folder):
     archives = images.make()
     if line.which == "multi" and line.part != "incidents":
         archives.append(images.for_level_2())
-    if line.which == "base":
+    if line.which in ("base", "homes"):
         archives.append(images.with_python())
     if line.which == "declared":
         archives.append(images.released()[0])
@@ -109,7 +110,7 @@ def check_context(kube, nodes):
 
 def main():
     parser = argparse.ArgumentParser(usage=__doc__)
-    parser.add_argument("which", choices=("base", "multi", "kodo", "secure", "declared", "upgrade", "levels", "leaving", "trial", "external", "users", "https", "lost", "pull", "degraded"))
+    parser.add_argument("which", choices=("base", "multi", "kodo", "secure", "declared", "upgrade", "levels", "leaving", "trial", "external", "users", "https", "lost", "pull", "degraded", "homes"))
     parser.add_argument("--only", default="")
     parser.add_argument("--part", choices=("main", "incidents"))
     parser.add_argument("--context")
@@ -120,7 +121,7 @@ def main():
     line = parser.parse_args()
     if line.images:
         return write_images(line)
-    nodes = (line.nodes or {"base": "n1 n2", "trial": "n1", "users": "n1 n2", "lost": lost.NODES, "pull": pull.NODES, "degraded": lost.NODES, "kodo": "n1 n2 n3 n4 n5 n6"}.get(line.which, "n1 n2 n3")).split()
+    nodes = (line.nodes or {"base": "n1 n2", "trial": "n1", "users": "n1 n2", "lost": lost.NODES, "pull": pull.NODES, "homes": pull.NODES, "degraded": lost.NODES, "kodo": "n1 n2 n3 n4 n5 n6"}.get(line.which, "n1 n2 n3")).split()
     folder = ROOT / "build" / "k8s" / ("incidents" if line.part == "incidents" else line.which)
     shutil.rmtree(folder, ignore_errors=True)
     folder.mkdir(parents=True)
@@ -139,7 +140,8 @@ def main():
             images, archives = make_images(line, IMAGES / "test")
             for node in nodes:
                 machine.load(node, *archives)
-            megabytes = {"multi": multi.DISK_MEGABYTES, "trial": trial.DISK_MEGABYTES, "pull": pull.DISK_MEGABYTES, "degraded": degraded.DISK_MEGABYTES}.get(line.which)
+            megabytes = {"multi": multi.DISK_MEGABYTES, "trial": trial.DISK_MEGABYTES, "pull": pull.DISK_MEGABYTES, "homes": pull.DISK_MEGABYTES,
+                         "degraded": degraded.DISK_MEGABYTES}.get(line.which)
             machine.disks(name, {"trial": "8Gi", "base": "100Gi"}.get(line.which, "1Gi"), megabytes, in_memory=line.which == "base")
             if line.which == "multi" and len(nodes) < len(multi.BROKERS):
                 machine.network_disks(name, len(multi.BROKERS) - len(nodes))
