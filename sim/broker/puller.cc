@@ -135,6 +135,7 @@ void Puller::on_reply(const HttpReply& reply, Now now) {
 void Puller::on_received(const HttpReply& reply, Now now) {
   ledger::Ledger& ledger = stage_.ledger;
   const ledger::ConsumerRef receive = *std::exchange(receive_, std::nullopt);
+  if (!reply.header("x-rustqueue-no-topic").empty()) stage_.fail("BP3: a receive has not created its Topic");
   if (reply.status != 200) return reply.status == 0 ? ledger.closed(receive, now) : ledger.receive_ended(receive, now);
   const PulledJobs pulled = read_jobs(reply, max_);
   if (!pulled.defect.empty()) return stage_.fail("BP1: " + pulled.defect);

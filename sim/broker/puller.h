@@ -4,6 +4,7 @@
 //
 //  BP1 A batch has at most `max` jobs and 256 KiB of bodies. With `max`, only a larger job comes in the raw form.
 //  BP2 A 410 says `answered` only after a finish, requeue or reject of that receipt, which is durable then.
+//  BP3 A receive that comes before its Topic, or after its deletion, creates it. So no 204 says that the Topic is missing.
 #pragma once
 
 #include <deque>

@@ -154,17 +154,45 @@ TEST_F(Pulling, AWorkerThatHasLeftUsesNoAttempt) {
   EXPECT_EQ(receive().header("x-rustqueue-attempts"), "1");
 }
 
-TEST_F(Pulling, AReceiveWaitsForItsTopicAndAWatchCreatesNothing) {
+TEST_F(Pulling, AWorkerThatCameBeforeItsTopicFindsItsJobsAfterALongAbsence) {
   ASSERT_TRUE(h.start());
-  EXPECT_EQ(receive().header("x-rustqueue-no-topic"), "true");
-  const Client& watch = begin("GET", "/v1/waiting?topic=t&channel=watched");
-  const Client& worker = begin("POST", "/v1/receive?topic=t&channel=c");
+  const HttpReply early = receive();
+  EXPECT_EQ(early.status, 204);
+  EXPECT_EQ(early.header("x-rustqueue-no-topic"), "");
+  h.power_loss();
+  ASSERT_TRUE(h.start());
+  publish_many(20);
+  h.http("POST", "/channel/create?topic=t&channel=other");
+  h.http("POST", "/channel/empty?topic=t&channel=other");
+  h.run_for(100'000);
+  EXPECT_EQ(receive_batch(100).size(), 20u);
+}
+
+TEST_F(Pulling, AWatchCreatesNothingAndHearsOfATopicThatAReceiveCreates) {
+  ASSERT_TRUE(h.start());
+  EXPECT_EQ(h.http("GET", "/v1/waiting?topic=t&channel=c&wait=0").header("x-rustqueue-no-topic"), "true");
+  const Client& same = begin("GET", "/v1/waiting?topic=t&channel=c");
+  const Client& other = begin("GET", "/v1/waiting?topic=t&channel=watched");
   EXPECT_FALSE(h.broker().engine().has_topic("t"));
-  h.publish("t", "job");
-  h.run_for(100);
-  EXPECT_EQ(reply_of(worker).body, "job");
-  EXPECT_EQ(reply_of(watch).body, R"({"waiting":1})");
+  EXPECT_EQ(receive().status, 204);
+  for (const Client* watch : {&same, &other}) EXPECT_EQ(reply_of(*watch).body, R"({"waiting":1})");
   EXPECT_FALSE(h.broker().engine().has_channel("t", "watched"));
+}
+
+TEST_F(Pulling, AReceiveCreatesNoTopicBehindAFenceOrBeyondTheLimit) {
+  h.config().queue.max_topics = 1;
+  ASSERT_TRUE(h.start());
+  h.broker().engine().sync_fences({.revision = {}, .topics = {{"t", INT64_MAX}}, .channels = {{"u", "c", INT64_MAX}}}, {});
+  h.process().poke();
+  h.run_for(100);
+  const auto receive_from = [this](const std::string& topic) {
+    return h.http("POST", "/v1/receive?channel=c&wait=0&topic=" + topic);
+  };
+  EXPECT_NE(receive_from("t").body.find("E_TOPIC_TOMBSTONED"), std::string::npos);
+  EXPECT_NE(receive_from("u").body.find("E_CHANNEL_TOMBSTONED"), std::string::npos);
+  EXPECT_EQ(receive_from("v").status, 204);
+  EXPECT_NE(receive_from("w").body.find("queue.max_topics"), std::string::npos);
+  for (const char* topic : {"t", "u", "w"}) EXPECT_FALSE(h.broker().engine().has_topic(topic)) << topic;
 }
 
 TEST_F(Pulling, AWatchIgnoresPausedAndDelayedMessages) {

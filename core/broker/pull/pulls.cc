@@ -68,19 +68,22 @@ Pulls::Channel& Pulls::channel_of(const std::string& topic, const std::string& n
   return *found->second;
 }
 
-// Takes the next step for the requests that wait. Only a receive creates the Channel, and nothing here creates the Topic.
+// Takes the next step for the requests that wait. A receive creates its Topic and Channel, as SUB does. A watch creates nothing.
 void Pulls::tend(Channel& channel, Now now) {
   if (channel.watcher != ConsumerId::none) return update_watched(channel, now);
   if (channel.subscribing || (channel.receives.empty() && channel.watches.empty())) return;
-  if (!engine_.has_topic(channel.topic)) {
+  const bool creates = !channel.receives.empty();
+  const bool has_topic = engine_.has_topic(channel.topic);
+  if (!has_topic && !creates) {
     lacking_topic_.insert(channel.number);
     while (!channel.overdue.empty())
       end_wait({.kind = Kind::waiting, .ticket = *channel.overdue.begin(), .lacks_topic = true}, now);
     return;
   }
-  lacking_topic_.erase(channel.number);
+  RQ_SOMETIMES(!has_topic, "pull: a receive creates its Topic");
+  if (has_topic) lacking_topic_.erase(channel.number);  // Otherwise settle() tells the watches about the new Topic.
   channel.subscribing = true;
-  engine_.subscribe(channel.topic, channel.name, {.role = queue::Role::watcher, .creates_channel = !channel.receives.empty()},
+  engine_.subscribe(channel.topic, channel.name, {.role = queue::Role::watcher, .creates_channel = creates},
                     make_waiter(WaiterKind::pull, channel.number), now);
 }
 

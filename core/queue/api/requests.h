@@ -24,8 +24,8 @@ struct SubscribeOptions {
   std::uint32_t sample_rate = 0;             // percent; 0 = everything
   bool live_feed = false;  // a missing Topic is topic_not_found; finishes are neither counted nor answered by CommandDone
   bool via_proxy = false;
-  Role role = Role::connection;     // For a watcher, a missing Topic is topic_not_found.
-  bool creates_channel = true;      // Otherwise a Channel that is not even provisional is channel_not_found.
+  Role role = Role::connection;
+  bool creates_channel = true;      // and its Topic. Otherwise the Channel must exist, or be provisional.
   std::uint64_t rate_per_hour = 0;  // the limit that the consumer has set itself, for the statistics
 };
 

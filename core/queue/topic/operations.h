@@ -38,7 +38,7 @@ struct Operation {
     subscribe ? reply.answer(events.subscribed, outcome) : reply.answer(events.admin, outcome);
   }
   bool creates_topic() const {  // if that is missing
-    if (subscribe) return !options.live_feed && options.role == Role::connection;
+    if (subscribe) return !options.live_feed && options.creates_channel;
     return create_missing || action == Admin::create_topic || action == Admin::create_channel;
   }
 };
