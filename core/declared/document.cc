@@ -12,6 +12,7 @@
 #include "core/base/delivery_policy.h"
 #include "core/base/json_writer.h"
 #include "core/base/quantities.h"
+#include "core/declared/schedule.h"
 #include "core/nsq/names.h"
 
 namespace rq::declared {
@@ -136,6 +137,8 @@ class EntryReader {
       return fmt::format(R"({}: expected a cron expression such as "*/5 * * * *", found {})", place, shown_value(value));
     if (!entry.exact()) return place + ": only an exact name can have a schedule";
     entry.schedule = std::string_view(value.get_string());
+    if (const auto parsed = Schedule::parse(entry.schedule); !parsed)
+      return fmt::format("{}: {} is invalid: {}", place, shown_value(value), parsed.error());
     return std::nullopt;
   }
 

@@ -1,0 +1,192 @@
+#include "core/declared/schedule.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <charconv>
+#include <chrono>
+#include <optional>
+#include <span>
+#include <utility>
+#include <vector>
+
+#include "core/base/check.h"
+#include "core/base/text.h"
+
+namespace rq::declared {
+namespace {
+
+constexpr std::int64_t kDayMinutes = 24 * 60;
+constexpr std::int64_t kGapDaysMax = 8 * 366;  // from 29 February 2096 to the next one, in 2104
+constexpr unsigned kLateSunday = 7;
+
+constexpr std::string_view kMonthNames[] = {"jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"};
+constexpr std::string_view kWeekdayNames[] = {"sun", "mon", "tue", "wed", "thu", "fri", "sat"};
+constexpr std::pair<std::string_view, std::string_view> kShorthands[] = {
+    {"@hourly", "0 * * * *"},  {"@daily", "0 0 * * *"},  {"@midnight", "0 0 * * *"}, {"@weekly", "0 0 * * 0"},
+    {"@monthly", "0 0 1 * *"}, {"@yearly", "0 0 1 1 *"}, {"@annually", "0 0 1 1 *"}};
+
+struct CronField {
+  std::string_view name;
+  unsigned first, last;  // of `*`
+  unsigned value_max;
+  std::span<const std::string_view> value_names{};  // from `first` on
+};
+constexpr CronField kCronFields[] = {{"minute", 0, 59, 59},
+                                     {"hour", 0, 23, 23},
+                                     {"day of the month", 1, 31, 31},
+                                     {"month", 1, 12, 12, kMonthNames},
+                                     {"day of the week", 0, 6, kLateSunday, kWeekdayNames}};
+
+struct CronValues {
+  std::uint64_t bits = 0;
+  bool unrestricted = false;
+};
+
+constexpr bool has_bit(std::uint64_t bits, std::uint64_t n) { return (bits >> n & 1) != 0; }
+constexpr std::int64_t floor_divide(std::int64_t a, std::int64_t b) { return a / b - (a % b < 0 ? 1 : 0); }
+
+std::vector<std::string_view> split_at(std::string_view text, std::string_view separators) {
+  std::vector<std::string_view> parts;
+  for (std::size_t end = 0; end != std::string_view::npos; text.remove_prefix(std::min(text.size(), end + 1))) {
+    end = text.find_first_of(separators);
+    parts.push_back(text.substr(0, end));
+  }
+  return parts;
+}
+
+std::optional<unsigned> cron_number(std::string_view text) {
+  unsigned number = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
+  if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
+  return number;
+}
+
+tl::expected<unsigned, std::string> cron_value(const CronField& field, std::string_view text) {
+  const auto& names = field.value_names;
+  if (const auto name = std::ranges::find(names, lower(text)); name != names.end())
+    return field.first + static_cast<unsigned>(name - names.begin());
+  if (const auto number = cron_number(text); number && *number >= field.first && *number <= field.value_max) return *number;
+  return tl::unexpected(fmt::format("the {} must be {} to {}{}, not \"{}\"", field.name, field.first, field.value_max,
+                                    names.empty() ? "" : fmt::format(" or {} to {}", names.front(), names.back()), text));
+}
+
+// `*`, `5` or `5-10`. Before a step, `5` runs to the field's end.
+tl::expected<std::pair<unsigned, unsigned>, std::string> cron_range(const CronField& field, std::string_view text, bool stepped) {
+  if (text == "*") return std::pair(field.first, field.last);
+  const std::size_t dash = text.find('-');
+  const auto from = cron_value(field, text.substr(0, dash));
+  if (!from) return tl::unexpected(from.error());
+  if (dash == std::string_view::npos) return std::pair(*from, stepped ? std::max(*from, field.last) : *from);
+  const auto to = cron_value(field, text.substr(dash + 1));
+  if (!to) return tl::unexpected(to.error());
+  if (*from <= *to) return std::pair(*from, *to);
+  if (*to == 0 && field.value_max == kLateSunday) return std::pair(*from, kLateSunday);  // fri-sun
+  return tl::unexpected(fmt::format("the {}'s range \"{}\" runs backwards; write {}-{},{}-{}", field.name, text, *from,
+                                    field.value_max, field.first, *to));
+}
+
+tl::expected<CronValues, std::string> cron_values(const CronField& field, std::string_view list) {
+  CronValues values;
+  for (const std::string_view item : split_at(list, ",")) {
+    const std::size_t slash = item.find('/');
+    const bool stepped = slash != std::string_view::npos;
+    const auto range = cron_range(field, item.substr(0, slash), stepped);
+    if (!range) return tl::unexpected(range.error());
+    // A step starts over with each hour or day, so `*/90` would not mean every 90 minutes.
+    const unsigned step = stepped ? cron_number(item.substr(slash + 1)).value_or(0) : 1, step_max = field.last - field.first + 1;
+    if (step == 0 || step > step_max)
+      return tl::unexpected(
+          fmt::format("the {}'s step must be 1 to {}, not \"{}\"", field.name, step_max, item.substr(slash + 1)));
+    for (unsigned value = range->first; value <= range->second; value += step)
+      values.bits |= std::uint64_t{1} << (value > field.last ? field.first : value);
+    values.unrestricted = values.unrestricted || (item.starts_with('*') && step == 1);
+  }
+  return values;
+}
+
+// TZ=Europe/Berlin or CRON_TZ=UTC anywhere, and Europe/Berlin or UTC as a word too many.
+bool names_time_zone(std::span<const std::string_view> words) {
+  const auto assigns = [](std::string_view word) { return lower(word).find("tz=") != std::string::npos; };
+  if (std::ranges::any_of(words, assigns)) return true;
+  if (words.size() != (words.front().starts_with('@') ? 2 : std::size(kCronFields) + 1)) return false;
+  const char initial = lower(words.back().front());
+  return initial >= 'a' && initial <= 'z' && !cron_values(kCronFields[4], words.back());
+}
+
+tl::expected<std::vector<std::string_view>, std::string> cron_words(std::string_view text) {
+  if (text.size() > Schedule::kTextBytesMax) return tl::unexpected(fmt::format("it is over {} bytes", Schedule::kTextBytesMax));
+  if (!std::ranges::all_of(text, [](char c) { return c == '\t' || (c >= ' ' && c <= '~'); }))
+    return tl::unexpected<std::string>("it must be one line of ASCII text");
+  std::vector<std::string_view> words = split_at(text, " \t");
+  std::erase(words, std::string_view());
+  if (!words.empty() && names_time_zone(words))
+    return tl::unexpected<std::string>("schedules are always in UTC, so remove the time zone");
+  if (!words.empty() && words.front().starts_with('@')) {
+    for (const auto& [shorthand, fields] : kShorthands)
+      if (words.size() == 1 && equal_ignoring_case(words.front(), shorthand)) return split_at(fields, " ");
+    return tl::unexpected<std::string>("the shorthands are @hourly, @daily, @weekly, @monthly and @yearly");
+  }
+  if (words.size() == std::size(kCronFields)) return words;
+  return tl::unexpected(fmt::format("it needs five fields (minute, hour, day of the month, month, day of the week), not {}{}",
+                                    words.size(), words.size() > 5 ? "; there is none for seconds or years" : ""));
+}
+
+}  // namespace
+
+tl::expected<Schedule, std::string> Schedule::parse(std::string_view text) {
+  const auto words = cron_words(text);
+  if (!words) return tl::unexpected(words.error());
+  CronValues fields[std::size(kCronFields)];
+  for (std::size_t i = 0; i < std::size(fields); ++i) {
+    const auto values = cron_values(kCronFields[i], (*words)[i]);
+    if (!values) return tl::unexpected(values.error());
+    fields[i] = *values;
+  }
+  const auto& [minutes, hours, days, months, weekdays] = fields;
+  Schedule schedule;
+  schedule.minutes_ = minutes.bits;
+  schedule.hours_ = hours.bits;
+  schedule.days_ = days.bits;
+  schedule.months_ = months.bits;
+  schedule.weekdays_ = weekdays.bits;
+  schedule.either_day_ = !days.unrestricted && !weekdays.unrestricted;
+  if (!schedule.has_a_date()) return tl::unexpected<std::string>("it never fires, because none of its months has such a day");
+  return schedule;
+}
+
+bool Schedule::has_a_date() const {
+  constexpr unsigned kMonthDaysMax[] = {31, 29, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31};
+  for (unsigned month = 1; month <= 12; ++month) {
+    const std::uint64_t its_days = (std::uint64_t{2} << kMonthDaysMax[month - 1]) - 1;
+    if (has_bit(months_, month) && (either_day_ || (days_ & its_days) != 0)) return true;
+  }
+  return false;
+}
+
+bool Schedule::fires_on(std::int64_t day) const {
+  const std::chrono::sys_days days{std::chrono::days(day)};
+  const std::chrono::year_month_day date(days);
+  const bool by_date = has_bit(days_, unsigned(date.day()));
+  const bool by_weekday = has_bit(weekdays_, std::chrono::weekday(days).c_encoding());
+  return has_bit(months_, unsigned(date.month())) && (either_day_ ? by_date || by_weekday : by_date && by_weekday);
+}
+
+// The nearest tick in that direction, beginning with `minute` itself.
+std::int64_t Schedule::search(std::int64_t minute, int direction) const {
+  const std::int64_t first_day = floor_divide(minute, kDayMinutes);
+  std::int64_t of_day = minute - first_day * kDayMinutes;
+  for (std::int64_t day = first_day;; day += direction, of_day = direction > 0 ? 0 : kDayMinutes - 1) {
+    RQ_CHECK((day - first_day) * direction <= kGapDaysMax);  // I1
+    if (!fires_on(day)) continue;
+    for (; of_day >= 0 && of_day < kDayMinutes; of_day += direction) {
+      const auto at = static_cast<std::uint64_t>(of_day);
+      if (has_bit(hours_, at / 60) && has_bit(minutes_, at % 60)) return (day * kDayMinutes + of_day) * 60;
+    }
+  }
+}
+
+std::int64_t Schedule::next(std::int64_t after) const { return search(floor_divide(after, 60) + 1, 1); }
+std::int64_t Schedule::latest(std::int64_t until) const { return search(floor_divide(until, 60), -1); }
+
+}  // namespace rq::declared
