@@ -81,6 +81,8 @@ void Broker::Impl::route(Now at) {
     answer_migration(routing.admin);
   }
   answer(routing.published);
+  for (const queue::PublishDone& done : routing.published)
+    if (waiter_kind(done.waiter) == WaiterKind::tick) scheduler.on_done(done, at);
   answer(routing.admin);
   answer(routing.managed);
   for (queue::StatsDone& done : routing.stats) {
@@ -90,6 +92,7 @@ void Broker::Impl::route(Now at) {
     } else if (waiter_kind(done.waiter) == WaiterKind::statsd) {
       statsd.on_stats(done, at);
     } else {
+      scheduler.add_next_ticks(done.topics);
       api.on_done(done);
     }
   }
@@ -99,6 +102,11 @@ void Broker::Impl::route(Now at) {
   answer(routing.transferred);
   answer(routing.cancelled);
   routing.clear();
+}
+
+void Broker::Impl::publish_ticks(Now at) {
+  if (topics_file.take_change()) scheduler.on_reload(at);
+  scheduler.settle(at);
 }
 
 // Machines until none has anything left to do; their effects on files go out with the engine's submit().
@@ -125,6 +133,7 @@ void Broker::Impl::run_machines(Now at) {
     owners.settle(at);
     statsd.settle(at);
     if (phase == Phase::catching_up) from_nsqd->settle(at);
+    if (phase == Phase::serving) publish_ticks(at);
     engine.advance(at);
     auth.settle(at);
   } while (!dirty.empty() || feeds.has_work() || !engine.events().empty() || auth.has_answers());
@@ -193,6 +202,7 @@ void Broker::check_invariants() const {
   RQ_CHECK(held <= impl_->node_budget.used());
   impl_->http_server.check_invariants();
   impl_->pulls.check_invariants();
+  impl_->scheduler.check_invariants();
 }
 
 void Broker::expire(Now now) {
@@ -245,6 +255,7 @@ Instant Broker::next_deadline() const {
   earliest = std::min(earliest, m.vitals.next_deadline());
   earliest = std::min(earliest, m.tokens.next_deadline());
   earliest = std::min(earliest, m.topics_file.next_deadline());
+  if (serving()) earliest = std::min(earliest, m.scheduler.next_deadline(m.now));
   earliest = std::min(earliest, m.users_file.next_deadline());
   earliest = std::min(earliest, m.listener.next_deadline());
   earliest = std::min(earliest, m.fault_exit_at);

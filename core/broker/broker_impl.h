@@ -14,6 +14,7 @@
 #include "core/broker/engine_options.h"
 #include "core/broker/http/http_api.h"
 #include "core/broker/node/disk_guard.h"
+#include "core/broker/node/scheduler.h"
 #include "core/broker/node/topics_file.h"
 #include "core/broker/node/users_file.h"
 #include "core/broker/node/vitals_watch.h"
@@ -49,6 +50,7 @@ struct Broker::Impl {
         vitals(host.log, disk, engine, {process.loop_time, process.cores, config.network.io_threads}),
         topics_file(host, config.queue.topics_file, process.topics_parser, engine, config.queue.max_topics,
                     config.storage.feature_level),
+        scheduler(host.log, config, engine, gates, node_budget, counters),
         guard(host, config.storage),
         tokens(host, config.security),
         users_file(host, config.security.users_file, process.users_parser),
@@ -63,9 +65,17 @@ struct Broker::Impl {
         sessions(env),
         feeds(host, config, engine, pool, counters, gates, auth),
         pulls(config, engine, gates, counters),
-        api({host,    config,      engine,   node_budget, counters, gates,  guard,
-             vitals,  topics_file, tokens,   users_file,  auth,     access, audit,
-             lookups, owners,      sessions, feeds,       pulls,    broker, host.clock.wall().ns / kSecond}),
+        api({host,        config,
+             engine,      node_budget,
+             counters,    gates,
+             guard,       vitals,
+             topics_file, scheduler,
+             tokens,      users_file,
+             auth,        access,
+             audit,       lookups,
+             owners,      sessions,
+             feeds,       pulls,
+             broker,      host.clock.wall().ns / kSecond}),
         write_back(process.write_back) {}
 
   static access::Watch::Settings access_settings(const Config& config);
@@ -90,6 +100,7 @@ struct Broker::Impl {
   void accept_connections(Now now);
   void run_machines(Now now);
   void route(Now now);
+  void publish_ticks(Now now);
   bool apply_users(Now now);  // true when they have changed
   void count_storage_errors(const queue::Events& events);
   void gates_changed() {
@@ -108,6 +119,7 @@ struct Broker::Impl {
   queue::Engine engine;
   VitalsWatch vitals;
   TopicsFile topics_file;
+  Scheduler scheduler;
   std::optional<migration::Migration> from_nsqd;  // with storage.nsqd_data_path
   DiskGuard guard;
   TokenClasses tokens;

@@ -205,6 +205,7 @@ bool Broker::Impl::step(Now at) {
       if (stop_requested && grace_at == Instant::never()) grace_at = at.mono + grace_ns();
       if (engine.state() == queue::EngineState::open) {
         phase = Phase::catching_up;
+        scheduler.begin(at);
         grace_at = Instant::never();
         if (stop_requested || !from_nsqd || from_nsqd->state() != MigrationState::behind) {
           begin_measuring();

@@ -16,6 +16,13 @@ void Engine::declare(declared::Declarations declarations) {
   impl_->sweep.restart();
 }
 
+const declared::Declarations& Engine::declarations() const { return impl_->shared.declarations; }
+
+WallTime Engine::last_timestamp(std::string_view topic) const {
+  const Topic* found = impl_->topics.find(topic);
+  return {found != nullptr && found->disk() != nullptr ? found->disk()->last_timestamp_ns() : 0};
+}
+
 std::int64_t Engine::defer_ms_max(std::string_view topic) const {
   const declared::Entry* entry = impl_->shared.entry_of(topic);
   if (entry == nullptr || entry->max_defer_seconds == 0) return impl_->options.max_defer_ms;

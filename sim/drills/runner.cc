@@ -173,7 +173,8 @@ namespace rq::sim::drills {
   X(ProxyScene, stopped_workers_are_not_called_too_few) \
   X(ProxyScene, healthy_workers_cause_no_finding) \
   X(ProxyScene, one_killed_worker_causes_no_finding) \
-  X(ProxyScene, a_new_broker_does_not_open_an_old_cluster)
+  X(ProxyScene, a_new_broker_does_not_open_an_old_cluster) \
+  X(BrokerScene, each_tick_is_stored_once)
 // clang-format on
 
 #define RQ_DECLARE_DRILL(Stage, name) void name(Stage& s);

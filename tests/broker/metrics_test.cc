@@ -53,6 +53,8 @@ const Names kCounters = {
     "redriven_messages_total",
     "revived_messages_total",
     "history_released_bytes_total",
+    "schedule_ticks_total",
+    "schedule_skips_total",
     "bootstrap_released_bytes_total",
     "ephemeral_dropped_messages_total",
     "timed_out_messages_total",
@@ -121,6 +123,8 @@ const Names kGauges = {
     "delivery_inflight_bytes",
     "delivery_inflight_messages",
     "delivery_budget_waiters",
+    "schedule_topics",
+    "schedule_overdue_seconds",
     "detailed_queue_metric_series",
     "detailed_queue_metric_series_omitted",
 };

@@ -29,6 +29,7 @@
 #include "core/broker/node/disk_guard.h"
 #include "core/broker/node/node_view.h"
 #include "core/broker/node/refusals.h"
+#include "core/broker/node/scheduler.h"
 #include "core/broker/node/server_view.h"
 #include "core/broker/node/topics_file.h"
 #include "core/broker/node/vitals_watch.h"
@@ -52,6 +53,7 @@ struct HttpApiEnv {
   const DiskGuard& guard;
   VitalsWatch& vitals;
   const TopicsFile& topics_file;
+  const Scheduler& scheduler;
   TokenClasses& tokens;
   const ReloadedFile& users_file;
   AuthService& auth;

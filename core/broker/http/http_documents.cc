@@ -201,6 +201,7 @@ std::unique_ptr<http::Rendering> HttpApi::metrics(std::vector<queue::TopicStats>
   input.extension_ended = env_.engine.extension_ended();
   input.topics_file_doubtful = !figures.topics_doubt.empty();
   input.topics_file_invalid = !figures.topics_error.empty();
+  input.schedules = env_.scheduler.figures(now_);
   input.vitals = figures.vitals;
   input.access = figures.access;
   input.counters = env_.counters;

@@ -39,6 +39,7 @@ std::string TopicsFile::apply(bool missing) {
   host_.log.log(io::Level::info, "topics_file_applied",
                 fmt::format("{} entries={}", file, parsed_->declarations.entries().size()));
   if (!ended()) engine_.declare(std::move(parsed_->declarations));
+  changed_ = true;
   doubt_ = parsed_->warnings.empty() ? "" : parsed_->warnings.front();
   if (missing) doubt_ = path_ + " does not exist, and counts as empty";
   return {};

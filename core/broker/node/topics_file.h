@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "core/base/crc32c.h"
 #include "core/broker/node/reloaded_file.h"
@@ -17,7 +18,8 @@ class TopicsFile final : public ReloadedFile {
   TopicsFile(io::Host& host, std::optional<std::string> path, declared::FileParser parser, queue::Engine& engine,
              std::uint64_t topics_max, std::uint64_t feature_level);
 
-  const std::string& doubt() const { return doubt_; }  // the first warning about the content in force
+  const std::string& doubt() const { return doubt_; }            // the first warning about the content in force
+  bool take_change() { return std::exchange(changed_, false); }  // true once after the engine has got new declarations
 
  private:
   void parse(std::string_view content) override { parsed_ = parser_(content); }
@@ -30,6 +32,7 @@ class TopicsFile final : public ReloadedFile {
   const std::uint64_t feature_level_;
   declared::Parsed parsed_;
   std::string doubt_;
+  bool changed_ = false;
 };
 
 // Adds a warning if the file names more Topics than the Broker may have.

@@ -16,7 +16,8 @@ enum class WaiterKind : std::uint8_t {
   live_feed = 4,
   statsd = 5,
   migration = 6,
-  pull = 7
+  pull = 7,
+  tick = 8
 };
 inline constexpr std::uint64_t kWaiterNumberMax = (std::uint64_t{1} << 56) - 1;
 

@@ -206,6 +206,7 @@ class Metrics final : public http::Rendering {
     put_aggregates(out_, input_);
     put_backlog_metrics(out_, input_.topics, input_.disk.total);
     put_declared_metrics(out_, input_.topics, input_.topics_file_invalid, input_.topics_file_doubtful);
+    put_schedule_metrics(out_, input_.schedules);
     series_.emplace(out_, input_.topics, input_.detailed ? input_.max_detailed_series : 0);
     return true;
   }

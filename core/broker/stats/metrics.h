@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "core/broker/node/counters.h"
+#include "core/broker/node/scheduler.h"
 #include "core/http/rendering.h"
 #include "core/io/ports.h"
 #include "core/queue/api/engine.h"
@@ -29,6 +30,7 @@ struct MetricsInput {
   io::DiskUsage disk;  // of the latest good reading
   bool detailed = false;
   std::uint64_t max_detailed_series = 0;
+  ScheduleFigures schedules;
   wire::Vitals vitals;
   wire::AccessState access;
   BrokerCounters counters;

@@ -36,4 +36,12 @@ void put_declared_metrics(MetricsText& out, const std::vector<queue::TopicStats>
       &wire::DeclaredFigures::dropped_messages);
 }
 
+void put_schedule_metrics(MetricsText& out, const ScheduleFigures& figures) {
+  out.gauge("rustqueue_schedule_topics", "Scheduled Topics whose home is this Broker.", figures.topics);
+  out.counter("rustqueue_schedule_ticks_total", "Ticks stored.", figures.ticks);
+  out.counter("rustqueue_schedule_skips_total", "Times that a schedule left out one or more ticks.", figures.skips);
+  out.gauge("rustqueue_schedule_overdue_seconds", "How long the oldest tick that is not stored has been due.",
+            figures.overdue_seconds);
+}
+
 }  // namespace rq::broker

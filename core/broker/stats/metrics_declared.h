@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "core/base/metrics_text.h"
+#include "core/broker/node/scheduler.h"
 #include "core/queue/api/stats.h"
 
 namespace rq::broker {
@@ -13,5 +14,6 @@ namespace rq::broker {
 inline constexpr std::size_t kLimitSeriesTopicsMax = 256;
 
 void put_declared_metrics(MetricsText& out, const std::vector<queue::TopicStats>& topics, bool file_invalid, bool file_doubtful);
+void put_schedule_metrics(MetricsText& out, const ScheduleFigures& figures);
 
 }  // namespace rq::broker

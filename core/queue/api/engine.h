@@ -106,6 +106,9 @@ class Engine {
 
   // --- declared Topics. The first call comes before open(), so that no history is collected in between.
   void declare(declared::Declarations declarations);
+  const declared::Declarations& declarations() const;
+  // Of the newest message that the Topic's files have held, even if it has been removed since. 0 without one.
+  WallTime last_timestamp(std::string_view topic) const;
   // While the Broker drains, no declared name is created. History goes once deliveries have run for kDrainHistoryNs of it.
   static constexpr std::int64_t kDrainHistoryNs = 300 * kSecond;
   void set_draining(bool draining, bool frozen);

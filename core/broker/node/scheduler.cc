@@ -1,0 +1,179 @@
+#include "core/broker/node/scheduler.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "core/base/json_writer.h"
+#include "core/base/utc.h"
+#include "core/broker/node/waiter.h"
+
+namespace rq::broker {
+namespace {
+
+constexpr std::uint64_t kTickBytes = std::string_view("2027-01-05T03:00:00Z").size();
+constexpr std::uint64_t kTickCharge = publish_charge(kTickBytes, 1);
+
+std::int64_t unix_seconds(WallTime time) { return time.ns / kSecond; }
+
+std::string_view tick_refusal_reason(const queue::Outcome& outcome) {
+  if (!outcome.detail.empty()) return outcome.detail;
+  switch (outcome.code) {
+    case queue::Code::topic_limit:
+      return "the Broker has queue.max_topics Topics";
+    case queue::Code::manifest_lost:
+      return queue::kManifestLost;
+    case queue::Code::message_too_large:
+      return "queue.max_message_bytes is less than the 20 bytes of a tick";
+    case queue::Code::topic_tombstoned:
+      return "the Topic was deleted, and its name is still fenced";
+    case queue::Code::management_unavailable:
+      return "the Broker is waiting for the Console";
+    default:
+      return "the Topic accepts no publishes";
+  }
+}
+
+}  // namespace
+
+Scheduler::Scheduler(io::LogSink& log, const Config& config, queue::Engine& engine, const Gates& gates, ByteBudget& budget,
+                     BrokerCounters& counters)
+    : log_(log),
+      engine_(engine),
+      gates_(gates),
+      budget_(budget),
+      counters_(counters),
+      node_id_(config.node.id),
+      publishes_max_(std::clamp<std::uint64_t>(config.queue.max_publish_workers / 4, 1, kPublishesMax)) {}
+
+void Scheduler::adopt(Now now, bool resumes) {
+  follow_clock_back(unix_seconds(now.wall));
+  auto before = std::exchange(topics_, {});
+  by_time_.clear();
+  refused_.clear();
+  retry_at_ = Instant::never();
+  for (const declared::Entry& entry : engine_.declarations().entries()) {
+    if (entry.schedule.empty() || !entry.at_home_on(node_id_)) continue;
+    const auto schedule = declared::Schedule::parse(entry.schedule);
+    RQ_CHECK(schedule.has_value());  // The file's reader has parsed it.
+    const std::int64_t stored_through = unix_seconds(engine_.last_timestamp(entry.name));
+    const std::int64_t from = resumes && stored_through > 0 ? stored_through : std::max(stored_through, clock_seconds_);
+    const auto old = before.find(entry.name);
+    const bool unchanged = old != before.end() && old->second.schedule == *schedule;
+    const Scheduled scheduled = unchanged ? old->second : Scheduled{*schedule, stored_through, schedule->next(from)};
+    topics_.emplace(entry.name, scheduled);
+    if (scheduled.publish == 0) by_time_.emplace(scheduled.next, entry.name);
+  }
+}
+
+// A schedule that began to count while the clock was ahead would otherwise wait for that time, though it has stored nothing.
+void Scheduler::follow_clock_back(std::int64_t now_seconds) {
+  if (std::exchange(clock_seconds_, now_seconds) <= now_seconds) return;
+  for (auto& [name, scheduled] : topics_) {
+    if (by_time_.erase({scheduled.next, name}) == 0) continue;
+    scheduled.next = std::min(scheduled.next, scheduled.schedule.next(std::max(scheduled.stored_through, now_seconds)));
+    by_time_.emplace(scheduled.next, name);
+  }
+}
+
+bool Scheduler::may_publish() const {
+  return publishes_.size() < publishes_max_ && gates_.accepting() && !gates_.lacks_space(counters_, budget_.used() + kTickCharge);
+}
+
+void Scheduler::settle(Now now) {
+  if (topics_.empty()) return;
+  follow_clock_back(unix_seconds(now.wall));
+  if (now.mono >= retry_at_) {
+    retry_at_ = Instant::never();
+    for (const std::string& name : std::exchange(refused_, {})) by_time_.emplace(topics_.find(name)->second.next, name);
+  }
+  while (!by_time_.empty() && by_time_.begin()->first <= clock_seconds_ && may_publish())
+    publish(by_time_.extract(by_time_.begin()).value().second, now);
+}
+
+void Scheduler::publish(const std::string& topic, Now now) {
+  Scheduled& scheduled = topics_.find(topic)->second;
+  const std::int64_t tick = scheduled.schedule.latest(clock_seconds_);
+  RQ_CHECK(tick >= scheduled.next && tick > scheduled.stored_through);  // I1
+  if (!budget_.take(kTickCharge))
+    return retry_later(topic, {queue::Code::busy, "limits.node_publish_inflight_bytes is used up"}, now);
+  const std::uint64_t number = ++last_publish_;
+  const std::string body = rfc3339_seconds(tick);
+  const queue::Outcome outcome =
+      engine_.publish(topic, {Slice::copy_of(bytes_of(body))}, 0, make_waiter(WaiterKind::tick, number), now);
+  if (!outcome.ok()) {
+    budget_.give(kTickCharge);
+    return retry_later(topic, outcome, now);
+  }
+  scheduled.publish = number;
+  publishes_.emplace(number, Tick{topic, tick});
+}
+
+void Scheduler::on_done(const queue::PublishDone& done, Now now) {
+  const auto answered = publishes_.extract(waiter_number(done.waiter));
+  RQ_CHECK(!answered.empty());
+  const Tick& tick = answered.mapped();
+  budget_.give(kTickCharge);
+  if (done.outcome.ok()) {
+    ++ticks_;
+    ++counters_.publish_messages;
+    counters_.publish_bytes += kTickBytes;
+  }
+  const auto found = topics_.find(tick.topic);
+  if (found == topics_.end() || found->second.publish != answered.key()) return;
+  Scheduled& scheduled = found->second;
+  scheduled.publish = 0;
+  if (!done.outcome.ok()) return retry_later(tick.topic, done.outcome, now);
+  if (tick.time > scheduled.next) {
+    ++skips_;
+    log_.log(io::Level::warn, "ticks_skipped",
+             fmt::format("topic={} first_skipped={} published={}", tick.topic, rfc3339_seconds(scheduled.next),
+                         rfc3339_seconds(tick.time)));
+  }
+  scheduled.stored_through = tick.time;
+  scheduled.next = scheduled.schedule.next(tick.time);
+  by_time_.emplace(scheduled.next, tick.topic);
+}
+
+// One cause usually refuses many Topics every second, so the log gets one line a minute.
+void Scheduler::retry_later(const std::string& topic, const queue::Outcome& outcome, Now now) {
+  refused_.insert(topic);
+  retry_at_ = std::min(retry_at_, now.mono + kRetryNs);
+  if (now.mono < log_refusal_at_) return;
+  log_refusal_at_ = now.mono + 60 * kSecond;
+  log_.log(io::Level::warn, "tick_refused", fmt::format("topic={} reason={}", topic, json_quoted(tick_refusal_reason(outcome))));
+}
+
+// The wall clock can jump, so it is read at least once a second.
+Instant Scheduler::next_deadline(Now now) const {
+  if (by_time_.empty() || !may_publish()) return retry_at_;
+  const std::int64_t seconds_left = by_time_.begin()->first - unix_seconds(now.wall);
+  const std::int64_t wait_ns = seconds_left > 1 ? kSecond : seconds_left == 1 ? kSecond - now.wall.ns % kSecond : 0;
+  return std::min(retry_at_, now.mono + wait_ns);
+}
+
+void Scheduler::add_next_ticks(std::vector<queue::TopicStats>& topics) const {
+  if (topics_.empty()) return;
+  for (queue::TopicStats& topic : topics)
+    if (const auto found = topics_.find(topic.name); found != topics_.end() && topic.declared)
+      topic.declared->next_tick_at_ms = static_cast<std::uint64_t>(found->second.next) * 1'000;
+}
+
+ScheduleFigures Scheduler::figures(Now now) const {
+  std::int64_t overdue = 0;
+  for (const auto& [name, scheduled] : topics_) overdue = std::max(overdue, unix_seconds(now.wall) - scheduled.next);
+  return {topics_.size(), ticks_, skips_, static_cast<std::uint64_t>(overdue)};
+}
+
+void Scheduler::check_invariants() const {
+  std::size_t publishing = 0;
+  for (const auto& [name, scheduled] : topics_) {
+    RQ_CHECK(scheduled.next > scheduled.stored_through);                                                                 // I1
+    RQ_CHECK(by_time_.count({scheduled.next, name}) + refused_.count(name) + publishes_.count(scheduled.publish) == 1);  // I4
+    publishing += publishes_.count(scheduled.publish);
+  }
+  RQ_CHECK(by_time_.size() + refused_.size() + publishing == topics_.size());
+  RQ_CHECK(publishes_.size() <= publishes_max_ && publishes_.size() * kTickCharge <= budget_.used_by_publishes());  // I3
+}
+
+}  // namespace rq::broker
