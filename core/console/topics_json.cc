@@ -77,6 +77,9 @@ void put_channel(JsonWriter& json, const Channel& channel, const manage::Resourc
   json.key("dead_letter_topic").value(letters);
   if (channel.declared) json.key("declared").value(true);
   if (channel.max_deliveries) json.key("max_deliveries").value(*channel.max_deliveries);
+  if (!channel.rate.empty()) json.key("rate").value(channel.rate);
+  if (channel.max_running > 0) json.key("max_running").value(channel.max_running);
+  if (!channel.limited_by.empty()) json.key("limited_by").value(channel.limited_by);
   put_missing(json, channel.missing);
   json.end_object();
 }

@@ -83,6 +83,7 @@ constexpr Field<StatsChannel> kStatsChannelFields[] = {
     field<&StatsChannel::expiry_rounds, StatsChannel>("expiry_rounds", kIfSet),
     field<&StatsChannel::first_expiry_seconds, StatsChannel>("first_expiry_seconds", kIfSet),
     field<&StatsChannel::last_expiry_seconds, StatsChannel>("last_expiry_seconds", kIfSet),
+    field<&StatsChannel::limited_by, StatsChannel>("limited_by", kIfSet),
     field<&StatsChannel::outcomes, StatsChannel>("outcomes"),
 };
 Fields<StatsChannel> fields_of(const StatsChannel&) { return kStatsChannelFields; }

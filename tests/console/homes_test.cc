@@ -80,6 +80,7 @@ TEST_F(HomeIncidents, ABacklogBehindARateNamesItAndAsksForNoConsumers) {
     pass(130);
     EXPECT_EQ(findings(), "backlog_limited orders/billing: rustqueuectl topics orders\n");
     EXPECT_TRUE(says(fmt::format("its rate of {}", rate)));
+    EXPECT_EQ(why(), "limited_by_rate");
   }
 }
 
@@ -90,6 +91,7 @@ TEST_F(HomeIncidents, ABacklogBehindMaxRunningNamesIt) {
   pass(130);
   EXPECT_EQ(findings(), "backlog_limited orders/billing: rustqueuectl topics orders\n");
   EXPECT_TRUE(says("its max_running of 1"));
+  EXPECT_EQ(why(), "limited_by_max_running");
 }
 
 TEST_F(HomeIncidents, AnOverdueTickIsNamed) {

@@ -167,6 +167,29 @@ TEST_F(Declared, DeclaredNamesAndTtlsAreRefusedBeforeAnyBrokerChanges) {
   must("topic delete small --yes");  // A prefix declares no name.
 }
 
+TEST_F(Declared, TopicsShowsTheHomeTheNextTickAndTheLimitBehindABacklog) {
+  const std::string file =
+      "[[topics]]\nname = 'nightly'\nschedule = '@yearly'\n"
+      "channels = [{ name = 'run', rate = '1/h', max_running = 3 }]\nhome = " +
+      std::to_string(brokers[0]->config.node.id);
+  for (std::size_t i = 0; i < brokers.size(); ++i) rewrite(i, file);
+  publish(*brokers[0], "nightly", 3);
+  sim::Client worker(world, world.make_disk("worker"), "worker");
+  ASSERT_TRUE(worker.connect(brokers[0]->process().ip() + ":4150"));
+  worker.sub("nightly", "run");
+  worker.rdy(3);
+  world.run_for(kSecond);
+  const std::string detail = run_words({"topics", "nightly"}, true).out, overview = run_words({"topics"}, true).out;
+  for (const char* part : {"run (rate: 1/h, max_running: 3)\n", "Channel run is limited by its rate of 1/h",
+                           "\nHome: the Broker with node ID ", "\nSchedule: @yearly (UTC)\nNext tick: 2028-01-01T00:00:00Z\n"})
+    EXPECT_TRUE(has(detail, part)) << detail;
+  for (const char* part : {"HOME  NEXT TICK", "run (limited by rate)", "2028-01-01T00:00:00Z"})
+    EXPECT_TRUE(has(overview, part)) << overview;
+  const kube::Json topic = kube::list_at(boost::json::parse(must("topics nightly -o json")), {"topics"}).at(0);
+  EXPECT_EQ(kube::number_at(topic, {"declared", "rustqueue-0", "next_tick_at_ms"}), 1'830'297'600'000);
+  EXPECT_EQ(kube::text_at(kube::list_at(topic, {"channels"}).at(0), {"limited_by"}), "rate");
+}
+
 TEST_F(Declared, TopicsShowsTheLongestLease) {
   for (std::size_t i = 0; i < brokers.size(); ++i) rewrite(i, "[[topics]]\nname = 'orders'\nmax_lease_seconds = '4h'");
   EXPECT_TRUE(has(run_words({"topics", "orders"}, true).out, "\nLongest lease: 4 h\n"));

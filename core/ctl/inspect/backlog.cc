@@ -153,12 +153,19 @@ std::string places_of(const wire::MergedTopic& topic, Format format) {
   return shown < places.size() ? out + fmt::format(" and {} more", places.size() - shown) : out;
 }
 
-std::string worst_channel_of(const wire::MergedTopic& topic) {
+std::string worst_channel_of(const wire::MergedTopic& topic, Format format) {
   std::uint64_t most = topic.unrouted;
-  std::string_view worst = most > 0 ? "(no Channel)" : "";
-  for (const wire::MergedChannel& channel : topic.channels)
-    if (channel.waiting > std::exchange(most, std::max(most, channel.waiting))) worst = channel.name;
-  return std::string(worst);
+  std::string worst = most > 0 ? "(no Channel)" : "";
+  for (const wire::MergedChannel& channel : topic.channels) {
+    if (channel.waiting <= std::exchange(most, std::max(most, channel.waiting))) continue;
+    worst = channel.name;
+    if (format == Format::table && !channel.limited_by.empty()) worst += fmt::format(" (limited by {})", channel.limited_by);
+  }
+  return worst;
+}
+
+std::string home_of(const wire::MergedTopic& topic) {
+  return topic.declared && topic.declared->home > 0 ? std::to_string(topic.declared->home) : "";
 }
 
 // Takes the leading shares, which are those of this Channel.
@@ -255,6 +262,15 @@ std::string Backlog::overview(const Command& command, std::int64_t now_ms, const
   if (ages) columns.push_back({"OLDEST", true});
   columns.insert(columns.end(),
                  {{"IN FLIGHT", true}, {"DEFERRED", true}, {"STORED", true}, {"ON DISK", true, true}, {"MOST IN"}, {"BROKERS"}});
+  // Plain output always has the same columns, and these two are empty in most clusters.
+  const auto any_topic_has = [&](const auto& cell_of) {
+    return command.format == Format::table &&
+           std::ranges::any_of(merged(), [&](const Topic& topic) { return !cell_of(topic).empty(); });
+  };
+  const bool homes = any_topic_has(home_of);
+  const bool ticks = any_topic_has([&](const Topic& topic) { return next_tick_of(topic, collected_at_ms_); });
+  if (homes) columns.push_back({"HOME", true});
+  if (ticks) columns.push_back({"NEXT TICK"});
   Table table(command.format, columns);
   std::size_t behind = 0;
   for (const Topic* entry : chosen(command)) {
@@ -264,8 +280,11 @@ std::string Backlog::overview(const Command& command, std::int64_t now_ms, const
                                    table.number(topic.waiting)};
     if (trends) cells.push_back(change_of(topic, earlier));
     if (ages) cells.push_back(age_of(counts_of(topic), now_ms));
-    cells.insert(cells.end(), {table.number(topic.in_flight), table.number(topic.deferred), table.number(topic.stored),
-                               table.bytes(topic.segment_bytes), worst_channel_of(topic), places_of(topic, command.format)});
+    cells.insert(cells.end(),
+                 {table.number(topic.in_flight), table.number(topic.deferred), table.number(topic.stored),
+                  table.bytes(topic.segment_bytes), worst_channel_of(topic, command.format), places_of(topic, command.format)});
+    if (homes) cells.push_back(home_of(topic));
+    if (ticks) cells.push_back(next_tick_of(topic, collected_at_ms_));
     table.add(std::move(cells));
   }
   std::string out = table.text();
@@ -313,7 +332,8 @@ std::string Backlog::detail(const Command& command, std::int64_t now_ms) const {
   }
   // Plain output has one kind of row, on which scripts rely.
   const Topic* named = find(command.argument);
-  return table.text() + (command.format == Format::table && named != nullptr && named->declared ? declared_table(*named) : "");
+  return table.text() +
+         (command.format == Format::table && named != nullptr && named->declared ? declared_table(*named, collected_at_ms_) : "");
 }
 
 std::string Backlog::json(const Command& command) const {
@@ -336,6 +356,9 @@ std::string Backlog::json(const Command& command) const {
       if (const wire::HttpWorkers* workers = http_workers_.find(topic.name, channel.name)) row["http_workers"] = workers->size();
       if (channel.declared) row["declared"] = true;
       if (channel.max_deliveries) row["max_deliveries"] = *channel.max_deliveries;
+      if (!channel.rate.empty()) row["rate"] = std::string(channel.rate);
+      if (channel.max_running > 0) row["max_running"] = channel.max_running;
+      if (!channel.limited_by.empty()) row["limited_by"] = std::string(channel.limited_by);
       channels.push_back(std::move(row));
     }
     out["channels"] = std::move(channels);

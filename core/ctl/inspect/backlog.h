@@ -60,8 +60,11 @@ class Backlog {
   std::string change_of(const Topic& topic, const Earlier& earlier) const;
   std::string json(const Command& command) const;
   std::string letters(const Command& command, std::int64_t now_ms) const;  // backlog_letters.cc
-  static std::string declared_table(const Topic& topic);                   // backlog_declared.cc
-  static kube::Json declared_json(const Topic& topic);                     // by Broker
+
+  // In backlog_declared.cc. A tick is overdue by the Brokers' clock, which is `now_ms` here.
+  static std::string declared_table(const Topic& topic, std::int64_t now_ms);
+  static std::string next_tick_of(const Topic& topic, std::int64_t now_ms);  // empty without a schedule
+  static kube::Json declared_json(const Topic& topic);                       // by Broker
 
   std::map<std::string, std::vector<wire::TopicCounts>> stats_;  // by Broker
   mutable std::optional<std::vector<Topic>> merged_;             // points into stats_; made when it is first needed

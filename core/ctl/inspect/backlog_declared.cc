@@ -9,8 +9,35 @@
 #include "core/wire/tables.h"
 
 namespace rq::ctl {
+namespace {
 
-std::string Backlog::declared_table(const Topic& topic) {
+std::string declared_channel_text(const wire::MergedChannel& channel) {
+  std::vector<std::string> settings;
+  if (channel.max_deliveries)
+    settings.push_back("deliveries: " + (*channel.max_deliveries == 0 ? "no limit" : grouped(*channel.max_deliveries)));
+  if (!channel.rate.empty()) settings.push_back(fmt::format("rate: {}", channel.rate));
+  if (channel.max_running > 0) settings.push_back("max_running: " + grouped(channel.max_running));
+  return printable(settings.empty() ? std::string(channel.name)
+                                    : fmt::format("{} ({})", channel.name, fmt::join(settings, ", ")));
+}
+
+std::string limited_channel_text(const wire::MergedChannel& channel) {
+  const std::string value = channel.limited_by == wire::kLimitedByRate ? std::string(channel.rate) : grouped(channel.max_running);
+  return printable(fmt::format("Channel {} is limited by its {} of {}, so more workers would not help.", channel.name,
+                               channel.limited_by, value));
+}
+
+}  // namespace
+
+std::string Backlog::next_tick_of(const Topic& topic, std::int64_t now_ms) {
+  constexpr std::int64_t kLateSeconds = 10;  // Every tick is due for the moment that it takes to store it.
+  if (!topic.declared || topic.declared->schedule.empty()) return "";
+  if (!topic.declared->next_tick_at_ms) return "unknown (its home has not reported one)";
+  const auto tick = static_cast<std::int64_t>(*topic.declared->next_tick_at_ms / 1'000);
+  return rfc3339_seconds(tick) + (now_ms / 1'000 - tick >= kLateSeconds ? " (overdue)" : "");
+}
+
+std::string Backlog::declared_table(const Topic& topic, std::int64_t now_ms) {
   Table table(Format::table,
               {{"BROKER"}, {"ENTRY"}, {"LIMIT", true}, {"USED", true}, {"AT THE LIMIT"}, {"KEEPS FINISHED"}, {"REWINDS TO"}});
   for (std::size_t i = 0; i < topic.owners.size(); ++i) {
@@ -28,17 +55,17 @@ std::string Backlog::declared_table(const Topic& topic) {
     table.add(std::move(cells));
   }
   std::vector<std::string> channels;
-  for (const wire::MergedChannel& channel : topic.channels) {
-    if (!channel.declared) continue;
-    channels.push_back(printable(channel.name));
-    if (channel.max_deliveries)
-      channels.back() +=
-          fmt::format(" (deliveries: {})", *channel.max_deliveries == 0 ? "no limit" : grouped(*channel.max_deliveries));
-  }
+  for (const wire::MergedChannel& channel : topic.channels)
+    if (channel.declared) channels.push_back(declared_channel_text(channel));
   std::string text = "\n" + table.text();
   if (!channels.empty()) text += fmt::format("\nDeclared Channels: {}\n", fmt::join(channels, ", "));
-  if (topic.declared && topic.declared->max_lease_seconds)
-    text += fmt::format("\nLongest lease: {}\n", diagnosis::age_text(*topic.declared->max_lease_seconds));
+  for (const wire::MergedChannel& channel : topic.channels)
+    if (!channel.limited_by.empty()) text += limited_channel_text(channel) + "\n";
+  const wire::DeclaredFigures& declared = *topic.declared;
+  if (declared.max_lease_seconds) text += fmt::format("\nLongest lease: {}\n", diagnosis::age_text(*declared.max_lease_seconds));
+  if (declared.home > 0) text += fmt::format("\nHome: the Broker with node ID {}\n", declared.home);
+  if (!declared.schedule.empty())
+    text += fmt::format("\nSchedule: {} (UTC)\nNext tick: {}\n", printable(declared.schedule), next_tick_of(topic, now_ms));
   return text;
 }
 
