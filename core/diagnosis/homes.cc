@@ -126,8 +126,8 @@ void Diagnoser::judge_schedule(const Topic& topic) {
 
 Text Diagnoser::limit_text(const Channel& channel) {
   const Text limit = channel.limited_by == wire::kLimitedByRate
-                         ? say("rate of {}", "rate（{}）", channel.rate)
-                         : say("max_running of {}", "max_running（{}）", channel.max_running);
+                         ? say("rate of {}", "`rate`（{}）", channel.rate)
+                         : say("max_running of {}", "`max_running`（{}）", channel.max_running);
   return say("its {} holds them back; raise that limit if they shouldn't wait", "受其 {}限制；若不应等待，请提高该限额", limit);
 }
 
