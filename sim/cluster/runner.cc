@@ -9,6 +9,7 @@
 #include "sim/cluster/aftermath.h"
 #include "sim/cluster/bystanders.h"
 #include "sim/cluster/clients.h"
+#include "sim/cluster/early_worker.h"
 #include "sim/cluster/guests.h"
 #include "sim/cluster/held_trial.h"
 #include "sim/cluster/pull_leftovers.h"
@@ -52,6 +53,7 @@ class ClusterRun {
     if (!failed()) liveness();
     if (!failed() && plan_.held > 0) judge_diagnosis();
     if (!failed() && plan_.slow_worker > 0) slow_worker();
+    if (!failed() && plan_.workers > 0 && plan_.held == 0 && plan_.bystanders == 0) early_worker();
     if (!failed() && plan_.guests > 0 && plan_.kodo == 0 && plan_.budget_kib == 0 && !stage_.credentials.any()) guests();
     if (!failed()) security_->read_statuses();
     if (!failed() && plan_.workers > 0 && plan_.held == 0) dismiss_workers();
@@ -228,6 +230,12 @@ class ClusterRun {
     stage_.lookup_ms = 60'000;
     await_last_faults();
     if (wait([this] { return members_->all_serve(); }, kConvergeNs)) try_slow_worker(stage_, *members_);
+  }
+
+  void early_worker() {
+    stage_.lookup_ms = 60'000;
+    await_last_faults();
+    if (members_->all_serve()) try_early_worker(stage_, *members_);
   }
 
   void dismiss_workers() {

@@ -94,13 +94,46 @@ TEST_F(Receiving, TheOnlyBrokerGetsMoreTimeUntilItsMessageArrives) {
   EXPECT_EQ(receive().status, 200);
 }
 
-TEST_F(Receiving, OnlyATopicThatNoBrokerHasIsCalledMissing) {
+TEST_F(Receiving, OneOfManyReceivesCreatesAMissingTopicOnOneBroker) {
   begin_with({Mood::no_topic, Mood::no_topic});
-  EXPECT_EQ(receive().header("x-rustqueue-no-topic"), "true");
-  moods[1] = Mood::empty;
-  const sim::HttpReply reply = post("/v1/receive?topic=u&channel=c&wait=0");
+  servers[0]->late_ns = [] { return 100 * kMillisecond; };
+  for (int i = 0; i < 5; ++i) begin_receive("&wait=0");
+  for (const auto& caller : callers) {
+    const sim::HttpReply reply = caller->reply();
+    EXPECT_EQ(reply.status, 204);
+    EXPECT_EQ(reply.header("x-rustqueue-no-topic"), "");
+  }
+  EXPECT_EQ(requests("POST ", 0).size(), 1u);
+  EXPECT_EQ(requests("POST ", 1).size(), 0u);
+}
+
+TEST_F(Receiving, ATopicThatASlowBrokerHasIsNotCreatedAgain) {
+  begin_with({Mood::no_topic, Mood::empty});
+  servers[1]->late_ns = [] { return 200 * kMillisecond; };
+  EXPECT_EQ(receive().status, 204);
+  EXPECT_TRUE(requests("POST ").empty());
+}
+
+TEST_F(Receiving, ABrokerThatDeclinesOrRefusesToCreateTheTopicIsPassedOver) {
+  begin_with({Mood::declines, Mood::fenced, Mood::no_topic, Mood::no_topic});
+  const sim::HttpReply reply = receive();
   EXPECT_EQ(reply.status, 204);
   EXPECT_EQ(reply.header("x-rustqueue-no-topic"), "");
+  for (std::size_t i = 0; i < 4; ++i) EXPECT_EQ(requests("POST ", i).size(), i < 3 ? 1u : 0u) << i;
+}
+
+TEST_F(Receiving, ATopicThatEveryBrokerDeclinesIsCalledMissingAndAskedForAgainLater) {
+  begin_with({Mood::declines, Mood::declines});
+  for (int i = 0; i < 10; ++i) EXPECT_EQ(receive().header("x-rustqueue-no-topic"), "true");
+  EXPECT_EQ(requests("POST ").size(), 1u);
+  moods[1] = Mood::no_topic;
+  world.run_for(Line::kDeclinedNs);
+  EXPECT_EQ(receive().header("x-rustqueue-no-topic"), "");
+}
+
+TEST_F(Receiving, TheWorkerOfAFencedTopicHearsOfTheFence) {
+  begin_with({Mood::fenced, Mood::fenced});
+  for (int i = 0; i < 5; ++i, world.run_for(700 * kMillisecond)) EXPECT_EQ(receive().status, 409);
 }
 
 TEST_F(Receiving, ARefusalReachesTheWorkerOnlyIfEveryBrokerRefuses) {

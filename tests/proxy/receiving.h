@@ -20,13 +20,13 @@ inline std::string receipts(std::uint64_t count, std::uint64_t node_id = 1) {
 
 class Receiving : public Forwarding {
  protected:
-  enum class Mood : std::uint8_t { empty, no_topic, backlog, hangs_on_receives, no_broker, forbids, off };
+  enum class Mood : std::uint8_t { empty, no_topic, declines, fenced, backlog, hangs_on_receives, no_broker, forbids, off };
 
   void begin_with(std::vector<Mood> given) {
     moods = std::move(given);
     begin(moods.size(), [this](std::size_t broker) { return answer(broker); });
   }
-  std::string answer(std::size_t broker) const {
+  std::string answer(std::size_t broker) {
     const std::string& head = servers[broker]->heads.back();
     const Mood mood = moods[broker];
     if (mood == Mood::no_broker) return WebServer::status(404, R"({"message":"NOT_FOUND"})");
@@ -35,7 +35,14 @@ class Receiving : public Forwarding {
     const bool has_messages = mood == Mood::backlog || mood == Mood::hangs_on_receives;
     if (head.starts_with("GET ") && has_messages) return WebServer::document(R"({"waiting":5})");
     if (head.starts_with("GET ") && head.find("wait=0") == std::string::npos) return "";
-    if (head.starts_with("GET ")) return with(mood == Mood::no_topic ? "X-RustQueue-No-Topic: true\r\n" : "", R"({"waiting":0})");
+    const bool lacks_topic = mood == Mood::no_topic || mood == Mood::declines || mood == Mood::fenced;
+    if (head.starts_with("GET ")) return with(lacks_topic ? "X-RustQueue-No-Topic: true\r\n" : "", R"({"waiting":0})");
+    if (mood == Mood::declines) return "HTTP/1.1 204 No Content\r\nConnection: close\r\nX-RustQueue-No-Topic: true\r\n\r\n";
+    if (mood == Mood::fenced) return WebServer::status(409, R"({"message":"E_TOPIC_TOMBSTONED"})");
+    if (mood == Mood::no_topic) {
+      moods[broker] = Mood::empty;
+      return WebServer::status(204);
+    }
     return mood == Mood::backlog ? with("X-RustQueue-Receipt: r\r\nX-RustQueue-Waiting: 5\r\n", std::to_string(broker)) : "";
   }
   static std::string with(const std::string& headers, const std::string& body) {
@@ -53,9 +60,9 @@ class Receiving : public Forwarding {
   static std::string batch_headers(std::uint64_t count) {
     return "X-RustQueue-Broker: 0001\r\nX-RustQueue-Lease: 1000\r\nX-RustQueue-Receipts: " + receipts(count) + "\r\n";
   }
-  std::vector<std::string> requests(std::string_view start) const {  // at Broker 0
+  std::vector<std::string> requests(std::string_view start, std::size_t broker = 0) const {
     std::vector<std::string> found;
-    for (const std::string& head : servers[0]->heads)
+    for (const std::string& head : servers[broker]->heads)
       if (head.starts_with(start)) found.push_back(head);
     return found;
   }

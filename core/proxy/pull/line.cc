@@ -49,7 +49,25 @@ bool Line::is_known_empty(Instant now) const {
     if (!each.answered || each.waiting > 0 || !each.current) return false;
     any = true;
   }
-  return any;
+  return any && !awaits_topic(now);
+}
+
+bool Line::may_create(const Broker& broker, Instant now) {
+  return broker.listed && broker.answered && broker.lacks_topic && now >= broker.declines_until;
+}
+
+// A Broker that is down may have the Topic. An owner too many does less harm than a worker without a Channel.
+bool Line::awaits_topic(Instant now) const {
+  const auto has_topic = [](const Broker& each) { return each.listed && each.answered && !each.lacks_topic; };
+  return std::ranges::none_of(brokers_, has_topic) &&
+         std::ranges::any_of(brokers_, [now](const Broker& each) { return may_create(each, now); });
+}
+
+// All proxies try the Brokers in the same order, so workers that start together make only one owner.
+Line::Broker* Line::next_creator(Instant now) {
+  if (std::ranges::any_of(brokers_, [](const Broker& each) { return each.listed && each.in_flight > 0; })) return nullptr;
+  RQ_SOMETIMES(true, "proxy.pull: a receive goes out to create its Topic");
+  return &*std::ranges::find_if(brokers_, [now](const Broker& each) { return may_create(each, now); });
 }
 
 std::uint64_t Line::supply(Instant now) const {
@@ -65,14 +83,19 @@ Instant Line::holds_until(const Broker& broker) {
   return broker.refusal ? Instant::never() : broker.poll->due + kFirstPollNs;
 }
 
-Line::Broker* Line::take_turn(std::uint32_t max, Instant now) {
-  if (std::ranges::any_of(brokers_, [&](const Broker& each) { return now < holds_until(each); })) return nullptr;
+Line::Broker* Line::next_supplier(Instant now) {
   Broker* best = nullptr;
   for (Broker& each : brokers_) {
     const bool has_room = each.in_flight < (each.timed_out ? 1 : kInFlightMax);
     if (!each.listed || now < each.rests_until || !has_room || each.asked >= each.waiting) continue;
     if (best == nullptr || std::tie(each.in_flight, each.turn) < std::tie(best->in_flight, best->turn)) best = &each;
   }
+  return best;
+}
+
+Line::Broker* Line::take_turn(std::uint32_t max, Instant now) {
+  if (std::ranges::any_of(brokers_, [&](const Broker& each) { return now < holds_until(each); })) return nullptr;
+  Broker* best = awaits_topic(now) ? next_creator(now) : next_supplier(now);
   if (best == nullptr) return nullptr;
   ++best->in_flight;
   best->asked += max;
@@ -139,6 +162,8 @@ void Line::on_head(Broker& broker, std::int64_t took_ns) {
   broker.head_ns = std::clamp(std::max(2 * took_ns, broker.head_ns - broker.head_ns / 16), kHeadNsMin, kHeadNsMax);
 }
 
+void Line::on_declined(Broker& broker, Instant now) { broker.declines_until = now + kDeclinedNs; }
+
 // A Broker that is full of watches closes idle connections to admit new ones, and a request can cross that close.
 bool Line::lost_its_connection(const http::Response& response) {
   return response.status == 503 && wire::read_error_body(response.body).code == "E_CONNECTION_LIMIT";
@@ -162,6 +187,7 @@ void Line::on_refusal(Broker& broker, http::Response response, Instant now) {
   broker.answered = false;
   broker.may_be_off = false;
   broker.waiting = 0;
+  broker.declines_until = {};
   broker.refusal = std::move(response);
   broker.rests_until = std::max(broker.rests_until, now + kRestNs);
 }

@@ -11,6 +11,8 @@
 //     watched, so there the count may be one round old.
 //  I6 While a Broker has pulling off, every receive is refused, so that a new Broker does not open an old cluster. Therefore no
 //     receive goes out before each Broker's first poll has ended. One that is silent holds them up only for kFirstPollNs.
+//  I7 While no Broker is known to have the Topic, one receive at a time goes out to create it, as an exception to I2. A Broker
+//     that declines is passed over for kDeclinedNs. The line is not known to be empty before the Topic exists or all have declined.
 #pragma once
 
 #include <cstdint>
@@ -33,6 +35,7 @@ class Line {
   // An older count is asked for again. That also tells the Broker that its Channel still has workers.
   static constexpr std::int64_t kFreshNs = 10 * kSecond;
   static constexpr std::int64_t kFirstPollNs = 500 * kMillisecond;
+  static constexpr std::int64_t kDeclinedNs = 10 * kSecond;
   static constexpr std::uint32_t kInFlightMax = 64;        // to one Broker
   static constexpr std::uint32_t kLostConnectionsMax = 3;  // in a row, before they count as a refusal
 
@@ -53,7 +56,7 @@ class Line {
     bool timed_out = false;                   // likewise
     std::uint32_t lost_connections = 0;       // likewise
     std::int64_t head_ns = kHeadNsMin;        // for the response to a receive
-    Instant heard_at{}, rests_until{};
+    Instant heard_at{}, rests_until{}, declines_until{};
     std::uint64_t turn = 0;  // of its latest receive
   };
 
@@ -75,6 +78,7 @@ class Line {
   static void end_turn(Broker& broker, std::uint32_t max);
   static void on_count(Broker& broker, std::uint64_t waiting, bool lacks_topic, Instant now);
   static void on_head(Broker& broker, std::int64_t took_ns);  // of the response to a receive
+  static void on_declined(Broker& broker, Instant now);       // It has left a receive without its Topic.
   static bool lost_its_connection(const http::Response& response);
   static void on_error(Broker& broker, http::Response response, Instant now);  // any response that is no count and no message
   static void on_refusal(Broker& broker, http::Response response, Instant now);
@@ -82,6 +86,10 @@ class Line {
 
  private:
   static Instant holds_until(const Broker& broker);  // No receive goes to any Broker before that.
+  static bool may_create(const Broker& broker, Instant now);
+  bool awaits_topic(Instant now) const;
+  Broker* next_creator(Instant now);
+  Broker* next_supplier(Instant now);
   const http::Response* clearest_refusal() const;
 
   std::vector<Broker> brokers_;  // by address

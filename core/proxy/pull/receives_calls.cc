@@ -158,7 +158,9 @@ void Receives::on_head(http::CallId id, Call& call, Now now) {
   Line::Broker& broker = call.queue->line.broker(call.broker);
   const std::uint64_t waiting = parse_decimal(value_of(head.headers, pull::kWaitingHeader)).value_or(0);
   Line::on_head(broker, now.mono - call.began);
-  Line::on_count(broker, waiting, head.headers.find(pull::kNoTopicHeader) != nullptr, now.mono);
+  const bool lacks_topic = head.headers.find(pull::kNoTopicHeader) != nullptr;
+  Line::on_count(broker, waiting, lacks_topic, now.mono);
+  if (lacks_topic) Line::on_declined(broker, now.mono);
   if (head.body_bytes.value_or(0) <= kGatheredBytesMax || receipts_in(head).empty()) return;
   RQ_SOMETIMES(true, "proxy.pull: a message is relayed in parts");
   Line::end_turn(broker, receives_.at(call.receive).wants());
@@ -198,7 +200,7 @@ void Receives::on_end(http::CallId id, Now now) {
   if (is_message) count_messages(client_.head(id));
   // A 400 is about this receive's lease, and says nothing about the others in its line.
   if (is_message || response.status == 400) return respond(call.receive, std::move(response), now);
-  RQ_SOMETIMES(response.status == 204, "proxy.pull: another consumer was faster");
+  RQ_SOMETIMES(response.status == 204, "proxy.pull: a receive finds no message at its Broker");
   if (response.status != 204) Line::on_error(call.queue->line.broker(call.broker), std::move(response), now.mono);
   put_back(call.receive, now);
 }
