@@ -23,6 +23,9 @@ constexpr bool has_error_text(Verb verb) { return verb == Verb::requeue || verb 
 std::optional<Verb> verb_of(std::string_view path);
 
 inline constexpr std::int64_t kWaitMsMax = 20'000;
+// Shorter than the default timeouts of HTTP clients. A load balancer may keep a receive open after its client has given up, and
+// that receive would take a job.
+inline constexpr std::int64_t kWaitMsDefault = 2'000;
 inline constexpr std::int64_t kLeaseMsMin = 1'000;      // A smaller number is probably meant as seconds.
 inline constexpr std::uint32_t kBodyBytesKept = 1'024;  // of a request; an error text is cut far below that
 inline constexpr std::uint32_t kBatchMax = 100;         // messages of one receive, and receipts of one request
@@ -59,7 +62,7 @@ std::optional<std::uint32_t> parse_max(std::string_view text);
 struct Request {
   Verb verb = Verb::receive;
   std::string topic{}, channel{};
-  std::int64_t wait_ms = kWaitMsMax;
+  std::int64_t wait_ms = kWaitMsDefault;
   std::optional<std::int64_t> lease_ms{};  // Only the Broker knows its default and its maximum.
   std::int64_t defer_ms = 0;
   std::vector<Receipt> receipts{};       // distinct, and all of one Broker

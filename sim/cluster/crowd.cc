@@ -10,7 +10,7 @@ void Crowd::settle(Now now) {
   constexpr std::int64_t kPauseNs = 5 * kSecond;
   const auto send_watch = [](Link& link) {
     link.inbox.clear();
-    link.send(http_request("GET", "/v1/waiting?topic=elsewhere&channel=c", "", {{"Connection", "keep-alive"}}));
+    link.send(http_request("GET", "/v1/waiting?topic=elsewhere&channel=c&wait=20000", "", {{"Connection", "keep-alive"}}));
   };
   for (auto& [link, opens_at] : watches_) {
     if (link == nullptr) {

@@ -61,6 +61,8 @@ std::string PullWorker::begin_receive() {
     query += fmt::format("&wait={}", up_to(4'000));
   } else if (uses_batches() && chance(400)) {
     query += fmt::format("&wait={}", chance(512) ? 0 : up_to(50));
+  } else {
+    query += "&wait=20000";
   }
   max_ = uses_batches() && !chance(150) ? static_cast<std::size_t>(1 + up_to(role_.max - 1)) : 0;
   return max_ > 0 ? fmt::format("{}&max={}", query, max_) : query;

@@ -146,6 +146,16 @@ TEST_F(Pulling, BadArgumentsNameTheirCauseAndTakeNoMessage) {
   EXPECT_EQ(answer("finish", message, "%0D").status, 200);
 }
 
+// Behind a load balancer, the connection of a client that has timed out stays open.
+TEST_F(Pulling, AReceiveIsOverBeforeAnHttpClientWouldGiveUp) {
+  start();
+  const Client& worker = begin("POST", "/v1/receive?topic=t&channel=c");
+  h.run_for(1'900);
+  EXPECT_EQ(reply_of(worker).status, 0);
+  h.run_for(200);
+  EXPECT_EQ(reply_of(worker).status, 204);
+}
+
 TEST_F(Pulling, AWorkerThatHasLeftUsesNoAttempt) {
   start();
   begin("POST", "/v1/receive?topic=t&channel=c").close();
@@ -198,7 +208,7 @@ TEST_F(Pulling, AReceiveCreatesNoTopicBehindAFenceOrBeyondTheLimit) {
 TEST_F(Pulling, AWatchIgnoresPausedAndDelayedMessages) {
   start();
   h.http("POST", "/pub?topic=t&defer=3000", "later");
-  const Client& watch = begin("GET", "/v1/waiting?topic=t&channel=c");
+  const Client& watch = begin("GET", "/v1/waiting?topic=t&channel=c&wait=20000");
   h.http("POST", "/channel/pause?topic=t&channel=c");
   h.run_for(5'000);
   EXPECT_EQ(reply_of(watch).status, 0);
@@ -305,7 +315,7 @@ TEST_F(Pulling, ATokenThatIsReplacedDuringTheWaitGetsNoMessage) {
   h.disk().put("token", "old");
   h.config().security.admin_token_file = h.config().security.publish_token_file = "token";
   ASSERT_TRUE(h.start());
-  const Client& worker = begin("POST", "/v1/receive?topic=t&channel=c", "old");
+  const Client& worker = begin("POST", "/v1/receive?topic=t&channel=c&wait=20000", "old");
   h.disk().put("token", "new");
   h.run_for(3'000);
   h.publish("t", "job");

@@ -15,7 +15,7 @@ TEST_F(Receiving, OneSlowWorkerReadsEveryBrokerInTurn) {
 
 TEST_F(Receiving, IdleWorkersShareOneWatchOnEachBroker) {
   begin_with({Mood::empty, Mood::empty});
-  for (int i = 0; i < 50; ++i) begin_request(sim::http_request("POST", kReceive, "", {}));
+  for (int i = 0; i < 50; ++i) begin_receive("&wait=20000");
   world.run_for(10 * kSecond);
   EXPECT_EQ(asked(), 4u);
   EXPECT_EQ(receive().status, 429);
@@ -37,6 +37,13 @@ TEST_F(Receiving, AShortWaitEndsOnceEveryBrokerIsKnownToBeEmpty) {
   const Instant began = world.now();
   EXPECT_EQ(post(std::string(kReceive) + "&wait=300").status, 204);
   EXPECT_NEAR(world.now() - began, 300 * kMillisecond, 20 * kMillisecond);
+}
+
+TEST_F(Receiving, AReceiveWaitsForTwoSecondsByDefault) {
+  begin_with({Mood::empty});
+  const Instant began = world.now();
+  EXPECT_EQ(post(kReceive).status, 204);
+  EXPECT_NEAR(world.now() - began, 2 * kSecond, 20 * kMillisecond);
 }
 
 TEST_F(Receiving, AShortWaitDoesNotOverlookASlowBroker) {
