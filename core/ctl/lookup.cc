@@ -16,6 +16,8 @@ namespace rq::ctl {
 namespace {
 
 constexpr std::string_view kRelayedHeader = "X-RustQueue-Broker";  // The proxy adds it to a Broker's response.
+constexpr const char* kIsProxy =
+    "this is the proxy, which shows only one Broker at a time; give discovery's address, usually with port 4161";
 
 std::string address_in(const kube::Json& producer, std::string_view port) {
   return join_host_port(kube::text_at(producer, {"broadcast_address"}), static_cast<std::uint16_t>(count_at(producer, port)));
@@ -172,8 +174,7 @@ Lookup::Result Lookup::take_advertised_id(std::string_view start_id) {
 }
 
 std::string Lookup::doubt_of(const Found& found, const http::CallEvent& event) {
-  if (http_.head(event.id).headers.find(kRelayedHeader) != nullptr)
-    return "this is the proxy, which shows only one Broker at a time; give discovery's address, usually with port 4161";
+  if (http_.head(event.id).headers.find(kRelayedHeader) != nullptr) return kIsProxy;
   if (is_this_machine(servers_[asked_].host)) return {};
   for (const Broker& broker : found.brokers)
     if (is_this_machine(host_of(found.owners_only ? broker.nsq_address : broker.address)))
@@ -187,6 +188,7 @@ Lookup::Result Lookup::read(const http::CallEvent& event) {
   const std::string_view text = text_of(body.bytes());
   if (step_ == Step::owners && http_.head(event.id).status == 404 && wire::read_error_body(text).code == "TOPIC_NOT_FOUND")
     return Found{.owners_only = true};
+  if (text.starts_with("E_BROKER_REQUIRED ")) return tl::unexpected<std::string>(kIsProxy);
   if (const int status = http_.head(event.id).status; status != 200)
     return tl::unexpected(fmt::format("{} {}", status, printable(text.substr(0, std::min<std::size_t>(text.find('\n'), 200)))));
   boost::system::error_code ec;

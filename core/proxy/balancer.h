@@ -117,6 +117,7 @@ class Balancer {
 
   // --- reports
   const std::string& name_of(const Broker& broker) const { return inventory_.name_of(broker); }
+  const Inventory& inventory() const { return inventory_; }
   std::size_t usable() const { return usable_; }  // publishers that are not known to be unreachable
   std::size_t reachable() const;                  // likewise, but also those that take no publishes
   std::uint64_t backoffs() const { return backoffs_; }

@@ -20,14 +20,13 @@ constexpr std::string_view kBodyTooLong = "E_BAD_BODY body exceeds proxy limit (
 constexpr std::string_view kNotForApplications = "E_NOT_FOUND the HTTPS port serves only the routes of producers and workers";
 constexpr std::uint64_t kFanOutCallsMax = 4'096;  // in addition to one call for each client connection
 
-// A Broker that is down counts too: the response of the remaining one would pass for that of the whole queue.
-std::string broker_required(const Inventory& inventory) {
+std::string broker_required(std::string_view path, const Inventory& inventory) {
   const wire::Producer& example = inventory.all().front();
   const std::uint64_t missing = inventory.missing();
   return fmt::format(
-      "E_BROKER_REQUIRED this request concerns one of {} brokers{}; send it to that broker directly, for example {}",
+      "E_BROKER_REQUIRED this request concerns one of {} brokers{}; {}",
       inventory.all().size() + missing, missing > 0 ? fmt::format(" ({} not listed by discovery)", missing) : "",
-      join_host_port(example.address, example.http_port));
+      advice_for(path, join_host_port(example.address, example.http_port)));
 }
 
 }  // namespace
@@ -207,10 +206,11 @@ void Forwarder::forward(Exchange& exchange, Now now) {
     return refuse(exchange, 413, "E_BAD_MESSAGE message exceeds proxy limit (--max-message-bytes)");
   // A Broker that is missed keeps what the request would remove or pause. What it lacks after a creation comes with its clients.
   const bool needs_all = exchange.route == HttpRoute::every_broker && !exchange.target.path.ends_with("/create");
-  if (inventory_.stale() && !all.empty() && (needs_all || exchange.route == HttpRoute::only_broker))
+  const bool needs_only = exchange.route == HttpRoute::only_broker || exchange.route == HttpRoute::overview;
+  if (inventory_.stale() && !all.empty() && (needs_all || needs_only))
     return refuse(exchange, 503, "E_NO_BROKER no discovery confirms that the list of brokers is complete");
-  if (exchange.route == HttpRoute::only_broker && !all.empty() && all.size() + inventory_.missing() > 1)
-    return refuse(exchange, 409, broker_required(inventory_));
+  if (needs_only && !all.empty() && inventory_.has_several())
+    return refuse(exchange, 409, broker_required(exchange.target.path, inventory_));
   if (exchange.route != HttpRoute::every_broker || all.empty()) return dispatch_or_wait(exchange, now);
   for (const wire::Producer& broker : all) {
     exchange.results.push_back({join_host_port(broker.address, broker.http_port)});

@@ -29,6 +29,16 @@ bool is_own_path(std::string_view path) {
   return path == "/ping" || path == "/v1/health" || path == "/metrics" || path == wire::kProxyStatusPath;
 }
 
+bool is_lookup(std::string_view path) { return path == "/lookup" || path == "/topics" || path == "/channels" || path == "/nodes"; }
+bool is_statistics(std::string_view path) { return path == "/stats" || path == "/v1/stats"; }
+
+bool is_overview(std::string_view path) {
+  constexpr std::string_view kPrefixes[] = {"/v1/observe", "/v1/registry", "/v1/capabilities", "/v1/users",
+                                            "/v1/drain",   "/config/",     "/v1/ws/topics/"};
+  return is_lookup(path) || is_statistics(path) ||
+         std::ranges::any_of(kPrefixes, [path](std::string_view prefix) { return path.starts_with(prefix); });
+}
+
 bool is_made_for_pages(std::string_view path) { return path == "/lookup" || path.starts_with("/v1/ws/topics/"); }
 
 bool has_long_line(std::string_view text, std::uint64_t bytes_max) {
@@ -64,12 +74,14 @@ HttpRoute route_of(std::string_view method, std::string_view path) {
   if (path == "/v1/peek" || path == "/v1/find" || path.starts_with("/v1/dead-letters") || path == "/v1/topics/policy" ||
       path == "/v1/channels/rewind" || path == "/v1/manage/dead-letters" || pull::verb_of(path) == pull::Verb::watch)
     return HttpRoute::only_broker;
+  if (method == "GET" && is_overview(path)) return HttpRoute::overview;
+  if (method == "PUT" && path.starts_with("/config/")) return HttpRoute::only_broker;
   if (method != "POST") return HttpRoute::any_broker;
   if (path == "/pub" || path == "/mpub") return HttpRoute::publish;
   if (path == wire::kCancelPath) return HttpRoute::cancel;
   if (const auto verb = pull::verb_of(path)) return verb == pull::Verb::receive ? HttpRoute::receive : HttpRoute::receipt;
   if (path.starts_with("/topic/") || path.starts_with("/channel/")) return HttpRoute::every_broker;
-  if (path == "/v1/drain" || path.starts_with("/v1/manage/")) return HttpRoute::only_broker;
+  if (path == "/v1/drain" || path == "/v1/storage/scrub" || path.starts_with("/v1/manage/")) return HttpRoute::only_broker;
   return HttpRoute::any_broker;
 }
 
@@ -83,6 +95,12 @@ bool is_for_applications(std::string_view path) {
                                          "/ping", "/v1/health"};
   if (const auto verb = pull::verb_of(path)) return verb != pull::Verb::watch;
   return std::ranges::count(kPaths, path) > 0;
+}
+
+std::string advice_for(std::string_view path, std::string_view broker) {
+  if (is_lookup(path)) return "send it to discovery, usually on port 4161";
+  if (is_statistics(path)) return fmt::format("use rustqueuectl stats, or ask every broker and add them up, for example {}", broker);
+  return fmt::format("send it to that broker directly, for example {}", broker);
 }
 
 bool is_safe(std::string_view method) { return method == "GET" || method == "HEAD" || method == "OPTIONS"; }

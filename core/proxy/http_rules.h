@@ -21,12 +21,13 @@ using wire::kBrokerHeader;
 enum class HttpRoute : std::uint8_t {
   own,           // the proxy responds itself
   publish,       // to one Broker, or to another after a rejection
-  any_broker,    // to one Broker
+  any_broker,    // to one Broker, because all have the same response
   every_broker,  // Topic and Channel administration
   cancel,        // to the Brokers that its ids name (cancel_rules.h)
   receive,       // to a Broker that has a message for it (pull/receives.h)
   receipt,       // to the Broker that gave out the receipt
   only_broker,   // concerns one particular Broker, so it is forwarded only if there is no other
+  overview,      // likewise, for a read that would pass one Broker off as the whole queue
 };
 
 constexpr bool is_pull(HttpRoute route) { return route == HttpRoute::receive || route == HttpRoute::receipt; }
@@ -36,6 +37,8 @@ HttpRoute route_of(std::string_view method, std::string_view path);
 std::string_view only_method(std::string_view path);  // empty: the Broker decides
 // Whether the HTTPS port serves this path. It may face other networks, so it has only what applications need.
 bool is_for_applications(std::string_view path);
+// Where to send a request of only_broker or overview instead. `broker` is the address of one.
+std::string advice_for(std::string_view path, std::string_view broker);
 bool is_safe(std::string_view method);  // a Broker may receive such a request twice
 
 // An absolute target without its scheme and authority. Any other target is returned unchanged.

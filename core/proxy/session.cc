@@ -123,6 +123,8 @@ void Session::deliver(Outcome outcome) {
 
 void Session::hand_over(Instant now) {
   RQ_CHECK(!client_.socket.has_tls());
+  // This runs until there is a Broker, so it also covers a SUB that came before the proxy knew any.
+  if (subscribes_ && context_.balancer.inventory().has_several()) return stop(std::string(kNoConsumers));
   std::unique_ptr<Upstream> upstream;
   Instant age = router_.move_at();
   if (router_.identified()) {

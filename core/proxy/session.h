@@ -13,6 +13,7 @@
 //  I3 Memory is bounded by the retry budget, kBacklogBytesMax and one receive chunk.
 //  I4 An error frame is the only response to one command. Without such a command the connection just closes, because go-nsq
 //     panics at an error that it did not ask for.
+//  I5 A SUB is refused unless the queue has only one Broker, because its consumer would get only that Broker's messages.
 #pragma once
 
 #include <memory>
@@ -51,6 +52,8 @@ class Session {
 
  private:
   static constexpr std::string_view kNoBroker = "E_NO_BROKER no publish-ready broker";
+  static constexpr std::string_view kNoConsumers =
+      "E_INVALID cannot SUB through the proxy; give this consumer the address of discovery";
   enum class Phase : std::uint8_t { magic, commands, greeting, securing, authenticating, handover };
 
   // session.cc
@@ -103,6 +106,7 @@ class Session {
   bool streaming_ = false;  // the parser is inside the body of a publish
   bool batched_ = false;    // that publish is an MPUB
   bool asking_ = false;     // It has dialled for all that wait for the Agreement.
+  bool subscribes_ = false;  // The command that it hands over is a SUB.
   bool finishing_ = false;
   bool in_doubt_ = false;              // an E_AMBIGUOUS was sent
   bool mute_ = false;                  // nothing more is sent, and the connection ends

@@ -20,7 +20,7 @@ bool is_well_formed_publish(const nsq::Command& command) {
 void log_subscription(io::Host& host, io::StreamId stream, const nsq::Command& command) {
   if (command.param_count < 2 || !nsq::valid_name(command.params[0]) || !nsq::valid_name(command.params[1])) return;
   host.log.log(io::Level::warn, "consumer_via_proxy",
-               fmt::format(R"(peer={} topic={} channel={} reason="it reads only one Broker; give it the address of discovery")",
+               fmt::format(R"(peer={} topic={} channel={} reason="the proxy leads to only one Broker; give it the address of discovery")",
                            host.net.info(stream).address, command.params[0], command.params[1]));
 }
 
@@ -75,7 +75,8 @@ void Session::on_line(Instant now) {
   if (command.name == "IDENTIFY" && !router_.identified()) return client_.parser.expect_size();
   const bool first_auth = command.name == "AUTH" && command.param_count == 0 && !router_.auth_reply();
   if (first_auth && router_.identified()) return client_.parser.expect_size();
-  if (command.name == "SUB") log_subscription(context_.host, client_.socket.stream(), command);
+  subscribes_ = command.name == "SUB";
+  if (subscribes_) log_subscription(context_.host, client_.socket.stream(), command);
   if (!publish && command.name != "NOP")
     return leave_to_broker(Slice::copy_of(bytes_of(std::string(client_.parser.line()) + '\n')), now);
   await_commands(now);
@@ -127,7 +128,7 @@ void Session::on_end_of_input() {
 void Session::leave_to_broker(Slice command, Instant now) {
   if (!client_.socket.has_tls()) return begin_handover({std::move(command)});
   const std::string_view name = client_.parser.command().name;
-  if (name == "SUB") return stop("E_INVALID cannot SUB through the proxy; give this consumer the address of discovery");
+  if (subscribes_) return stop(std::string(kNoConsumers));
   if (name == "IDENTIFY") return stop("E_INVALID cannot IDENTIFY in current state");
   if (name == "AUTH")
     return stop(router_.auth_reply() ? "E_INVALID AUTH already set"

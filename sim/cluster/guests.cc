@@ -22,10 +22,10 @@ class Guests {
     Client direct(stage_.world, disk_, next_name()), proxied(stage_.world, disk_, next_name());
     direct.connect(broker_name(0) + ":4150");
     proxied.connect(proxy_name(0) + ":4150");
-    for (Client* client : {&direct, &proxied}) {
-      client->send(script);
-      if (half_close) client->shutdown_write();
-    }
+    direct.send(as_the_proxy_takes(script));
+    proxied.send(script);
+    if (half_close)
+      for (Client* client : {&direct, &proxied}) client->shutdown_write();
     stage_.world.run_for(2 * kSecond);
     if (transcript(direct) != transcript(proxied))
       stage_.fail(fmt::format("G1: to {} a Broker says {}, and the proxy {}", json_quoted(script.substr(0, 300)),
@@ -66,6 +66,12 @@ class Guests {
  private:
   std::string next_name() { return "guest-" + std::to_string(++clients_); }
   std::string one_of(std::initializer_list<std::string> texts) { return *(texts.begin() + random_.below(texts.size())); }
+
+  // In front of several Brokers, the proxy refuses a SUB as a Broker refuses an unknown command.
+  std::string as_the_proxy_takes(std::string script) {
+    const std::size_t at = script.find("SUB unused");
+    return at != std::string::npos && members_.brokers().size() > 1 ? script.replace(at, 3, "WHAT") : script;
+  }
 
   std::string good_command() {
     const std::string body(1 + random_.below(200), 'm');

@@ -29,9 +29,9 @@ void requests_find_their_route(ProxyScene& s) {
             s.options.forwards.refuses_channel_delete ? "Kodo" : "_NOT_FOUND");
   const std::pair<Text, Text> of_one[] = {{"GET", "/v1/peek"},           {"GET", "/v1/dead-letters"},
                                           {"POST", "/v1/topics/policy"}, {"POST", "/v1/channels/rewind"},
-                                          {"POST", "/v1/drain"},         {"POST", "/v1/manage/x"}};
+                                          {"POST", "/v1/drain"},         {"POST", "/v1/manage/x"}, {"GET", "/v1/drain"}, {"GET", "http://proxy/v1/drain"}, {"GET", "/topics"}, {"GET", "/lookup?topic=none"}};
   const std::pair<Text, Text> of_any[] = {
-      {"GET", "/v1/drain"}, {"GET", "/pub"}, {"POST", "/pub"}, {"POST", "/nowhere"}, {"GET", "http://proxy/v1/drain"}};
+      {"GET", "/pub"}, {"POST", "/pub"}, {"POST", "/nowhere"}, {"GET", "http://proxy/pub"}};
   const auto is_relayed = [&](Text method, Text target) {
     const HttpReply direct = s.reply_to(s.request("broker-0", method, target), kAtOnce).value_or(HttpReply{});
     const HttpReply relayed = s.replies(s.request("proxy", method, target), direct.status, direct.body);
@@ -122,7 +122,7 @@ void a_request_is_in_doubt(ProxyScene& s) {
   const Number kind = s.draw(0, 2);
   for (auto& node : s.nodes) s.freeze(node, 100'000);
   const Number asked = kind == 0 ? std::min<Number>(2, std::ssize(s.nodes)) : 1;
-  Client& client = kind == 0 ? s.request("proxy", "GET", "/stats") : kind == 1 ? s.post() : s.post("/topic/create?topic=t", "");
+  Client& client = kind == 0 ? s.request("proxy", "GET", "/info") : kind == 1 ? s.post() : s.post("/topic/create?topic=t", "");
   const bool early = kind == 1 && s.nodes.size() > 1;  // Nothing has shown yet that the other Brokers are frozen too.
   s.replies(client, kind == 0 ? 503 : 502, kind == 0 ? "E_BROKER_FAILED" : "E_AMBIGUOUS", early ? 10'000 : asked * 30'000,
             (early ? 11'000 : asked * 30'000) + kAtOnce);

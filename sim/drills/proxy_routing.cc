@@ -140,7 +140,7 @@ void all_brokers_refuse(ProxyScene& s) {
     if (ailment == Ailment::dead) {
       s.has(reply.header("retry-after"), "1", "Retry-After");
       s.has(reply.body, "broker-", "a refusal");
-      s.replies(s.request("proxy", "GET", "/stats"), 503, error);
+      s.replies(s.request("proxy", "GET", "/info"), 503, error);
     }
     s.equal(s.stored(), before, "stored messages");
     for (auto& node : s.nodes) s.cure(node, ailment);

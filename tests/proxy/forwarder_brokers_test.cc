@@ -124,17 +124,33 @@ TEST_F(ForwardingToBrokers, ABrokerThatDiscoveryMissesMakesAResultPartial) {
 
 TEST_F(ForwardingToBrokers, ARequestForOneBrokerIsForwardedOnlyIfThereIsNoOther) {
   start_brokers(2);
-  for (const char* target : {"/v1/drain", "/v1/%64rain", "/v1/manage/topics/delete"}) {
+  for (const char* target : {"/v1/drain", "/v1/%64rain", "/v1/manage/topics/delete", "/v1/storage/scrub"}) {
     const auto reply = administer(target, R"({"enabled":true})");
     EXPECT_EQ(reply.status, 409) << target;
     EXPECT_TRUE(reply.body.starts_with("E_BROKER_REQUIRED ")) << reply.body;
   }
-  EXPECT_EQ(administer("/v1/storage/scrub").status, 200);
+  EXPECT_EQ(ask(sim::http_request("PUT", "/config/log_level", "debug", {})).status, 409);
   drain(0);
   front().set({}, {brokers[0]});
   EXPECT_EQ(administer("/v1/drain", R"({"enabled":false})").status, 200);
   front().set({brokers[0]}, {brokers[0]});
   EXPECT_EQ(post("/pub?topic=t", "x").status, 200);
+}
+
+TEST_F(ForwardingToBrokers, OneOfSeveralBrokersIsNotPassedOffAsTheQueue) {
+  start_brokers(2);
+  const std::pair<const char*, const char*> cases[] = {
+      {"/stats?format=json", "rustqueuectl stats"}, {"/v1/stats", "rustqueuectl stats"}, {"/lookup?topic=t", "discovery"},
+      {"/topics", "discovery"}, {"/channels?topic=t", "discovery"}, {"/nodes", "discovery"}, {"/v1/drain", "directly"},
+      {"/v1/observe", "directly"}, {"/v1/registry/head", "directly"}, {"/v1/users", "directly"}, {"/config/log_level", "directly"}};
+  for (const auto& [target, advice] : cases) {
+    const auto reply = ask(sim::http_request("GET", target, "", {}));
+    EXPECT_EQ(reply.status, 409) << target;
+    EXPECT_NE(reply.body.find(advice), std::string::npos) << reply.body;
+  }
+  front().set({brokers[0]}, {brokers[0]});
+  for (const auto& [target, advice] : cases)
+    EXPECT_EQ(ask(sim::http_request("GET", target, "", {})).header("x-rustqueue-broker"), "broker-0:4151") << target;
 }
 
 TEST_F(ForwardingToBrokers, ABrokerThatDiscoveryMissesCountsAsAnother) {

@@ -10,7 +10,7 @@ using test::Caller;
 using test::Forwarding;
 
 const std::string kPublish = "POST /pub?topic=t HTTP/1.1\r\nHost: p\r\nContent-Length: 5\r\n\r\nhello";
-const std::string kStats = "GET /stats HTTP/1.1\r\nHost: p\r\n\r\n";
+const std::string kInfo = "GET /info HTTP/1.1\r\nHost: p\r\n\r\n";
 std::string accepting(std::size_t) { return "HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: 2\r\n\r\nOK"; }
 std::string dead(std::size_t) { return "HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\ncut"; }
 
@@ -60,7 +60,7 @@ TEST_F(Forwarding, APublishThatNobodyGotGoesToAnotherBroker) {
 TEST_F(Forwarding, AQuestionThatOneBrokerLeavesOpenIsAnsweredByAnother) {
   std::size_t questions = 0;
   begin(2, [&](std::size_t broker) { return questions++ == 0 ? dead(broker) : sim::WebServer::status(200, "all is well"); });
-  const auto reply = ask(kStats);
+  const auto reply = ask(kInfo);
   EXPECT_EQ(reply.status, 200);
   EXPECT_EQ(reply.body, "all is well");
   for (const auto& server : servers) EXPECT_EQ(server->heads.size(), 1u);
@@ -69,7 +69,7 @@ TEST_F(Forwarding, AQuestionThatOneBrokerLeavesOpenIsAnsweredByAnother) {
 
 TEST_F(Forwarding, AQuestionIsAskedOfTwoBrokersAtMost) {
   begin(5, dead);
-  const auto reply = ask(kStats);
+  const auto reply = ask(kInfo);
   EXPECT_EQ(reply.status, 503);
   EXPECT_TRUE(reply.body.starts_with("E_BROKER_FAILED ")) << reply.body;
   EXPECT_EQ(asked(), 2u);
@@ -91,7 +91,7 @@ TEST_F(Forwarding, AnAnswerThatIsTooLongIsNone) {
     return "HTTP/1.1 200 OK\r\nContent-Length: " + std::to_string(Forwarder::kAnswerBytesMax + 1) + "\r\n\r\n";
   });
   EXPECT_EQ(ask(kPublish).status, 502);
-  EXPECT_EQ(ask(kStats).status, 503);
+  EXPECT_EQ(ask(kInfo).status, 503);
 }
 
 // P-19, P-20
@@ -162,7 +162,7 @@ TEST_F(Forwarding, AResponseToHeadKeepsItsLength) {
 // P-21
 TEST_F(Forwarding, ADeclaredLengthIsReservedAtOnceAndARequestWithoutABodyIsFree) {
   begin(1, [](std::size_t) { return ""; });
-  for (int i = 0; i < 20; ++i) begin_request(kStats);
+  for (int i = 0; i < 20; ++i) begin_request(kInfo);
   const std::string large = "POST /pub?topic=t HTTP/1.1\r\nHost: p\r\nContent-Length: 1000\r\n\r\n";
   begin_request(large);
   world.run_for(kSecond);
@@ -198,15 +198,15 @@ TEST_F(Forwarding, UnreadResponsesAreChargedAndLeaveRoomForPublishes) {
     return sim::WebServer::status(200, head.starts_with("GET") ? std::string(2 * kMiB, 'x') : "OK");
   };
   for (int i = 0; i < 2; ++i) {
-    begin_request(kStats).link().reading = false;
+    begin_request(kInfo).link().reading = false;
     world.run_for(2 * kSecond);
   }
   EXPECT_GT(forwarder().budget_used(), 4 * kMiB);
-  EXPECT_EQ(ask(kStats).body, "E_THROTTLED proxy response byte budget is exhausted");
+  EXPECT_EQ(ask(kInfo).body, "E_THROTTLED proxy response byte budget is exhausted");
   EXPECT_EQ(ask(kPublish).status, 200);
   world.run_for(70 * kSecond);  // the server gives up on the readers
   EXPECT_EQ(forwarder().budget_used(), 0u);
-  EXPECT_EQ(ask(kStats).status, 200);
+  EXPECT_EQ(ask(kInfo).status, 200);
 }
 
 TEST_F(Forwarding, TheMessageLimitAppliesToEachMessage) {

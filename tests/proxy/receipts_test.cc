@@ -61,7 +61,7 @@ TEST_F(Receiving, OnlyASuccessCountsFromTheAddressOfADroppedBroker) {
 TEST_F(Receiving, AStoppingBrokerFailsNoOtherRequest) {
   begin_with({Mood::backlog, Mood::backlog});
   servers[0]->answer = [](const std::string&) { return WebServer::status(503, R"({"message":"E_DRAINING"})"); };
-  for (int i = 0; i < 4; ++i) EXPECT_EQ(ask(sim::http_request("GET", "/stats", "", {})).status, 200);
+  for (int i = 0; i < 4; ++i) EXPECT_EQ(ask(sim::http_request("GET", "/info", "", {})).status, 200);
   EXPECT_FALSE(servers[0]->heads.empty());
   for (int i = 0; i < 4; ++i) EXPECT_EQ(post("/pub?topic=t", "x").body, "1");
   EXPECT_EQ(receive().body, "1");

@@ -477,6 +477,19 @@ TEST_F(Following, AConsumerBecomesATunnelAndGetsNoFrameMeantForTheProxy) {
   EXPECT_EQ(texts(client), Bodies(3, "OK"));
 }
 
+TEST_F(Following, AConsumerOfSeveralBrokersIsSentToDiscoveryAfterItsPublishesAreAnswered) {
+  add_real(2);
+  start();
+  const std::string refusal = "E_INVALID cannot SUB through the proxy; give this consumer the address of discovery";
+  sim::Client &identified = connect(), &bare = connect();
+  identified.send(sim::identify_command("{}") + sim::pub_command("t", "m") + "SUB t c\nRDY 1\n");
+  bare.send("SUB t c\nRDY 1\n");
+  EXPECT_TRUE(identified.wait_closed() && bare.wait_closed());
+  EXPECT_EQ(texts(identified), (Bodies{"OK", "OK", refusal}));
+  EXPECT_EQ(texts(bare), Bodies{refusal});
+  for (auto& broker : real) EXPECT_FALSE(broker.broker().engine().has_channel("t", "c"));
+}
+
 TEST_F(Following, ACompressedConnectionIsATunnelThatSkipsADeadBroker) {
   add_real(2);
   real[0].kill();

@@ -50,6 +50,7 @@ class Inventory {
   const Brokers& spare() const { return spare_; }
   bool is_spare(const wire::Producer& broker) const { return std::ranges::binary_search(spare_, broker, wire::precedes); }
   std::uint64_t missing() const { return expected_ - std::min<std::uint64_t>(expected_, all_.size()); }  // from all()
+  bool has_several() const { return all_.size() + missing() > 1; }  // A Broker that is down counts too.
   bool rules_out(std::uint64_t node_id) const;  // Every Broker is listed, and none with this id has left lately.
   const wire::Producer* lost_since(std::uint64_t node_id, Instant since) const;  // It was listed then, and is no more.
   bool sources_agree() const { return agree_; }
