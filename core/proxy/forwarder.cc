@@ -146,7 +146,7 @@ void Forwarder::begin(http::ExchangeId id) {
   if (exchange.route == HttpRoute::publish) exchange.topic = topic_of(exchange.target);
   exchange.safe = is_safe(request.method) || is_pull(exchange.route);
   exchange.marks_worker = pull::verb_of(path).has_value();
-  exchange.wants_json = exchange.wants_json || is_pull(exchange.route);
+  exchange.wants_json = exchange.wants_json || is_pull(exchange.route) || exchange.route == HttpRoute::find;
   if (exchange.route == HttpRoute::own) return;
   if (request.headers.lists("Via", via_))
     return refuse(exchange, 508, "E_PROXY_LOOP a broker advertises the address of this proxy");
@@ -199,6 +199,7 @@ void Forwarder::forward(Exchange& exchange, Now now) {
     exchange.caller = server_.peer(exchange.id);
   if (server_.request(exchange.id).has_body()) exchange.body = server_.body(exchange.id);
   if (exchange.route == HttpRoute::cancel) return forward_cancel(exchange, now);
+  if (exchange.route == HttpRoute::find) return forward_find(exchange, now);
   if (is_pull(exchange.route)) return forward_pull(exchange, now);
   const Inventory::Brokers& all = inventory_.all();
   if (exchange.route == HttpRoute::publish && limits_.message_bytes_max > 0 &&

@@ -114,7 +114,7 @@ void Forwarder::start_attempt(Exchange& exchange, const wire::Producer& broker, 
   call.repeatable = exchange.safe;
   call.limits.connect_ns = last ? kLastConnectNs : kConnectNs;
   call.limits.all_ns = exchange.route == HttpRoute::publish ? slowness::kLongestCommitNs : kRequestNs;
-  if (exchange.route == HttpRoute::receipt) call.limits.all_ns = kReceiptNs;
+  if (has_one_broker(exchange.route)) call.limits.all_ns = kReceiptNs;
   if (exchange.tls) broker_tls_.secure(call, broker);
   const http::CallId id = client_.start(std::move(call), now);
   attempts_.emplace(id, Attempt{exchange.id, exchange.tried.size(), {}, 0});
@@ -214,6 +214,7 @@ void Forwarder::on_response(Exchange& exchange, std::size_t number, http::Respon
     return conclude_fan_out(exchange);
   }
   if (exchange.route == HttpRoute::receipt) return on_receipt_response(exchange, std::move(response));
+  if (exchange.route == HttpRoute::find) return on_find_response(exchange, std::move(response));
   // A stopping Broker keeps its port open for receipts, and turns everything else away unread.
   if (exchange.route == HttpRoute::any_broker && exchange.safe && is_draining(response)) {
     exchange.last_word = std::move(response);
@@ -243,8 +244,8 @@ void Forwarder::on_failure(Exchange& exchange, std::size_t number, const http::C
   // request_bytes includes the head, so up to the body's size it proves that the Broker has an incomplete request.
   const bool arrived = failure.request_bytes > exchange.body.size();
   const bool own_limit = failure.reason == kResponseOverBudget || failure.reason == kResponseTooLong;
-  // A receipt has no choice of Broker, and its failures must not steer the publishes.
-  if (!own_limit && exchange.route != HttpRoute::receipt) balancer_.on_failure(Port::http, broker, failure.reason, now.mono);
+  // The failures of a request that has no choice of Broker must not steer the publishes.
+  if (!own_limit && !has_one_broker(exchange.route)) balancer_.on_failure(Port::http, broker, failure.reason, now.mono);
   // A burst of connects can outlast kConnectNs on a healthy Broker, and an administrative request can take long.
   if (failure.reason == http::kTimedOut) {
     const bool conclusive = exchange.route == HttpRoute::publish && failure.may_have_arrived();
@@ -262,7 +263,7 @@ void Forwarder::on_failure(Exchange& exchange, std::size_t number, const http::C
   }
   if (failure.reason == kResponseOverBudget) return refuse(exchange, 429, fmt::format("E_THROTTLED {}", failure.reason));
   const std::string cause = fmt::format("{}: {}", join_host_port(broker.address, broker.http_port), failure.reason);
-  if (exchange.route == HttpRoute::receipt) return respond(exchange, pull::unavailable("no response from " + cause));
+  if (has_one_broker(exchange.route)) return respond(exchange, pull::unavailable("no response from " + cause));
   if (arrived) {
     exchange.last_word = proxy_error(503, "E_BROKER_FAILED no usable response from " + cause);
     if (++exchange.unanswered == 2) return respond(exchange, std::move(*exchange.last_word));
@@ -282,7 +283,7 @@ void Forwarder::on_failed_handshake(Exchange& exchange, std::size_t number, cons
     exchange.results[number].failure = failure.reason;
     return conclude_fan_out(exchange);
   }
-  if (exchange.route == HttpRoute::receipt) return respond(exchange, pull::unavailable(cause));
+  if (has_one_broker(exchange.route)) return respond(exchange, pull::unavailable(cause));
   if (broker_tls_.fails_everywhere(now.mono)) exchange.worth_waiting = false;
   if (!exchange.last_word) exchange.last_word = proxy_error(503, "E_NO_BROKER no broker is reachable over TLS; " + cause);
   dispatch_or_wait(exchange, now);

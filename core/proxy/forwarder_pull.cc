@@ -1,14 +1,17 @@
-// The forwarder's part in the requests of workers that pull. Receives takes the receives over, and a receipt goes to its Broker.
+// The forwarder's part in the requests about single jobs. Receives takes the receives over, and a receipt or a find goes to the
+// Broker that it names.
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>
 
+#include "core/base/hex.h"
 #include "core/base/host_port.h"
 #include "core/base/probe.h"
 #include "core/proxy/forwarder.h"
 #include "core/proxy/node_ids.h"
 #include "core/pull/response.h"
+#include "core/wire/whereabouts.h"
 
 namespace rq::proxy {
 namespace {
@@ -65,6 +68,32 @@ void Forwarder::on_receipt_response(Exchange& exchange, http::Response response)
     if (!accepted) return respond(exchange, broker_is_away(exchange.tried.front().node_id));
   }
   respond(exchange, std::move(response));
+}
+
+// Any Broker can refuse a bad id, or say that an id is not its own. The second is the whole truth only if no Broker is missing.
+void Forwarder::forward_find(Exchange& exchange, Now now) {
+  const auto query = http::Query::parse(exchange.target.query);
+  const std::string* text = query ? query->find("id") : nullptr;
+  const std::optional<std::uint64_t> id = text != nullptr ? parse_hex16(*text) : std::nullopt;
+  if (!id) return forward_for_refusal(exchange, now);
+  if (auto refusal = refusal_of_shared_node_id(inventory_)) return respond(exchange, std::move(*refusal));
+  const std::uint64_t node_id = wire::node_of(*id);
+  const wire::Producer* broker = broker_of(node_id, inventory_);
+  if (broker == nullptr)
+    return inventory_.rules_out(node_id) ? forward_for_refusal(exchange, now) : respond(exchange, broker_is_away(node_id));
+  if (balancer_.leases(Port::http).of(*broker) >= kAttemptsPerBrokerMax)
+    return refuse(exchange, 429, "E_THROTTLED all connections to a broker are busy");
+  start_attempt(exchange, *broker, true, now);
+}
+
+// The address may be another server's by now, and that has never heard of the job.
+void Forwarder::on_find_response(Exchange& exchange, http::Response response) {
+  bool is_from_another = response.status == 404;
+  if (response.status == 200) {
+    const std::optional<wire::Whereabouts> message = wire::read_whereabouts(response.body);
+    is_from_another = !message || message->status == "elsewhere";
+  }
+  respond(exchange, is_from_another ? broker_is_away(exchange.tried.front().node_id) : std::move(response));
 }
 
 }  // namespace rq::proxy

@@ -71,9 +71,10 @@ std::string failure_text(const BrokerResult& result) {
 
 HttpRoute route_of(std::string_view method, std::string_view path) {
   if (is_own_path(path)) return HttpRoute::own;
-  if (path == "/v1/peek" || path == "/v1/find" || path.starts_with("/v1/dead-letters") || path == "/v1/topics/policy" ||
+  if (path == "/v1/peek" || path.starts_with("/v1/dead-letters") || path == "/v1/topics/policy" ||
       path == "/v1/channels/rewind" || path == "/v1/manage/dead-letters" || pull::verb_of(path) == pull::Verb::watch)
     return HttpRoute::only_broker;
+  if (method == "GET" && path == "/v1/find") return HttpRoute::find;
   if (method == "GET" && is_overview(path)) return HttpRoute::overview;
   if (method == "PUT" && path.starts_with("/config/")) return HttpRoute::only_broker;
   if (method != "POST") return HttpRoute::any_broker;
@@ -92,7 +93,7 @@ std::string_view only_method(std::string_view path) {
 
 bool is_for_applications(std::string_view path) {
   constexpr std::string_view kPaths[] = {"/pub",  "/mpub",     wire::kCancelPath, "/topic/create", "/channel/create",
-                                         "/ping", "/v1/health"};
+                                         "/v1/find", "/ping", "/v1/health"};
   if (const auto verb = pull::verb_of(path)) return verb != pull::Verb::watch;
   return std::ranges::count(kPaths, path) > 0;
 }

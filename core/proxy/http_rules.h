@@ -26,11 +26,14 @@ enum class HttpRoute : std::uint8_t {
   cancel,        // to the Brokers that its ids name (cancel_rules.h)
   receive,       // to a Broker that has a message for it (pull/receives.h)
   receipt,       // to the Broker that gave out the receipt
+  find,          // to the Broker that its id names
   only_broker,   // concerns one particular Broker, so it is forwarded only if there is no other
   overview,      // likewise, for a read that would pass one Broker off as the whole queue
 };
 
 constexpr bool is_pull(HttpRoute route) { return route == HttpRoute::receive || route == HttpRoute::receipt; }
+// No other Broker can stand in for that of such a request.
+constexpr bool has_one_broker(HttpRoute route) { return route == HttpRoute::receipt || route == HttpRoute::find; }
 
 // `path` is decoded, as the Broker will see it.
 HttpRoute route_of(std::string_view method, std::string_view path);

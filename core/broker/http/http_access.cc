@@ -32,11 +32,19 @@ std::string missing_grant(const AuthGrants& grants, const Routed& routed) {
   if (route == Route::topic_create && grants.allows(Permission::subscribe, topic, "")) return {};
   if (route == Route::topic_create || is_publish(route)) return lacking(Permission::publish, "");
   if (route == Route::channel_create && !name("channel").empty()) return lacking(Permission::subscribe, name("channel"));
-  if (route == Route::topic_cancel) return lacking(Permission::subscribe, name("channel").empty() ? "*" : name("channel"));
+  if (route == Route::topic_cancel || route == Route::find)
+    return lacking(Permission::subscribe, name("channel").empty() ? "*" : name("channel"));
   return "admin";
 }
 
-// For a request that receives, answers or cancels a message, and has no credential that allows it.
+// Whoever may receive a message may also cancel it, and ask for its state in that Channel.
+bool comes_with_receiving(const Routed& routed) {
+  if (routed.route != Route::find) return routed.route == Route::topic_cancel;
+  const auto query = http::Query::parse(routed.target.query);
+  return query && query->find("channel") != nullptr;
+}
+
+// For a request that receives, answers, cancels or finds a message, and has no credential that allows it.
 http::Response consumer_refusal(const Config& config, Route route, bool has_token) {
   const Config::Security& security = config.security;
   if (!security.admin_token_file && !security.users_file) {
@@ -115,8 +123,7 @@ std::optional<http::Response> HttpApi::check_credential(Exchange& exchange) {
       exchange.audit->caller = "token=admin";
     return std::nullopt;
   }
-  // Whoever may receive a message may also cancel it.
-  if (route == Route::topic_cancel && env_.config.queue.http_consumers && !env_.config.security.guards_receives())
+  if (comes_with_receiving(*exchange.routed) && env_.config.queue.http_consumers && !env_.config.security.guards_receives())
     return std::nullopt;
   if (exchange.audit && !token.empty()) exchange.audit->caller = "token=invalid";
   std::string keys(keys_of(wanted));
@@ -136,7 +143,11 @@ std::optional<http::Response> HttpApi::check_credential(Exchange& exchange) {
   }
   if (verdict == TokenClasses::Verdict::unavailable) return http::error_response(503, "E_AUTH_UNAVAILABLE");
   log_refusal(env_.host, keys);
-  if (pull_verb(route) || route == Route::topic_cancel) return consumer_refusal(env_.config, route, !token.empty());
+  if (route == Route::find && !(comes_with_receiving(*exchange.routed) && env_.config.security.guards_receives()))
+    return http::error_response(401, "E_UNAUTHORIZED",
+                                "send the token of security.console_token_file or security.admin_token_file, or set the parameter "
+                                "channel to one from which you may receive over HTTP");
+  if (pull_verb(route) || comes_with_receiving(*exchange.routed)) return consumer_refusal(env_.config, route, !token.empty());
   note_publish(false);
   if (const std::string detail = missing_token_file(env_.config.security, wanted); !detail.empty())
     return http::error_response(401, "E_UNAUTHORIZED", detail);

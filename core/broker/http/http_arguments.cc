@@ -133,9 +133,10 @@ std::optional<http::Response> refuse_arguments_in_body(std::string_view body) {
 tl::expected<FindArguments, http::Response> parse_find(std::string_view query) {
   Arguments arguments(query);
   std::string topic = arguments.topic();
+  std::string channel = arguments.optional_channel("channel");
   const std::optional<storage::MessageId> id = arguments.id("id");
   if (!id) arguments.refuse("E_BAD_ARGUMENT", "id must name the message to find");
-  return arguments.result(FindArguments{std::move(topic), id.value_or(0)});
+  return arguments.result(FindArguments{std::move(topic), std::move(channel), id.value_or(0)});
 }
 
 tl::expected<queue::PeekRequest, http::Response> parse_peek(Route route, std::string_view query) {

@@ -21,7 +21,7 @@ struct PolicyRequest {
 };
 
 struct FindArguments {
-  std::string topic;
+  std::string topic, channel;  // Without a Channel, it asks about all of them.
   storage::MessageId id = 0;
 };
 

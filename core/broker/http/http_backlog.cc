@@ -17,6 +17,12 @@ namespace {
 
 http::Response peeks_unread() { return http::error_response(429, "E_THROTTLED", "too many unread answers"); }
 
+// The caller may have no grant for the other Channels. The entry without a name is that of a Topic that has no Channel yet.
+void narrow_to(const std::string& channel, wire::Whereabouts& message) {
+  std::erase_if(message.channels, [&](const wire::Fate& fate) { return !fate.channel.empty() && fate.channel != channel; });
+  message.letter_topics.clear();
+}
+
 }  // namespace
 
 void HttpApi::act_find(Exchange& exchange) {
@@ -37,6 +43,8 @@ void HttpApi::on_done(queue::FindDone& done) {
     const bool named = !name.empty() && name.size() <= 255;  // The client chooses it.
     done.message.channels[i].holder = named ? fmt::format("{} ({})", name, client->remote_address) : client->remote_address;
   }
+  if (const std::string channel = parse_find(exchange->routed->target.query).value().channel; !channel.empty())
+    narrow_to(channel, done.message);
   respond(*exchange, http::json_response(wire::whereabouts_json(done.message)));
 }
 

@@ -103,8 +103,11 @@ TokenClasses::Verdict TokenClasses::check(TokenClass wanted, std::string_view pr
       return one(kAdmin);
     case TokenClass::console:
       return one(kConsole);
-    case TokenClass::admin_or_console:  // It is open with the Console's other routes, since that Console has no token to show.
-      return sources_[kAdmin].file && one(kAdmin) == Verdict::ok ? Verdict::ok : one(kConsole);
+    case TokenClass::admin_or_console:
+      if (sources_[kAdmin].file && one(kAdmin) == Verdict::ok) return Verdict::ok;
+      if (sources_[kConsole].file) return one(kConsole);
+      // A Console without a token has none to show, so it gets in wherever it could consume the messages anyway.
+      return !guards_receives_ || is_certified ? Verdict::ok : sources_[kAdmin].file ? one(kAdmin) : Verdict::unauthorized;
     case TokenClass::consumer:
       return !guards_receives_ ? Verdict::ok : sources_[kAdmin].file ? one(kAdmin) : Verdict::unauthorized;
     case TokenClass::registry_or_console:

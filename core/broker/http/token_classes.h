@@ -5,7 +5,7 @@
 //  I2 The previous registry token stays valid for a while, so that rotating it does not hide the Broker from discovery. Every
 //     other token ends as soon as its file changes.
 //  I3 The consumers' routes have no file of their own. They are open on a Broker that asks no client for a credential. On any
-//     other, they take the admin token if there is one.
+//     other, they take the admin token if there is one. Without a console token, so does the route that finds a message.
 #pragma once
 
 #include <array>
