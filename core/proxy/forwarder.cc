@@ -23,10 +23,9 @@ constexpr std::uint64_t kFanOutCallsMax = 4'096;  // in addition to one call for
 std::string broker_required(std::string_view path, const Inventory& inventory) {
   const wire::Producer& example = inventory.all().front();
   const std::uint64_t missing = inventory.missing();
-  return fmt::format(
-      "E_BROKER_REQUIRED this request concerns one of {} brokers{}; {}",
-      inventory.all().size() + missing, missing > 0 ? fmt::format(" ({} not listed by discovery)", missing) : "",
-      advice_for(path, join_host_port(example.address, example.http_port)));
+  return fmt::format("E_BROKER_REQUIRED this request concerns one of {} brokers{}; {}", inventory.all().size() + missing,
+                     missing > 0 ? fmt::format(" ({} not listed by discovery)", missing) : "",
+                     advice_for(path, join_host_port(example.address, example.http_port)));
 }
 
 }  // namespace

@@ -1,5 +1,6 @@
 // The proxy's HTTP and HTTPS ports. It forwards each request to the Brokers that its route asks for (http_rules.h) and relays the
-// response. forwarder.cc faces the clients, and forwarder_attempts.cc the Brokers. forwarder_pull.cc has the requests of workers, and the question for a job's state.
+// response. forwarder.cc faces the clients, and forwarder_attempts.cc the Brokers. forwarder_pull.cc has the requests of workers,
+// and the question for a job's state.
 //
 //  I1 A request that a Broker may have acted on is never sent again, unless its method is safe. The client can tell the cases
 //     apart: after the proxy's 503 nothing has happened, and after its 502 the outcome is unknown.

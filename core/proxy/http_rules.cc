@@ -29,7 +29,9 @@ bool is_own_path(std::string_view path) {
   return path == "/ping" || path == "/v1/health" || path == "/metrics" || path == wire::kProxyStatusPath;
 }
 
-bool is_lookup(std::string_view path) { return path == "/lookup" || path == "/topics" || path == "/channels" || path == "/nodes"; }
+bool is_lookup(std::string_view path) {
+  return path == "/lookup" || path == "/topics" || path == "/channels" || path == "/nodes";
+}
 bool is_statistics(std::string_view path) { return path == "/stats" || path == "/v1/stats"; }
 
 bool is_overview(std::string_view path) {
@@ -92,7 +94,7 @@ std::string_view only_method(std::string_view path) {
 }
 
 bool is_for_applications(std::string_view path) {
-  constexpr std::string_view kPaths[] = {"/pub",  "/mpub",     wire::kCancelPath, "/topic/create", "/channel/create",
+  constexpr std::string_view kPaths[] = {"/pub",     "/mpub", wire::kCancelPath, "/topic/create", "/channel/create",
                                          "/v1/find", "/ping", "/v1/health"};
   if (const auto verb = pull::verb_of(path)) return verb != pull::Verb::watch;
   return std::ranges::count(kPaths, path) > 0;
@@ -100,7 +102,8 @@ bool is_for_applications(std::string_view path) {
 
 std::string advice_for(std::string_view path, std::string_view broker) {
   if (is_lookup(path)) return "send it to discovery, usually on port 4161";
-  if (is_statistics(path)) return fmt::format("use rustqueuectl stats, or ask every broker and add them up, for example {}", broker);
+  if (is_statistics(path))
+    return fmt::format("use rustqueuectl stats, or ask every broker and add them up, for example {}", broker);
   return fmt::format("send it to that broker directly, for example {}", broker);
 }
 

@@ -102,10 +102,10 @@ class Session {
   nsq::Identify wish_;           // the client's IDENTIFY
   std::optional<Agreement::Wait> wait_;
   std::optional<TlsHandshakes::Running> securing_;
-  bool fails_all_ = false;  // its fails_all_on_error
-  bool streaming_ = false;  // the parser is inside the body of a publish
-  bool batched_ = false;    // that publish is an MPUB
-  bool asking_ = false;     // It has dialled for all that wait for the Agreement.
+  bool fails_all_ = false;   // its fails_all_on_error
+  bool streaming_ = false;   // the parser is inside the body of a publish
+  bool batched_ = false;     // that publish is an MPUB
+  bool asking_ = false;      // It has dialled for all that wait for the Agreement.
   bool subscribes_ = false;  // The command that it hands over is a SUB.
   bool finishing_ = false;
   bool in_doubt_ = false;              // an E_AMBIGUOUS was sent

@@ -19,9 +19,10 @@ bool is_well_formed_publish(const nsq::Command& command) {
 
 void log_subscription(io::Host& host, io::StreamId stream, const nsq::Command& command) {
   if (command.param_count < 2 || !nsq::valid_name(command.params[0]) || !nsq::valid_name(command.params[1])) return;
-  host.log.log(io::Level::warn, "consumer_via_proxy",
-               fmt::format(R"(peer={} topic={} channel={} reason="the proxy leads to only one Broker; give it the address of discovery")",
-                           host.net.info(stream).address, command.params[0], command.params[1]));
+  host.log.log(
+      io::Level::warn, "consumer_via_proxy",
+      fmt::format(R"(peer={} topic={} channel={} reason="the proxy leads to only one Broker; give it the address of discovery")",
+                  host.net.info(stream).address, command.params[0], command.params[1]));
 }
 
 }  // namespace

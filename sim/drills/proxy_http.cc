@@ -27,11 +27,11 @@ void requests_find_their_route(ProxyScene& s) {
   s.replies(s.request("proxy", "GET", "/channel/delete"), 405, "E_METHOD_NOT_ALLOWED");
   s.replies(s.post("/channel/delete?topic=t&channel=c", ""), 404,
             s.options.forwards.refuses_channel_delete ? "Kodo" : "_NOT_FOUND");
-  const std::pair<Text, Text> of_one[] = {{"GET", "/v1/peek"},           {"GET", "/v1/dead-letters"},
-                                          {"POST", "/v1/topics/policy"}, {"POST", "/v1/channels/rewind"},
-                                          {"POST", "/v1/drain"},         {"POST", "/v1/manage/x"}, {"GET", "/v1/drain"}, {"GET", "http://proxy/v1/drain"}, {"GET", "/topics"}, {"GET", "/lookup?topic=none"}};
-  const std::pair<Text, Text> of_any[] = {
-      {"GET", "/pub"}, {"POST", "/pub"}, {"POST", "/nowhere"}, {"GET", "http://proxy/pub"}};
+  const std::pair<Text, Text> of_one[] = {
+      {"GET", "/v1/peek"},   {"GET", "/v1/dead-letters"},  {"POST", "/v1/topics/policy"}, {"POST", "/v1/channels/rewind"},
+      {"POST", "/v1/drain"}, {"POST", "/v1/manage/x"},     {"GET", "/v1/drain"},          {"GET", "http://proxy/v1/drain"},
+      {"GET", "/topics"},    {"GET", "/lookup?topic=none"}};
+  const std::pair<Text, Text> of_any[] = {{"GET", "/pub"}, {"POST", "/pub"}, {"POST", "/nowhere"}, {"GET", "http://proxy/pub"}};
   const auto is_relayed = [&](Text method, Text target) {
     const HttpReply direct = s.reply_to(s.request("broker-0", method, target), kAtOnce).value_or(HttpReply{});
     const HttpReply relayed = s.replies(s.request("proxy", method, target), direct.status, direct.body);

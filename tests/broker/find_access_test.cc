@@ -32,7 +32,8 @@ TEST(FindAccess, FollowsTheRightToReceive) {
     std::vector<int> statuses;
     for (const std::string channel : {"&channel=c", ""})
       for (const char* token : {"", "admin-secret"})
-        statuses.push_back(h.http("GET", "/v1/find?topic=t&id=0001000000000001" + channel, "", {{"X-RustQueue-Token", token}}).status);
+        statuses.push_back(
+            h.http("GET", "/v1/find?topic=t&id=0001000000000001" + channel, "", {{"X-RustQueue-Token", token}}).status);
     EXPECT_EQ(statuses, each.statuses) << &each - cases;
   }
 }
@@ -41,10 +42,12 @@ TEST_F(Pulling, AUserFindsAJobOnlyInTheChannelsOfItsGrantAndCreatesNoOtherTopic)
   const auto user = [](const std::string& name, std::string_view grant) {
     return fmt::format("[[users]]\nname = '{}'\ntokens = ['{}']\n{}\n", name, users::hash_text(users::digest_of(name)), grant);
   };
-  h.disk().put("users.toml", user("shop", "publish = ['t']") + user("billing", "subscribe = ['t/c']") + user("all", "subscribe = ['t/*']"));
+  h.disk().put("users.toml",
+               user("shop", "publish = ['t']") + user("billing", "subscribe = ['t/c']") + user("all", "subscribe = ['t/*']"));
   h.config().security.users_file = "users.toml";
   ASSERT_TRUE(h.start());
-  const auto as = [this](const std::string& name, std::string_view method, const std::string& target, std::string_view body = "") {
+  const auto as = [this](const std::string& name, std::string_view method, const std::string& target,
+                         std::string_view body = "") {
     return h.http(method, target, body, {{"X-RustQueue-Token", name}});
   };
   for (const char* name : {"", "shop"}) EXPECT_GE(as(name, "POST", "/v1/receive?topic=t&channel=c&wait=0").status, 401);

@@ -15,6 +15,7 @@ class ForwardingToBrokers : public test::Forwarding {
       broker::Config config;
       config.node.id = i + 1;
       config.storage.min_free_bytes = 0;
+      config.queue.http_consumers = true;
       config.security.admin_token_file = "admin";
       sim::SimDisk& disk = world.make_disk(name);
       disk.put("admin", "secret");
@@ -40,6 +41,18 @@ class ForwardingToBrokers : public test::Forwarding {
 
   std::vector<std::unique_ptr<sim::BrokerProcess>> nodes;
 };
+
+TEST_F(ForwardingToBrokers, AReceiveCreatesItsTopicOnOneBrokerAlsoAfterADeletion) {
+  start_brokers(3);
+  for (const std::string wait : {"0", "2000", "0"}) {
+    EXPECT_EQ(post("/v1/receive?topic=t&channel=c&wait=" + wait).status, 204);
+    EXPECT_EQ(owners("t"), 1u) << wait;
+    EXPECT_TRUE(nodes[0]->broker().engine().has_channel("t", "c")) << wait;
+    EXPECT_EQ(administer("/topic/delete?topic=t").status, 200);
+    world.run_for(kSecond);
+    EXPECT_EQ(owners("t"), 0u) << "no worker waits";
+  }
+}
 
 TEST_F(ForwardingToBrokers, ADrainFailsNoPublish) {
   start_brokers(3);
@@ -139,10 +152,17 @@ TEST_F(ForwardingToBrokers, ARequestForOneBrokerIsForwardedOnlyIfThereIsNoOther)
 
 TEST_F(ForwardingToBrokers, OneOfSeveralBrokersIsNotPassedOffAsTheQueue) {
   start_brokers(2);
-  const std::pair<const char*, const char*> cases[] = {
-      {"/stats?format=json", "rustqueuectl stats"}, {"/v1/stats", "rustqueuectl stats"}, {"/lookup?topic=t", "discovery"},
-      {"/topics", "discovery"}, {"/channels?topic=t", "discovery"}, {"/nodes", "discovery"}, {"/v1/drain", "directly"},
-      {"/v1/observe", "directly"}, {"/v1/registry/head", "directly"}, {"/v1/users", "directly"}, {"/config/log_level", "directly"}};
+  const std::pair<const char*, const char*> cases[] = {{"/stats?format=json", "rustqueuectl stats"},
+                                                       {"/v1/stats", "rustqueuectl stats"},
+                                                       {"/lookup?topic=t", "discovery"},
+                                                       {"/topics", "discovery"},
+                                                       {"/channels?topic=t", "discovery"},
+                                                       {"/nodes", "discovery"},
+                                                       {"/v1/drain", "directly"},
+                                                       {"/v1/observe", "directly"},
+                                                       {"/v1/registry/head", "directly"},
+                                                       {"/v1/users", "directly"},
+                                                       {"/config/log_level", "directly"}};
   for (const auto& [target, advice] : cases) {
     const auto reply = ask(sim::http_request("GET", target, "", {}));
     EXPECT_EQ(reply.status, 409) << target;

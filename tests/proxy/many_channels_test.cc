@@ -75,7 +75,8 @@ class ManyChannels : public Forwarding {
   }
   // Worker i waits for the Topic that has the name i.
   void add_idle_workers(std::size_t count) {
-    for (std::size_t i = 0; i < count; ++i) begin_request(sim::http_request("POST", target(std::to_string(i)) + "&wait=20000", "", {}));
+    for (std::size_t i = 0; i < count; ++i)
+      begin_request(sim::http_request("POST", target(std::to_string(i)) + "&wait=20000", "", {}));
   }
   static std::string target(const std::string& topic) { return "/v1/receive?topic=" + topic + "&channel=c"; }
   const WatchBudget& budget() { return forwarder().receives().budget(); }

@@ -144,9 +144,10 @@ std::optional<http::Response> HttpApi::check_credential(Exchange& exchange) {
   if (verdict == TokenClasses::Verdict::unavailable) return http::error_response(503, "E_AUTH_UNAVAILABLE");
   log_refusal(env_.host, keys);
   if (route == Route::find && !(comes_with_receiving(*exchange.routed) && env_.config.security.guards_receives()))
-    return http::error_response(401, "E_UNAUTHORIZED",
-                                "send the token of security.console_token_file or security.admin_token_file, or set the parameter "
-                                "channel to one from which you may receive over HTTP");
+    return http::error_response(
+        401, "E_UNAUTHORIZED",
+        "send the token of security.console_token_file or security.admin_token_file, or set the parameter "
+        "channel to one from which you may receive over HTTP");
   if (pull_verb(route) || comes_with_receiving(*exchange.routed)) return consumer_refusal(env_.config, route, !token.empty());
   note_publish(false);
   if (const std::string detail = missing_token_file(env_.config.security, wanted); !detail.empty())

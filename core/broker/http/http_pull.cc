@@ -80,6 +80,8 @@ void HttpApi::act_pull(Exchange& exchange) {
   if (!pull::waits(request->verb)) return env_.pulls.use_receipts(exchange.id, *request, trimmed(text, " \t\r\n"), now_);
   const http::Request& head = server_.request(exchange.id);
   if (request->verb == pull::Verb::receive && !request->max) request->max = pull::parse_max(head.header(pull::kMaxHeader));
+  const bool expects_topic = request->verb == pull::Verb::watch && head.headers.find(pull::kExpectsTopicHeader) != nullptr;
+  if (expects_topic && !env_.engine.has_topic(request->topic)) request->wait_ms = 0;
   const std::string_view passed_on = head.header(pull::kWorkerHeader);
   const bool names_worker = passed_on.size() <= kWorkerTextBytesMax && is_host_port(passed_on);
   server_.watch_client(exchange.id);

@@ -12,7 +12,8 @@
 //  I6 While a Broker has pulling off, every receive is refused, so that a new Broker does not open an old cluster. Therefore no
 //     receive goes out before each Broker's first poll has ended. One that is silent holds them up only for kFirstPollNs.
 //  I7 While no Broker is known to have the Topic, one receive at a time goes out to create it, as an exception to I2. A Broker
-//     that declines is passed over for kDeclinedNs. The line is not known to be empty before the Topic exists or all have declined.
+//     that declines is passed over for kDeclinedNs. The line is not known to be empty before the Topic exists or all have
+//     declined.
 #pragma once
 
 #include <cstdint>

@@ -53,6 +53,7 @@ http::CallId Receives::start_watch(Call::Kind kind, Queue& queue, const std::str
   const std::int64_t wait_ms = kind == Call::Kind::watch ? pull::kWaitMsMax : 0;
   const pull::Request request{.verb = pull::Verb::watch, .topic = queue.topic, .channel = queue.channel, .wait_ms = wait_ms};
   http::Call call{.origin = {broker}, .target = request.target(), .headers = queue.headers, .repeatable = true};
+  if (!queue.line.broker(broker).lacks_topic) call.headers.add(pull::kExpectsTopicHeader, "true");
   call.limits = {.connect_ns = kWatchSlackNs, .all_ns = wait_ms * kMillisecond + kWatchSlackNs};
   const http::CallId id = start(std::move(call), queue, now);
   calls_.emplace(id, Call{kind, &queue, broker});
