@@ -111,6 +111,10 @@ void Broker::Impl::begin_stop(Now at) {
   gates_changed();
   grace_at = at.mono + grace_ns();
   cut_at = at.mono + std::max<std::int64_t>(0, grace_ns() - kCutBeforeGraceNs);
+  if (!engine.is_a_home()) return;
+  // No other Broker takes the publishes that wait for a home. HTTP jobs keep their leases, and running NSQ jobs repeat.
+  cut_at = std::min(cut_at, at.mono + kLeaseWaitNs);
+  grace_at = std::min(grace_at, cut_at + kLastResponsesNs);
 }
 
 void Broker::Impl::close_http_port() {

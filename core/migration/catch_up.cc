@@ -181,7 +181,8 @@ void CatchUp::send(Now now) {
   sent_messages_ = batch_.size();
   sent_last_ = batch_last_;
   sent_bytes_ = std::exchange(batch_bytes_, 0) + sent_messages_ * kBatchedMessageBytes;
-  const queue::Outcome outcome = engine_.publish(topic().name, std::exchange(batch_, {}), 0, waiter_, now);
+  const queue::Outcome outcome =
+      engine_.publish(topic().name, std::exchange(batch_, {}), 0, waiter_, now, queue::Engine::Source::nsqd);
   asked_ = true;
   if (!outcome.ok()) on_answer(outcome);
 }

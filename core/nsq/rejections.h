@@ -29,13 +29,15 @@ enum class Subcode : std::uint8_t {
   fenced,              // of E_PUB_FAILED and its like. The publish is not stored, but every other Broker would refuse it too.
   opening,             // of an HTTP 503 E_STORAGE that precedes every write
   no_room_for_copies,  // of E_THROTTLED, for a move or a redrive of dead letters
+  not_home,            // of E_THROTTLED. Only the Topic's home takes its publishes, and its node ID comes with the subcode.
 };
 std::string_view name_of(Subcode subcode);     // empty for none
 Subcode subcode_named(std::string_view name);  // none for an unknown one
 
 // Only a proxy that has asked with `reads_subcodes` gets a subcode before an error frame, as in "[topic_full] E_THROTTLED ...".
-// It removes that, so an NSQ client never sees one.
-std::string with_subcode(Subcode subcode, std::string_view error);
+// It removes that, so an NSQ client never sees one. A home is named as in "[not_home=2] E_THROTTLED ...".
+std::string with_subcode(Subcode subcode, std::string_view error, std::uint16_t home = 0);
+std::uint16_t home_in(std::string_view frame);  // 0 if its subcode names none
 Subcode take_subcode(std::string_view& frame);  // leaves the frame that the client gets
 
 // 0.16.0 has no subcodes. Its proxies know these cases by their words, and its Brokers send nothing else.

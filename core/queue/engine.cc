@@ -101,7 +101,8 @@ bool Engine::is_changing(std::string_view topic, std::string_view channel) const
   return !found->live() || (lane != nullptr && lane->removing);
 }
 
-Outcome Engine::publish(std::string_view topic, std::vector<Slice> bodies, std::int64_t defer_ms, WaiterId waiter, Now now) {
+Outcome Engine::publish(std::string_view topic, std::vector<Slice> bodies, std::int64_t defer_ms, WaiterId waiter, Now now,
+                        Source source) {
   Impl& impl = *impl_;
   if (!impl.shared.serving()) return impl.shared.check_open();
   if (!nsq::valid_name(topic)) return {Code::bad_topic_name, {}};
@@ -116,6 +117,10 @@ Outcome Engine::publish(std::string_view topic, std::vector<Slice> bodies, std::
   if (encoded - storage::kRecordHeaderBytes > payload_max) return {Code::batch_too_large, "record payload over the limit"};
   if (defer_ms < 0 || (defer_ms > 0 && defer_ms > defer_ms_max(topic))) return {Code::batch_too_large, "delay out of range"};
   Topic* found = impl.topics.find(topic);
+  const declared::Entry* entry = found != nullptr ? found->declared.entry() : impl.shared.entry_of(topic);
+  if (source == Source::client && entry != nullptr && !entry->at_home_on(impl.options.node_id))
+    return {Code::not_home, "topic's home is Broker " + std::to_string(entry->home), Limit::none,
+            static_cast<std::uint16_t>(entry->home)};
   if (found == nullptr) {
     if (Outcome allowed = impl.topics.check_creation(topic, true); !allowed.ok()) return allowed;
   } else {

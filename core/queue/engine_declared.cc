@@ -1,4 +1,5 @@
 // The Engine's calls for declared Topics, their history and rewinds.
+#include <algorithm>
 #include <utility>
 
 #include "core/nsq/names.h"
@@ -21,6 +22,15 @@ const declared::Declarations& Engine::declarations() const { return impl_->share
 WallTime Engine::last_timestamp(std::string_view topic) const {
   const Topic* found = impl_->topics.find(topic);
   return {found != nullptr && found->disk() != nullptr ? found->disk()->last_timestamp_ns() : 0};
+}
+
+bool Engine::is_a_home() const {
+  return std::ranges::count(impl_->shared.declarations.entries(), impl_->options.node_id, &declared::Entry::home) > 0;
+}
+
+bool Engine::has_home_elsewhere(std::string_view topic) const {
+  const declared::Entry* entry = impl_->shared.entry_of(topic);
+  return entry != nullptr && !entry->at_home_on(impl_->options.node_id);
 }
 
 std::int64_t Engine::defer_ms_max(std::string_view topic) const {

@@ -60,7 +60,8 @@ void Session::pop_answers(Now now) {
     if (answer.ok) {
       respond(nsq::FrameType::response, nsq::kOk);
     } else if (!error.empty()) {
-      respond(nsq::FrameType::error, proxied_ && reads_subcodes_ ? nsq::with_subcode(answer.error.subcode, error) : error);
+      respond(nsq::FrameType::error,
+              proxied_ && reads_subcodes_ ? nsq::with_subcode(answer.error.subcode, error, answer.error.home) : error);
     }
     if (!answer.fatal) continue;
     RQ_SOMETIMES(answers_owed() > 0, "broker.fatal_answer_before_pipelined_publishes");

@@ -294,8 +294,12 @@ void Session::settle_publish(Answer& answer, const queue::Outcome& outcome, bool
   const std::string_view name = name_of(answer.kind);
   const std::string reason = reason_text(outcome);
   const std::string_view key = key_of(outcome.limit, env_.gates);
-  if (outcome.code == Code::topic_full) {  // Proxies retry only the codes that they know.
-    reject(answer, {fmt::format("E_THROTTLED {} {}", name, reason), key, subcode_of(outcome)});
+  if (outcome.code == Code::topic_full || outcome.code == Code::not_home) {  // Proxies retry only the codes that they know.
+    ErrorFrame error(fmt::format("E_THROTTLED {} {}", name, reason), key, subcode_of(outcome));
+    error.home = outcome.home;
+    // A proxy cannot move a connection that it only tunnels.
+    if (error.home != 0 && !proxied_) error.text += "; connect to it directly, or to a proxy without compression or mutual TLS";
+    reject(answer, std::move(error));
     if (answer.fatal) ++env_.counters.protocol_errors;
     return;
   }

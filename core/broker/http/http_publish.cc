@@ -157,8 +157,9 @@ http::Response outcome_response(const queue::Outcome& outcome) {
     case Code::worker_limit:
     case Code::consumer_limit:
     case Code::topic_full:
+    case Code::not_home:
     case Code::busy:
-      return error_with_subcode(429, "E_THROTTLED", outcome.detail, subcode_of(outcome));
+      return error_with_subcode(429, "E_THROTTLED", outcome.detail, subcode_of(outcome), outcome.home);
     case Code::manifest_lost:
       return http::error_response(429, "E_THROTTLED", queue::kManifestLost);
     case Code::topic_retiring:

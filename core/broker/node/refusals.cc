@@ -33,6 +33,7 @@ nsq::Subcode subcode_of(const queue::Outcome& outcome) {
   using nsq::Subcode;
   using queue::Limit;
   if (outcome.code == queue::Code::topic_tombstoned) return Subcode::fenced;
+  if (outcome.code == queue::Code::not_home) return Subcode::not_home;
   if (outcome.limit == Limit::backlog) return Subcode::topic_full;
   if (outcome.limit == Limit::delays) return Subcode::too_many_delays;
   const bool lacks_room = outcome.limit == Limit::disk_pressure || outcome.limit == Limit::room_for_copies;
@@ -45,8 +46,8 @@ void log_refusal(io::Host& host, std::string_view key) {
 
 access::Cause cause_of(queue::Code code) {
   using queue::Code;
-  const bool covered =
-      code == Code::exiting || code == Code::topic_full || code == Code::storage || code == Code::management_unavailable;
+  const bool covered = code == Code::exiting || code == Code::topic_full || code == Code::not_home || code == Code::storage ||
+                       code == Code::management_unavailable;
   return covered ? access::Cause::covered : access::Cause::other;
 }
 
@@ -56,13 +57,16 @@ void record_failure(access::Watch& watch, const access::Request& request, access
   watch.requests().failed(request, fmt::format("{} ({})", error, key), cause, now);
 }
 
-http::Response error_with_subcode(int status, std::string_view code, std::string_view detail, nsq::Subcode subcode) {
+http::Response error_with_subcode(int status, std::string_view code, std::string_view detail, nsq::Subcode subcode,
+                                  std::uint16_t home) {
   http::Response response = http::error_response(status, code, detail);
   if (subcode == nsq::Subcode::none) return response;
   response.body.clear();
   JsonWriter json(response.body);
   json.begin_object().key("message").value(code).key("detail").value(detail);
-  json.key("subcode").value(nsq::name_of(subcode)).end_object();
+  json.key("subcode").value(nsq::name_of(subcode));
+  if (home != 0) json.key("home").value(std::uint64_t{home});
+  json.end_object();
   return response;
 }
 

@@ -29,6 +29,7 @@ struct ErrorFrame {
   std::string text;
   std::string_view key;
   nsq::Subcode subcode = nsq::Subcode::none;
+  std::uint16_t home = 0;  // of Subcode::not_home
 };
 
 struct HttpRefusal {
@@ -51,7 +52,8 @@ void log_refusal(io::Host& host, std::string_view key);
 void record_failure(access::Watch& watch, const access::Request& request, access::Cause cause, std::string_view error,
                     std::string_view key, Instant now);
 
-http::Response error_with_subcode(int status, std::string_view code, std::string_view detail, nsq::Subcode subcode);
+http::Response error_with_subcode(int status, std::string_view code, std::string_view detail, nsq::Subcode subcode,
+                                  std::uint16_t home = 0);
 HttpRefusal disk_pressure_refusal(const Gates& gates);
 
 }  // namespace rq::broker

@@ -68,13 +68,14 @@ Pulls::Channel& Pulls::channel_of(const std::string& topic, const std::string& n
   return *found->second;
 }
 
-// Takes the next step for the requests that wait. A receive creates its Topic and Channel, as SUB does. A watch creates nothing.
+// Takes the next step for the requests that wait. A receive creates its Channel, and its Topic unless that has a home elsewhere. A
+// watch creates nothing.
 void Pulls::tend(Channel& channel, Now now) {
   if (channel.watcher != ConsumerId::none) return update_watched(channel, now);
   if (channel.subscribing || (channel.receives.empty() && channel.watches.empty())) return;
   const bool creates = !channel.receives.empty();
   const bool has_topic = engine_.has_topic(channel.topic);
-  if (!has_topic && !creates) {
+  if (!has_topic && (!creates || engine_.has_home_elsewhere(channel.topic))) {
     lacking_topic_.insert(channel.number);
     while (!channel.overdue.empty())
       end_wait({.kind = Kind::waiting, .ticket = *channel.overdue.begin(), .lacks_topic = true}, now);

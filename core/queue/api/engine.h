@@ -42,7 +42,10 @@ class Engine {
 
   // --- publish. Bodies are not empty and within limits (checked here again). Refused at once with a code other than ok: then no
   // event follows. Otherwise exactly one PublishDone. defer_ms within 0..defer_ms_max().
-  Outcome publish(std::string_view topic, std::vector<Slice> bodies, std::int64_t defer_ms, WaiterId waiter, Now now);
+  // Only a Topic's home takes new messages. Those that nsqd has left on this machine exist already, and have nowhere else to go.
+  enum class Source : std::uint8_t { client, nsqd };
+  Outcome publish(std::string_view topic, std::vector<Slice> bodies, std::int64_t defer_ms, WaiterId waiter, Now now,
+                  Source source = Source::client);
   std::int64_t defer_ms_max(std::string_view topic) const;
 
   // --- consume. subscribe() creates Topic and Channel when missing; SubscribeDone follows always. Deliveries may
@@ -109,6 +112,8 @@ class Engine {
   const declared::Declarations& declarations() const;
   // Of the newest message that the Topic's files have held, even if it has been removed since. 0 without one.
   WallTime last_timestamp(std::string_view topic) const;
+  bool is_a_home() const;                                 // An entry names this Broker as its home.
+  bool has_home_elsewhere(std::string_view topic) const;  // The Topic need not exist.
   // While the Broker drains, no declared name is created. History goes once deliveries have run for kDrainHistoryNs of it.
   static constexpr std::int64_t kDrainHistoryNs = 300 * kSecond;
   void set_draining(bool draining, bool frozen);

@@ -55,6 +55,7 @@ enum class Code : std::uint8_t {
   frozen,          // retryable
   too_many_gaps,   // The messages lie between others that stay, and no further gap can be stored.
   topic_full,      // retryable
+  not_home,        // Another Broker is the Topic's home.
   would_overflow,  // A rewind does not fit the size limit.
   declared,        // The topics file says otherwise.
   busy,            // retryable
@@ -68,6 +69,7 @@ struct Outcome {
   Code code = Code::ok;
   std::string detail;  // free text for logs and messages
   Limit limit = Limit::none;
+  std::uint16_t home = 0;  // of Code::not_home
   bool ok() const { return code == Code::ok; }
 };
 

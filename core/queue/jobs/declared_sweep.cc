@@ -54,8 +54,8 @@ bool DeclaredSweep::create_next(Now now) {
   const std::vector<declared::Entry>& entries = shared_.declarations.entries();
   if (entry_ == entries.size() || shared_.draining) return false;
   const declared::Entry& entry = entries[entry_++];
-  if (!entry.exact() || topics_.find(entry.name) != nullptr || shared_.access.check(entry.name, now.wall) != Code::ok)
-    return true;
+  if (!entry.exact() || !entry.at_home_on(shared_.options.node_id)) return true;
+  if (topics_.find(entry.name) != nullptr || shared_.access.check(entry.name, now.wall) != Code::ok) return true;
   Code why = Code::ok;
   if (Topic* topic = topics_.target(entry.name, why)) {
     topic->operations.add({.declared = true});  // It ends once the Topic and its Channels are durable.

@@ -3,6 +3,7 @@
 //
 //  I1 One Topic is worked on at a time, so a file with thousands of entries takes little of the disk from publishes.
 //  I2 The sweep repeats, so what a fence, a drain or a limit has prevented is made up for when that ends.
+//  I3 A Topic with a home is created only there, or NSQ consumers would spread their RDY over Brokers that never get a message.
 #pragma once
 
 #include <cstdint>

@@ -35,7 +35,7 @@ std::optional<DeliveryPolicy> DeclaredTopic::policy() const {
 }
 
 bool DeclaredTopic::forbids(const Operation& operation) const {
-  if (operation.action == Admin::delete_topic) return declares_name(entry_, {});
+  if (operation.action == Admin::delete_topic) return declares_name(entry_, {}) && entry_->at_home_on(shared_.options.node_id);
   if (operation.action == Admin::delete_channel) return !operation.handed_over && declares_name(entry_, operation.channel);
   return operation.action == Admin::configure_topic && contradicts_ttl(entry_, operation.policy);
 }
