@@ -22,6 +22,7 @@ const Balancer::Record* Balancer::find(const Broker& broker) const {
 bool Balancer::meets(const Record& record, Port port, const Wish& wish, Instant now) const {
   if (!(wish.publishes ? record.listing.publisher : record.listing.listed)) return false;
   if (std::ranges::find(wish.excluded, record.broker) != wish.excluded.end()) return false;
+  if (wish.home != 0 && (record.broker.node_id != wish.home || (port == Port::tcp && now < record.dial_home_at))) return false;
   if (wish.needs_room && full_topics_.is_full(wish.topic, record.broker, now)) return false;
   const bool avoided = record.state > best_;
   // The pause after a timeout outlasts most of its causes. A Broker that says that its disk works takes what the others reject.
@@ -83,6 +84,14 @@ void Balancer::on_failure(Port port, const Broker& broker, std::string_view caus
            fmt::format(R"(node_id={} protocol={} address={} for_ms={} cause="{}")", broker.node_id, tcp ? "tcp" : "http",
                        join_host_port(broker.address, tcp ? broker.tcp_port : broker.http_port), pause.length_ns / kMillisecond,
                        cause));
+}
+
+void Balancer::on_home_not_dialled(const Broker& broker, Instant now) {
+  Record* record = find(broker);
+  if (record == nullptr) return;
+  record->dial_home_at = record->backoff[index(Port::tcp)].until;
+  record->checked.wanted = true;
+  plan_check(*record, now);
 }
 
 // --- reports

@@ -7,7 +7,8 @@
 //  I1 Sickness is relative. A Broker is avoided only while a publisher is in a better state, so the pool is never emptied.
 //  I2 A waiting publish is given up early only while another Broker serves, and not while its own commits something large.
 //  I3 At most a third of the publishers, or one, are ejected as slow, the slowest first. Nobody is moved to another slow one.
-//  I4 A Topic at its size limit counts against that pair of Broker and Topic, never against the Broker.
+//  I4 A Topic at its size limit counts against that pair of Broker and Topic, never against the Broker. A refusal
+//     that names a Topic's home counts against nobody.
 //  I5 Without Outliers::eject every Broker is well, and only backoff applies.
 //  I6 A connection that moves has two leases for a while, and counts for the balance only at the Broker that it goes to.
 #pragma once
@@ -25,6 +26,7 @@
 #include "core/io/ports.h"
 #include "core/proxy/broker_info.h"
 #include "core/proxy/full_topics.h"
+#include "core/proxy/homes.h"
 #include "core/proxy/latencies.h"
 #include "core/proxy/leases.h"
 #include "core/wire/proxy_status.h"
@@ -69,6 +71,7 @@ class Balancer {
     std::string_view topic{};  // A Broker on which it is not full is preferred.
     bool needs_room = false;   // No other will do.
     bool publishes = true;     // Otherwise a draining Broker will do, but none that discovery has lost.
+    std::uint64_t home = 0;    // Only the Broker with this node ID will do.
   };
   struct Choice {
     Broker broker;
@@ -80,6 +83,7 @@ class Balancer {
   std::optional<Broker> take_trial(std::uint64_t bytes, const Broker* current, Instant now);
   std::vector<Broker> no_better_than(const Broker& broker) const;  // for a connection that moves to spread the load
 
+  Homes& homes() { return homes_; }
   Leases& leases(Port port) { return leases_[index(port)]; }
   Leases& leaving() { return leaving_; }  // the connections that are moving away from a Broker
   Leases& tunnels() { return tunnels_; }  // Nobody can see whether a tunnel waits, so its Broker is checked all the time.
@@ -96,6 +100,7 @@ class Balancer {
   void on_stored(Port port, const Broker& broker, const Publish& publish, Instant now, Pipeline* pipeline = nullptr);
   void on_topic_full(const Broker& broker, std::string_view topic, Instant now) { full_topics_.note(topic, broker, now); }
   void on_failure(Port port, const Broker& broker, std::string_view cause, Instant now);  // a rejection, too
+  void on_home_not_dialled(const Broker& broker, Instant now);                            // after on_failure()
   void on_timeout(const Broker& broker, std::string_view cause, Instant now);
   void suspect(const Broker& broker);  // asks for a check
   void on_check_answered(const Broker& broker, const BrokerInfo& info, Instant now);
@@ -114,6 +119,7 @@ class Balancer {
     bool operator==(const Verdict&) const = default;
   };
   Verdict verdict_on(const Broker& broker) const;
+  bool may_hang(const Broker& broker) const;
 
   // --- reports
   const std::string& name_of(const Broker& broker) const { return inventory_.name_of(broker); }
@@ -179,6 +185,7 @@ class Balancer {
     Listing listing;
     Checked checked;
     std::array<Pause, 2> backoff;  // by Port
+    Instant dial_home_at;          // Until then no connection moves there for a Topic's sake.
     Ejection ejection;
     Latencies latencies;
     std::set<std::string, std::less<>> slow_topics;  // They have had a slow publish there.
@@ -228,6 +235,7 @@ class Balancer {
   std::array<Leases, 2> leases_;  // by Port
   Leases leaving_, tunnels_;
   FullTopics full_topics_;
+  Homes homes_;
   std::vector<Broker> checks_;
   std::optional<Broker> incomparable_;  // It takes long, and no other Broker has publishes to compare with.
   Instant second_ends_, compare_at_;

@@ -12,6 +12,7 @@ constexpr std::int64_t kTrialNs = 15 * kSecond;  // the wait for a publish to tr
 }  // namespace
 
 void Balancer::on_stored(Port port, const Broker& broker, const Publish& publish, Instant now, Pipeline* pipeline) {
+  homes_.on_stored(publish.topic, broker.node_id);
   Record* record = find(broker);
   if (record == nullptr) return;
   // A Broker can reject one Topic and accept another. A running backoff therefore stays, or each rejection would start a new one.

@@ -168,6 +168,11 @@ Balancer::Verdict Balancer::verdict_on(const Broker& broker) const {
   return record != nullptr ? record->verdict : Verdict{.departed = has_publishers_};
 }
 
+bool Balancer::may_hang(const Broker& broker) const {
+  const Record* record = find(broker);
+  return record == nullptr || record->is().may_hang;
+}
+
 // Checks use the HTTP port, so their failure counts against that port even if the Broker has never passed one.
 bool Balancer::may_hang(Port port, const Record& record) {
   return record.is().may_hang || (port == Port::http && record.checked.failures >= kFailedChecksMin);

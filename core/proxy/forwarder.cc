@@ -64,7 +64,9 @@ void Forwarder::settle(Now now) {
 }
 
 Instant Forwarder::next_deadline() const {
-  const Instant queue = waiting_.empty() ? Instant::never() : waiting_.begin()->first + kQueueNs;
+  Instant queue = waiting_.empty() ? Instant::never() : waiting_.begin()->first + kQueueNs;
+  for (const auto& [home, waiting] : home_queues_)
+    if (!waiting.empty()) queue = std::min(queue, waiting.begin()->first + kQueueNs);
   const Instant pause = paused_.empty() ? Instant::never() : paused_.begin()->first;
   const Instant watch = attempts_.empty() ? Instant::never() : watch_at_;
   return std::min({server_.next_deadline(), client_.next_deadline(), receives_.next_deadline(), queue, pause, watch});
@@ -289,7 +291,7 @@ void Forwarder::end(Exchange& exchange) {
     end_attempt(exchange, call);
     client_.cancel(call);
   }
-  waiting_.erase({exchange.began, exchange.id});
+  stop_waiting(exchange);
   paused_.erase({exchange.paused_until, exchange.id});
   request_bytes_ -= exchange.charge;
   gathered_bytes_ -= exchange.results_charge;

@@ -11,6 +11,9 @@
 //     first byte until it is written. Large responses get half of the budget, so that slow readers cannot stop publishing.
 //  I4 At most kAttemptsPerBrokerMax requests are in flight to one Broker. Further ones wait, the oldest first, for any Broker.
 //  I5 If a Topic is full everywhere, a publish asks one Broker, so a flood costs no more than it did before the limit.
+//  I6 A publish to a Topic with a home waits for that Broker alone (forwarder_homes.cc), in a queue of its own. It never stands
+//  in
+//     the way of a request that another Broker could take.
 #pragma once
 
 #include <cstdint>
@@ -106,6 +109,8 @@ class Forwarder {
     Instant attempted_at{}, paused_until{};
     bool worth_waiting = true;  // no Broker has refused it for a lasting reason
     bool met_full_topic = false;
+    std::uint64_t refused_by = 0;      // the node ID of the last Broker that gave a lasting reason
+    std::uint64_t waits_for_home = 0;  // its queue in home_queues_
     std::vector<http::CallId> calls;
     std::vector<wire::Producer> tried;
     std::uint32_t unanswered = 0;             // Brokers that received a safe request and did not respond
@@ -145,12 +150,23 @@ class Forwarder {
   void forward_find(Exchange& exchange, Now now);
   void on_find_response(Exchange& exchange, http::Response response);
 
+  // forwarder_homes.cc
+  std::optional<Balancer::Choice> choose_for_home(const Exchange& exchange, std::uint64_t home, Instant now);
+  void on_home_named(Exchange& exchange, std::uint64_t home, http::Response refusal, Now now);
+  static http::Response home_is_away(std::uint64_t home);
+  void wait_for_home(Exchange& exchange, std::uint64_t home);
+  void dispatch_home_queues(Instant began_before, Now now);
+
   // forwarder_attempts.cc
+  std::uint64_t home_of(const Exchange& exchange) {
+    return exchange.route == HttpRoute::publish ? balancer_.homes().of(exchange.topic) : 0;
+  }
   std::optional<Balancer::Choice> choose(const Exchange& exchange, Instant now);
   bool dispatch(Exchange& exchange, Now now);
   void pause_or_give_up(Exchange& exchange, Now now);
   void dispatch_or_wait(Exchange& exchange, Now now);
   void dispatch_waiting(Now now);
+  void stop_waiting(Exchange& exchange);
   void start_attempt(Exchange& exchange, const wire::Producer& broker, bool last, Now now);
   Attempt end_attempt(Exchange& exchange, http::CallId call);
   void watch_publishes(Instant now);
@@ -175,6 +191,7 @@ class Forwarder {
   std::map<http::CallId, Attempt> attempts_;
   std::set<std::pair<Instant, http::ExchangeId>> waiting_;  // for a Broker with room, by Exchange::began
   std::set<std::pair<Instant, http::ExchangeId>> paused_;   // between two rounds, by Exchange::paused_until
+  std::map<std::uint64_t, std::set<std::pair<Instant, http::ExchangeId>>> home_queues_;  // as waiting_, by the home's node ID
   Instant watch_at_{};
   bool has_publishers_ = false;
   Instant patient_until_{};  // kPatienceNs after the last publisher has left

@@ -28,6 +28,7 @@ bool is_draining(const http::Response& response) {
 // --- choosing a Broker
 
 std::optional<Balancer::Choice> Forwarder::choose(const Exchange& exchange, Instant now) {
+  if (const std::uint64_t home = home_of(exchange)) return choose_for_home(exchange, home, now);
   const bool publishes = exchange.route == HttpRoute::publish;
   std::vector<wire::Producer> avoided = exchange.tls ? broker_tls_.paused(now) : std::vector<wire::Producer>();
   if (publishes && exchange.tried.empty() && avoided.empty()) {
@@ -45,7 +46,7 @@ std::optional<Balancer::Choice> Forwarder::choose(const Exchange& exchange, Inst
 }
 
 // Starts the next attempt at the least loaded Broker, or responds if there is none left. Requests pile up at a frozen Broker, so
-// it gets no further ones. False: every candidate is at its limit.
+// it gets no further ones. False: every candidate is at its limit, and the request is in `waiting_`.
 bool Forwarder::dispatch(Exchange& exchange, Now now) {
   if (!server_.alive(exchange.id)) {
     end(exchange);
@@ -57,28 +58,44 @@ bool Forwarder::dispatch(Exchange& exchange, Now now) {
     pause_or_give_up(exchange, now);
     return true;
   }
-  if (choice->load >= kAttemptsPerBrokerMax) return false;
+  if (choice->load >= kAttemptsPerBrokerMax) {
+    const std::uint64_t home = home_of(exchange);
+    if (home != 0 && home != exchange.waits_for_home) wait_for_home(exchange, home);
+    if (home != 0) return true;
+    if (exchange.waits_for_home != 0) stop_waiting(exchange);
+    waiting_.emplace(exchange.began, exchange.id);
+    return false;
+  }
   if (exchange.last_word) {
     RQ_SOMETIMES(true, "proxy.second_broker");
     ++retries_;
   }
-  waiting_.erase({exchange.began, exchange.id});
+  stop_waiting(exchange);
   start_attempt(exchange, choice->broker, choice->last, now);
   return true;
 }
 
 void Forwarder::pause_or_give_up(Exchange& exchange, Now now) {
   const Instant give_up_at = std::min(exchange.began + kPatienceNs, has_publishers_ ? Instant::never() : patient_until_);
+  if (const std::uint64_t home = home_of(exchange); home != 0 && exchange.worth_waiting && now.mono >= give_up_at)
+    return respond(exchange, home_is_away(home));
   if (exchange.route != HttpRoute::publish || !exchange.worth_waiting || now.mono >= give_up_at)
     return respond(exchange, exchange.last_word.value_or(proxy_error(503, "E_NO_BROKER no publish-ready broker")));
-  waiting_.erase({exchange.began, exchange.id});
+  stop_waiting(exchange);
   exchange.tried.clear();
   exchange.paused_until = now.mono + kPauseNs;
   paused_.emplace(exchange.paused_until, exchange.id);
 }
 
 void Forwarder::dispatch_or_wait(Exchange& exchange, Now now) {
-  if (!waiting_.empty() || !dispatch(exchange, now)) waiting_.emplace(exchange.began, exchange.id);
+  if (const std::uint64_t home = home_of(exchange); home_queues_.contains(home)) return wait_for_home(exchange, home);
+  waiting_.empty() ? void(dispatch(exchange, now)) : void(waiting_.emplace(exchange.began, exchange.id));
+}
+
+void Forwarder::stop_waiting(Exchange& exchange) {
+  waiting_.erase({exchange.began, exchange.id});
+  if (const std::uint64_t home = std::exchange(exchange.waits_for_home, 0))
+    home_queues_.at(home).erase({exchange.began, exchange.id});
 }
 
 void Forwarder::dispatch_waiting(Now now) {
@@ -87,14 +104,16 @@ void Forwarder::dispatch_waiting(Now now) {
     waiting_.emplace(exchange.began, exchange.id);
   }
   for (auto at = waiting_.begin(); at != waiting_.end();) {
+    dispatch_home_queues(at->first, now);  // Their older publishes go first.
     Exchange& exchange = *find((at++)->second);
     if (dispatch(exchange, now)) continue;
     if (now.mono >= exchange.began + kQueueNs) {
       refuse(exchange, 429, "E_THROTTLED all connections to the brokers are busy");
     } else if (exchange.tried.empty()) {
-      return;  // no Broker has room, so none has for the requests behind this one
+      break;  // no Broker has room, so none has for the requests behind this one
     }
   }
+  dispatch_home_queues(Instant::never(), now);
 }
 
 // --- one attempt
@@ -228,13 +247,19 @@ void Forwarder::on_response(Exchange& exchange, std::size_t number, http::Respon
       balancer_.on_stored(Port::http, broker, {exchange.topic, exchange.body.size(), exchange.attempted_at}, now.mono);
     return respond(exchange, std::move(response));
   }
+  if (rejection->home != 0) return on_home_named(exchange, rejection->home, std::move(response), now);
   if (rejection->subcode == nsq::Subcode::topic_full) {
     balancer_.on_topic_full(broker, exchange.topic, now.mono);
     exchange.met_full_topic = true;
   } else if (rejection->subcode != nsq::Subcode::too_many_delays) {
     balancer_.on_failure(Port::http, broker, rejection->cause, now.mono);
   }
-  if (response.status != 503) exchange.worth_waiting = false;
+  // A Broker that was only asked for the home cannot speak for it.
+  if (const std::uint64_t home = home_of(exchange); home != 0 && home != broker.node_id) return dispatch_or_wait(exchange, now);
+  if (response.status != 503) {
+    exchange.worth_waiting = false;
+    exchange.refused_by = broker.node_id;
+  }
   exchange.last_word = std::move(response);
   dispatch_or_wait(exchange, now);
 }

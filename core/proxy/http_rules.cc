@@ -159,7 +159,7 @@ std::optional<Rejection> rejection_of(const http::Response& response) {
   if (response.status == 508) return Rejection{"its advertised address leads back to this proxy"};
   if (response.status != 429 && response.status != 503) return std::nullopt;
   const wire::ErrorBody error = wire::read_error_body(response.body);
-  if (response.status == 429) return Rejection{"E_THROTTLED", error.subcode};
+  if (response.status == 429) return Rejection{"E_THROTTLED", error.subcode, error.home};
   if (error.subcode == Subcode::opening) return Rejection{nsq::kStillOpening, error.subcode};
   // Other 503s, such as a plain E_STORAGE, can follow a write.
   for (const std::string_view code :

@@ -66,6 +66,7 @@ std::string topic_of(const http::Target& target);  // of a publish; empty if it 
 struct Rejection {
   std::string_view cause;  // for the log; a literal
   nsq::Subcode subcode = nsq::Subcode::none;
+  std::uint64_t home = 0;  // of the Topic, if the Broker names one
 };
 // Whether this response to a publish proves that nothing was stored and that another Broker may accept it.
 std::optional<Rejection> rejection_of(const http::Response& response);

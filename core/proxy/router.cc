@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/nsq/frames.h"
+#include "core/nsq/rejections.h"
 
 namespace rq::proxy {
 
@@ -45,6 +46,10 @@ std::string_view Router::Publish::topic() const {
   std::string_view line = text_of(pieces.front().bytes());
   line.remove_prefix(line.find(' ') + 1);
   return {line.begin(), std::ranges::find_if(line, [](char c) { return c <= ' '; })};
+}
+
+bool Router::Publish::met_overload() const {
+  return !outcome.text.empty() && !nsq::is_departure(outcome.text) && outcome.subcode != nsq::Subcode::not_home;
 }
 
 void Router::add(Slice head, Slice body, std::uint64_t charge, Instant now) {
@@ -174,6 +179,7 @@ void Router::advance(Instant now) {
     reconsider(now);
   }
   if (next_ != nullptr && next_->ready()) adopt_next(now);
+  if (next_ == nullptr && home_to_follow_ != 0) follow_home(now);
   if (next_ == nullptr && now >= move_at_) current_ != nullptr ? move_voluntarily(now) : reconnect(now);
   if (current_ == nullptr && auth_reply_ && shunned_.denial().empty()) move_at_ = std::min(move_at_, now + kRoundNs);
   // A move by age keeps using the old connection until the new one is ready, so an unreachable Broker delays nobody.

@@ -8,12 +8,13 @@
 //  I3 Only the current Broker connection has publishes outstanding, and they are in the client's order. A move prepares the next
 //     connection, waits for those responses, and then continues there.
 //  I4 A publish holds its share of the budget until it leaves the queue.
-//  I5 A client that has got nothing but "topic is full" for kFloodNs waits kFloodPauseNs after each further refusal. A refusal
-//     needs no fsync, so a producer that retries at once would otherwise take more CPU than it did while it succeeded.
+//  I5 A client that has got nothing but refusals of a full Topic or an absent home for kFloodNs waits kFloodPauseNs after each
+//     further one. A refusal needs no fsync, so a producer that retries at once would otherwise take more CPU than it did before.
 //  I6 A connection that makes the balancer's trial sends one publish there, and stays only if that Broker is well afterwards.
 //  I7 Each Broker gets the client's AUTH, and the client only the first reply. A connection that no other Broker takes stays
 //     where it is. It is spent once that Broker has gone, or after a denial when a tunnel would close.
 //  I8 A client with a secret gets a Broker connection again even while it is quiet, so that the Brokers see the secret in use.
+//  I9 A publish never waits for a home that is away. Responses are ordered, so that would stall the client's other Topics.
 #pragma once
 
 #include <cstdint>
@@ -58,6 +59,7 @@ class Router {
   static constexpr std::int64_t kRoundNs = 500 * kMillisecond;  // between attempts while no Broker is usable
   static constexpr std::int64_t kRepeatedAuthNs = 10 * kSecond;
   static constexpr std::int64_t kFloodNs = kSecond, kFloodPauseNs = 10 * kMillisecond;
+  static constexpr std::int64_t kStayAtHomeNs = 10 * kSecond;  // after a publish that needed this Broker
 
   Router(TcpContext& context, Wakeup& wakeup, const RoutePolicy& policy);
   ~Router();
@@ -113,6 +115,7 @@ class Router {
     State state = State::waiting;
     std::vector<Slice> pieces;  // empty once it was sent without being kept
     bool kept = true;
+    bool redirected = false;                           // A Broker has named its Topic's home.
     std::uint64_t bytes = 0, missing = 0, charge = 0;  // missing: what the client has still to send
     std::uint64_t offset = 0;                          // in the current connection's stream, once sent
     Instant since, sent_at;                            // sent_at: when the current connection got its latest piece
@@ -120,6 +123,7 @@ class Router {
     Outcome outcome;  // until it is answered: the last rejection
 
     std::string_view topic() const;  // empty once its pieces are gone
+    bool met_overload() const;       // Its last rejection is neither a departure nor the name of a home.
   };
   // What is known about the outstanding publishes when their connection is given up.
   enum class Loss : std::uint8_t { unknown, rejected, unread };
@@ -162,8 +166,15 @@ class Router {
   bool accepts(const Publish& publish) const;
   bool search(Publish* publish, Instant now);
   bool wait_for_broker(Publish* publish, Instant now);
-  bool dial(std::vector<wire::Producer> excluded, Balancer::Need need, Instant now, std::string_view room_for = {});
+  bool dial(std::vector<wire::Producer> excluded, Balancer::Wish wish, Instant now);
   void retire(std::unique_ptr<Upstream>& upstream);
+
+  // router_homes.cc: Topics that only one Broker takes
+  void on_home_named(Publish& publish, Upstream::Reply refusal, Instant now);
+  bool dial_home(std::uint64_t home, std::vector<wire::Producer> excluded, Instant now);
+  void follow_home(Instant now);
+  bool ends_without_home(const Publish& publish, Instant now);
+  bool stays_at_home(Instant now);
 
   TcpContext& context_;
   Wakeup& wakeup_;
@@ -193,6 +204,9 @@ class Router {
   bool poisoned_ = false;                  // the current connection ends in an abandoned publish
   bool voluntary_ = false;                 // next_ is for a move by age, by the list or by health
   Trial trial_ = Trial::none;
+  std::uint64_t home_ = 0;            // the node ID of the last home that a publish needed, at home_used_at_
+  std::uint64_t home_to_follow_ = 0;  // that a publish without a copy needed
+  Instant home_used_at_;
   bool admitted_ = false;
   std::string refusal_;  // why the latest Broker of the running search did not take the connection, unless it drains
   Instant note_again_at_;

@@ -47,11 +47,12 @@ bool Router::may_dial() {
   return !needs_place_;
 }
 
-bool Router::dial(std::vector<wire::Producer> excluded, Balancer::Need need, Instant now, std::string_view room_for) {
+bool Router::dial(std::vector<wire::Producer> excluded, Balancer::Wish wish, Instant now) {
   if (!shunned_.denial().empty()) return false;
   std::ranges::copy(shunned_.brokers(now), std::back_inserter(excluded));
   excluded.insert(excluded.end(), unreachable_.begin(), unreachable_.end());
-  auto choice = context_.balancer.choose(Port::tcp, {need, excluded, room_for, !room_for.empty()}, now);
+  wish.excluded = excluded;
+  auto choice = context_.balancer.choose(Port::tcp, wish, now);
   if (choice) next_ = std::make_unique<Upstream>(context_, wakeup_, std::move(choice->broker), handshake_, now);
   return choice.has_value();
 }
@@ -79,6 +80,7 @@ void Router::watch_next(Instant now) {
     refusal_ = next_->refusal();
   if (next_->how() == Upstream::End::failed) {
     context_.balancer.on_failure(Port::tcp, next_->broker(), cause, now);
+    if (next_->broker().node_id == home_) context_.balancer.on_home_not_dialled(next_->broker(), now);
   } else if (!handshake_.auth_required) {
     handshake_ = {};
     required_ = false;
@@ -144,13 +146,17 @@ std::unique_ptr<Upstream> Router::release_connection() {
 // A move by age must not make the balance worse, or producers that share one of two Brokers would all change sides together.
 void Router::move_voluntarily(Instant now) {
   if (!shunned_.denial().empty()) return close_like_a_tunnel(now);
+  if (repelled_ && !departed_ && stays_at_home(now)) {
+    move_at_ = now + kRoundNs;
+    return;
+  }
   if (!may_dial()) return;
   voluntary_ = true;
   const wire::Producer& broker = current_->broker();
   const bool urgent = departed_ || repelled_;
   const bool last_chance = departed_ && shunned_.are_of_another_kind(now);
   const Balancer::Need need = last_chance ? Balancer::Need::any : departed_ ? Balancer::Need::promising : Balancer::Need::healthy;
-  if (dial(urgent ? std::vector{broker} : context_.balancer.no_better_than(broker), need, now)) {
+  if (dial(urgent ? std::vector{broker} : context_.balancer.no_better_than(broker), {need}, now)) {
     context_.balancer.leaving().take(leaving_.emplace(broker));
     return;
   }
@@ -166,7 +172,7 @@ void Router::reconnect(Instant now) {
   if (!queue_.empty()) return;
   voluntary_ = false;
   const bool last_chance = shunned_.are_of_another_kind(now);
-  if (dial({}, last_chance ? Balancer::Need::any : Balancer::Need::promising, now)) {
+  if (dial({}, {last_chance ? Balancer::Need::any : Balancer::Need::promising}, now)) {
     move_at_ = now;  // If this Broker fails, the next one follows at once.
     return;
   }
@@ -196,6 +202,7 @@ void Router::close_like_a_tunnel(Instant now) {
 // True: `publish` waits for a connection to the Broker that it is to try.
 bool Router::begin_trial(const Publish& publish, Instant now) {
   if (next_ != nullptr || !publish.tried.empty() || !publish.kept || !shunned_.denial().empty()) return false;
+  if (context_.balancer.homes().of(publish.topic()) != 0) return false;
   auto broker = context_.balancer.take_trial(publish.bytes, current_ != nullptr ? &current_->broker() : nullptr, now);
   if (!broker) return false;
   next_ = std::make_unique<Upstream>(context_, wakeup_, std::move(*broker), handshake_, now);
@@ -215,13 +222,19 @@ bool Router::accepts(const Publish& publish) const { return connected() && !amon
 bool Router::search(Publish* publish, Instant now) {
   if (!may_dial()) return true;
   voluntary_ = false;
-  if (publish == nullptr) return dial({}, Balancer::Need::any, now) || wait_for_broker(nullptr, now);
+  if (publish == nullptr) return dial({}, {Balancer::Need::any}, now) || wait_for_broker(nullptr, now);
   if (publish->tried.size() >= policy_.brokers_max || now - publish->since > policy_.attempt_by_ns) return false;
+  if (const std::uint64_t home = context_.balancer.homes().of(publish->topic())) {
+    if (dial_home(home, publish->tried, now)) return true;
+    if (ends_without_home(*publish, now)) {
+      unreachable_.clear();
+      return false;
+    }
+  }
   // When all Brokers are overloaded, trying each of them for every publish would open connections without bound.
-  const std::string& rejection = publish->outcome.text;
-  const bool overload = !rejection.empty() && !nsq::is_departure(rejection);
-  if (!overload) return dial(publish->tried, Balancer::Need::any, now) || wait_for_broker(publish, now);
-  if (dial(publish->tried, Balancer::Need::promising, now, publish->topic())) return true;
+  if (!publish->met_overload()) return dial(publish->tried, {Balancer::Need::any}, now) || wait_for_broker(publish, now);
+  const std::string_view topic = publish->topic();
+  if (dial(publish->tried, {.need = Balancer::Need::promising, .topic = topic, .needs_room = !topic.empty()}, now)) return true;
   unreachable_.clear();
   return false;
 }

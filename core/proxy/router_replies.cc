@@ -54,6 +54,10 @@ void Router::take_replies(Instant now) {
 
 void Router::note_stored(const Publish& publish, Instant now) {
   context_.balancer.on_stored(Port::tcp, current_->broker(), {publish.topic(), publish.bytes, publish.sent_at}, now, &pipeline_);
+  if (const std::uint64_t home = context_.balancer.homes().of(publish.topic())) {
+    home_ = home;
+    home_used_at_ = now;
+  }
   stranded_since_.reset();
   flooding_since_.reset();
 }
@@ -82,6 +86,11 @@ bool Router::take_error(Publish& publish, Upstream::Reply reply, Instant now) {
     answer(publish, Outcome::Kind::not_stored, std::move(text));
     return true;
   }
+  if (whole && reply.home != 0) {
+    on_home_named(publish, std::move(reply), now);
+    retry(publish, current_->broker());
+    return true;
+  }
   if (reply.subcode != nsq::Subcode::topic_full) {
     context_.balancer.on_failure(Port::tcp, current_->broker(), nsq::code_of(text), now);
   } else if (publish.kept) {
@@ -103,7 +112,7 @@ void Router::retry(Publish& publish, const wire::Producer& broker) {
 }
 
 void Router::slow_a_flood(const Publish& refused, Instant now) {
-  if (refused.outcome.subcode != nsq::Subcode::topic_full) return;
+  if (refused.outcome.subcode != nsq::Subcode::topic_full && refused.outcome.subcode != nsq::Subcode::not_home) return;
   if (!flooding_since_) flooding_since_ = now;
   if (now - *flooding_since_ >= kFloodNs) paused_until_ = now + kFloodPauseNs;
 }

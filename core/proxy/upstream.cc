@@ -89,8 +89,9 @@ void Upstream::on_frame(const nsq::Frame& frame, Instant now) {
     auth_reply_ = {error, std::string(text)};
     on_auth_reply(now);
   } else {
+    const std::uint16_t home = error ? nsq::home_in(text) : 0;
     const nsq::Subcode subcode = error ? nsq::take_subcode(text) : nsq::Subcode::none;
-    replies.push_back({error, std::string(text), subcode});
+    replies.push_back({error, std::string(text), subcode, home});
   }
 }
 

@@ -38,6 +38,7 @@ class Upstream {
     bool error = false;
     std::string text;
     nsq::Subcode subcode = nsq::Subcode::none;  // of an error that answers a publish
+    std::uint16_t home = 0;                     // likewise
   };
 
   enum class End : std::uint8_t {
