@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "core/base/check.h"
+#include "sim/cluster/names.h"
 
 namespace rq::sim::cluster {
 
@@ -13,6 +14,8 @@ void Account::sent(const std::string& topic, const std::string& body, bool delay
   message.delayed = delayed;
   message.topic = topic;
   ++message.possible;
+  if (const auto homes = homes_.find(topic); homes != homes_.end())
+    message.homes.insert(homes->second.begin(), homes->second.end());
 }
 
 void Account::refused(const std::string& body) {
@@ -38,6 +41,12 @@ Instant Account::delivered(const std::string& channel, const std::string& body, 
   }
   if (at->second.cancelled.contains(channel) && finding_.empty())
     finding_ = fmt::format("A4: \"{:.60}\" was cancelled in {}, and is delivered there", body, channel);
+  if (const auto homes = homes_.find(at->second.topic); homes != homes_.end() && finding_.empty()) {
+    const std::uint64_t broker = std::stoull(std::string(message_id.substr(0, 4)), nullptr, 16) - 1;
+    if (!at->second.homes.contains(broker) && !homes->second.contains(broker))
+      finding_ =
+          fmt::format("A5: \"{:.60}\" is stored on {}, which is not the home of {}", body, broker_name(broker), homes->first);
+  }
   at->second.ids.emplace(message_id);
   const bool first = at->second.channels.insert(channel).second;
   judge(body, at->second);

@@ -6,6 +6,7 @@
 //  A3 Nobody gets what was never sent.
 //  A4 A Channel in which a message was cancelled before its time never gets it, and every other Channel does. No cancel calls an
 //     acknowledged message unknown that is still owed.
+//  A5 Only a Topic's home stores its messages, whatever the proxies believe.
 #pragma once
 
 #include <cstdint>
@@ -24,6 +25,9 @@ class Account {
   explicit Account(Load& load) : load_(load) {}
 
   void add_channel(const std::string& topic, const std::string& channel) { channels_[topic].insert(channel); }
+  // While a Topic moves it has two homes. Brokers are counted from 0.
+  void add_home(const std::string& topic, std::uint64_t broker) { homes_[topic].insert(broker); }
+  void remove_home(const std::string& topic, std::uint64_t broker) { homes_[topic].erase(broker); }
 
   // Bodies are unique.
   void sent(const std::string& topic, const std::string& body, bool delayed = false);
@@ -43,7 +47,7 @@ class Account {
   std::uint64_t acknowledgements() const { return acknowledgements_; }
   std::uint64_t deliveries() const { return deliveries_; }
   std::string missing() const;                             // the first that A1 still waits for; empty: none
-  const std::string& finding() const { return finding_; }  // the first breach of A2 to A4
+  const std::string& finding() const { return finding_; }  // the first breach of A2 to A5
 
  private:
   struct Message {
@@ -54,6 +58,7 @@ class Account {
     std::set<std::string, std::less<>> ids;    // of its copies
     std::set<std::string> channels;            // that got it
     std::set<std::string> cancelled, excused;  // Channels that must not get it, and that need not; "" stands for all
+    std::set<std::uint64_t> homes;             // of its Topic, when it was sent
     bool is_owed_to(const std::string& channel) const {
       return !channels.contains(channel) && !excused.contains(channel) && !excused.contains("");
     }
@@ -62,6 +67,7 @@ class Account {
 
   Load& load_;
   std::map<std::string, std::set<std::string>> channels_;  // by Topic
+  std::map<std::string, std::set<std::uint64_t>> homes_;   // likewise
   std::map<std::string, Message> messages_;                // by body
   std::uint64_t sends_ = 0, acknowledgements_ = 0, deliveries_ = 0, cancels_ = 0;
   std::string finding_;

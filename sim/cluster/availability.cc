@@ -10,6 +10,7 @@ namespace rq::sim::cluster {
 namespace {
 
 constexpr std::int64_t kBackoffNsMax = 8 * kSecond;  // for which the manual lets a proxy avoid a Broker after a failure
+constexpr std::int64_t kHeldNs = 70 * kSecond;       // for which a troubled Broker may hold a publish
 constexpr const char* kConsumersConnection = "a connection of a consumer";
 
 std::string connection_of(std::string_view proxy) { return fmt::format("a connection of {}", proxy); }
@@ -40,6 +41,11 @@ void Availability::on_fault(const std::string& part, Instant from, Instant until
 void Availability::on_crash(const std::function<bool(const std::string&)>& connected, Instant noticed_by) {
   crashes_.push_back({noticed_by, client_ids_});
   std::erase_if(crashes_.back().spared, connected);
+}
+
+void Availability::set_home(const std::string& topic, std::uint64_t broker) {
+  homes_[topic] = broker;
+  ever_homes_.insert(broker);
 }
 
 // A reset of a poll excuses nothing, because the next poll repeats it.
@@ -172,6 +178,25 @@ bool Availability::demands(std::uint64_t proxy, Instant sent_at, Instant now) co
   return false;
 }
 
+bool Availability::lacks_a_home(const Publish& publish, std::uint64_t proxy, Instant now) const {
+  const Instant from = publish.sent_at + -kSettleNs;
+  const auto is_silent = [&](std::uint64_t home) {
+    const std::string name = broker_name(home);
+    return faults.troubled(name, from, now) || faults.troubled(Excuses::way(proxy_name(proxy), name), from, now);
+  };
+  if (publish.shares_connection && !publish.refused && std::ranges::any_of(ever_homes_, is_silent)) return true;
+  const auto home = homes_.find(publish.topic);
+  if (home == homes_.end()) return false;
+  if (!reaches(proxy, home->second, from, now) || faults.troubled(kTopicsFiles, publish.sent_at + -kSecond, now)) return true;
+  // Without room for a copy, the proxy cannot take a publish from another Broker to its home.
+  return publish.refused && lacks_room_for_copies(load_.since(publish.sent_at, kHeldNs));
+}
+
+bool Availability::lacks_room_for_copies(Load::Sum load) const {
+  constexpr std::int64_t kPieceBytes = 100;
+  return plan_.retry_bytes > 0 && (load.messages + 1 + load.bytes) * kPieceBytes > plan_.retry_bytes;
+}
+
 bool Availability::met_a_limit(const Publish& publish, Instant now) const {
   // Kodo can meet the fence after a failover, when the outcome of its first attempt is unknown.
   if ((publish.refused || publish.error.ends_with("topic is tombstoned")) && fenced_topics.contains(publish.topic)) return true;
@@ -196,7 +221,7 @@ bool Availability::met_a_limit(const Publish& publish, Instant now) const {
 // copy, and the network may cut a body into single bytes. Without room for that copy, the refusal of one troubled Broker is
 // final. So only a troubled Broker explains another error than E_THROTTLED.
 bool Availability::may_exceed_a_budget(std::uint64_t proxy, Instant sent_at, Instant now, bool throttled, Load::Sum more) const {
-  constexpr std::int64_t kUnitBytes = 4'096, kPieceBytes = 100, kHeldNs = 70 * kSecond;
+  constexpr std::int64_t kUnitBytes = 4'096;
   if (plan_.budget_kib + plan_.retry_bytes == 0) return false;
   const Instant from = sent_at + -kSettleNs;
   const bool troubled = any_fault_behind(proxy, from, now) ||
@@ -205,7 +230,7 @@ bool Availability::may_exceed_a_budget(std::uint64_t proxy, Instant sent_at, Ins
   Load::Sum load = load_.since(sent_at, troubled || !clear("volumes", from, now) ? kHeldNs : 2 * kSecond);
   load = {load.messages + more.messages, load.bytes + more.bytes};
   if (plan_.budget_kib > 0 && (load.messages + 1) * kUnitBytes + load.bytes > plan_.budget_kib * 1'024) return true;
-  return plan_.retry_bytes > 0 && troubled && (load.messages + 1 + load.bytes) * kPieceBytes > plan_.retry_bytes;
+  return troubled && lacks_room_for_copies(load);
 }
 
 // A publish that the Broker had rejected just before its crash is not retried either.
@@ -246,7 +271,8 @@ void Availability::on_result(const Publish& publish, Instant now) {
   if (!finding_.empty() || (publish.error.empty() && took_ns <= kAnswerNs)) return;
   const auto is_excused = [&](std::uint64_t proxy) {
     return publish.proxy.value_or(proxy) == proxy &&
-           (!demands(proxy, publish.sent_at, now) || met_a_reset(proxy, publish.sent_at, now));
+           (!demands(proxy, publish.sent_at, now) || met_a_reset(proxy, publish.sent_at, now) ||
+            lacks_a_home(publish, proxy, now));
   };
   if (for_any(plan_.proxies, is_excused)) return;
   const std::vector<Fault*> met = faults_in_its_time(publish, now);

@@ -13,6 +13,8 @@
 //  - Discovery needs the API server to recognise a Broker that broadcasts an IP address, after either has restarted.
 //  - A Gateway remembers no Broker, waits for none to appear, and does not avoid a sick one. It gives up a commit that a
 //    throttled volume holds for kSilenceNs.
+//  - A Topic with a home needs that Broker, and the same topics file on all of them. An NSQ connection returns to a home that has
+//    fallen silent, with the publishes of its other Topics.
 //  - A Broker admits nobody while its auth server fails.
 //  - The user's own limits refuse publishes: a fence of their Topic, a budget that cannot hold what the producers have on its
 //    way, and two heartbeat intervals for one publish.
@@ -48,6 +50,8 @@ class Availability {
   Excuses absences;  // Programs that are down or drained.
   Excuses faults;    // Brokers and ways that are silent or fail, and "api", "auth", "volumes" and reset connections.
   std::set<std::string, std::less<>> fenced_topics;
+  static constexpr const char* kTopicsFiles = "the topics file";  // It is troubled while the Brokers' copies may differ.
+  void set_home(const std::string& topic, std::uint64_t broker);
   void on_reset(std::string_view one, std::string_view other, Instant now);  // of a connection between these processes
   void on_fault(const std::string& part, Instant from, Instant until = Instant::never());  // of a Broker or a way
   // `connected` says whether a client had a connection to that Broker. The proxies must know of the crash by `noticed_by`.
@@ -58,9 +62,10 @@ class Availability {
     std::string producer;
     std::optional<std::uint64_t> proxy;  // None: it may have used any.
     Instant sent_at;
-    std::string_view error{};  // Empty: it succeeded.
-    bool refused = false;      // The error proves that it is not stored.
-    std::string_view topic{};  // Only a producer that uses a fenced Topic needs to say it.
+    std::string_view error{};       // Empty: it succeeded.
+    bool refused = false;           // The error proves that it is not stored.
+    std::string_view topic{};       // Empty: the error concerns no particular publish.
+    bool shares_connection = true;  // with the producer's other publishes
   };
   void add_client_id(const std::string& producer) { client_ids_.insert(producer); }  // Brokers know it by that name.
   void on_result(const Publish& publish, Instant now);
@@ -93,6 +98,8 @@ class Availability {
   bool is_told_nothing(std::uint64_t proxy, Instant now) const;
   bool remembers(std::uint64_t proxy, std::uint64_t broker, Instant from, Instant until) const;
   bool demands(std::uint64_t proxy, Instant sent_at, Instant now) const;
+  bool lacks_a_home(const Publish& publish, std::uint64_t proxy, Instant now) const;
+  bool lacks_room_for_copies(Load::Sum load) const;
   bool met_a_limit(const Publish& publish, Instant now) const;
   bool may_exceed_a_budget(std::uint64_t proxy, Instant sent_at, Instant now, bool throttled, Load::Sum more = {}) const;
   bool met_a_reset(std::uint64_t proxy, Instant sent_at, Instant now) const;
@@ -105,6 +112,8 @@ class Availability {
   std::deque<Fault> each_fault_;
   std::vector<Crash> crashes_;
   std::set<std::string> client_ids_;
+  std::map<std::string, std::uint64_t, std::less<>> homes_;  // by Topic
+  std::set<std::uint64_t> ever_homes_;
   std::map<Pair, Instant> told_at_, vouched_at_;  // the last time, by a proxy or a discovery and a Broker
   std::map<std::uint64_t, Instant> heard_at_;     // when a proxy could last have had any list
   std::map<std::uint64_t, Instant> delivered_;    // What a Broker acknowledged before this must have arrived.

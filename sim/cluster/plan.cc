@@ -25,6 +25,8 @@ constexpr Plan::Key kPlanKeys[] = {
     {"topics", &Plan::topics},
     {"channels", &Plan::channels},
     {"consumers", &Plan::consumers},
+    {"homes", &Plan::homes},
+    {"rehome_ms", &Plan::rehome_ms},
     {"workers", &Plan::workers},
     {"job_ms", &Plan::job_ms},
     {"pull_max", &Plan::pull_max},
@@ -132,6 +134,8 @@ Plan Plan::draw(const Random& random) {
   plan.pull_max = draws.one_of("pull_max", {0, 2, 8, 100});
   plan.long_jobs = draws.maybe("long_jobs", 3, 10, 100);
   plan.crowd = draws.maybe("crowd", 3, Crowd::kWatchesMax - 1, Crowd::kWatchesMax + 1);
+  plan.homes = draws.maybe("homes", 3, 1, 3);
+  plan.rehome_ms = draws.maybe("rehome_ms", 4, 1'000, 20'000);
   const auto held = [&](const char* key, std::uint64_t eighths, Held first, Held last) {
     if (plan.held == 0) plan.held = draws.maybe(key, eighths, static_cast<std::int64_t>(first), static_cast<std::int64_t>(last));
   };

@@ -69,8 +69,9 @@ void Publisher::settle_fate(Fate fate, Now now) {
   outstanding_ = false;
   give_up_at_ = Instant::never();
   if (fate != Fate::stored && error_.empty()) error_ = "a close";
-  stage_.availability.on_result({"producer-" + std::to_string(number_), proxy_, sent_at_, error_, fate == Fate::not_stored},
-                                now.mono);
+  stage_.availability.on_result(
+      {"producer-" + std::to_string(number_), proxy_, sent_at_, error_, fate == Fate::not_stored, topic_, keeps_connection()},
+      now.mono);
   ++(fate == Fate::stored ? tally.stored : tally.failed);
   if (fate == Fate::stored) {
     stage_.account.acknowledged(body_, now.mono);

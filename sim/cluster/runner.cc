@@ -12,6 +12,7 @@
 #include "sim/cluster/early_worker.h"
 #include "sim/cluster/guests.h"
 #include "sim/cluster/held_trial.h"
+#include "sim/cluster/homes.h"
 #include "sim/cluster/pull_leftovers.h"
 #include "sim/cluster/security.h"
 #include "sim/cluster/slow_worker.h"
@@ -39,6 +40,7 @@ class ClusterRun {
     security_ = std::make_unique<Security>(stage_, *members_);
     tokens_ = std::make_unique<TokenRotation>(stage_, *members_);
     watch_ = std::make_unique<Watch>(stage_, *members_);
+    homes_ = std::make_unique<Homes>(stage_, *members_);
   }
 
   bool needs_control() const { return plan_.bystanders > 0 && plan_.sickness > 0; }
@@ -91,6 +93,9 @@ class ClusterRun {
     if (plan.workers == 0) plan.job_ms = plan.slow_worker = plan.pull_max = plan.long_jobs = 0;
     if (!can_hold(plan, static_cast<Held>(plan.held))) plan.held = 0;
     if (plan.workers == 0 || plan.auth > 0 || plan.held > 0) plan.crowd = 0;
+    // Kodo has no homes, and these trials need every Broker to take the first Topic.
+    plan.homes = plan.kodo + plan.held + plan.slow_worker + plan.crowd > 0 ? 0 : std::min(plan.homes, plan.topics);
+    if (plan.homes == 0) plan.rehome_ms = 0;
     if (plan.orderly > 0) {
       plan.cut_ms = plan.discovery_ms = plan.proxy_ms = plan.reset = 0;
       plan.budget_kib = plan.retry_bytes = plan.freeze_ms = plan.hang_ms = plan.sync_error_ms = 0;
@@ -260,6 +265,7 @@ class ClusterRun {
   std::unique_ptr<Security> security_;
   std::unique_ptr<TokenRotation> tokens_;
   std::unique_ptr<Watch> watch_;
+  std::unique_ptr<Homes> homes_;
   std::optional<Bystanders> bystanders_;
 };
 

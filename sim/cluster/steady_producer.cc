@@ -88,9 +88,10 @@ void SteadyProducer::account(const GoProducer::Result& result, Instant now) {
     if (result.failure == Failure::unsent || too_late || proves_not_stored(result.error)) stage_.account.refused(body);
   }
   const bool could_not_connect = result.failure == Failure::unsent && result.error != "not connected";
+  const std::string& topic = stage_.account.topic_of(bodies.mapped().front());
   if (result.failure == Failure::none || could_not_connect)
-    return stage_.availability.on_result({name_, proxy_, result.sent_at, result.error}, now);
-  report(result.error, result.sent_at, now, stage_.account.topic_of(bodies.mapped().front()));
+    return stage_.availability.on_result({name_, proxy_, result.sent_at, result.error, false, topic}, now);
+  report(result.error, result.sent_at, now, topic);
 }
 
 // E_AMBIGUOUS ends its connection, so the errors that follow it there say nothing new.

@@ -1,0 +1,84 @@
+#include "sim/cluster/homes.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "core/declared/document.h"
+
+namespace rq::sim::cluster {
+namespace {
+constexpr const char* kHomesFile = "topics.toml";
+constexpr std::int64_t kHomesStepNs = 500 * kMillisecond;
+constexpr std::int64_t kReloadNs = 5 * kSecond;  // for a Broker without a fault
+constexpr std::uint64_t kEditLagMs = 4'000;      // until an edit reaches a Broker's disk, at most
+}  // namespace
+
+Homes::Homes(Stage& stage, Members& members) : stage_(stage), members_(members), draws_(stage.world.random("homes")) {
+  if (stage.plan.homes == 0) return;
+  for (std::uint64_t topic = 0; std::cmp_less(topic, stage.plan.homes); ++topic) {
+    homes_.push_back(draws_.below(members.brokers().size()));
+    stage.account.add_home(topic_name(topic), homes_.back());
+    stage.availability.set_home(topic_name(topic), homes_.back());
+  }
+  first_home_ = homes_.front();
+  for (std::uint64_t broker = 0; broker < members.brokers().size(); ++broker) {
+    members.brokers()[broker].process->config.queue.topics_file = kHomesFile;
+    write_file(broker);
+  }
+  if (stage.plan.rehome_ms > 0 && stage.plan.brokers > 1) stage.world.at(stage.plan.rehome_ms * kMillisecond, [this] { move(); });
+  stage.world.at(kHomesStepNs, [this] { look(); });
+}
+
+// Every second entry is a prefix, so that only a client creates its Topic.
+void Homes::write_file(std::uint64_t broker) {
+  std::vector<declared::Entry> entries;
+  for (std::uint64_t topic = 0; topic < homes_.size(); ++topic)
+    entries.push_back({.name = topic_name(topic) + (topic % 2 == 0 ? "" : "*"), .home = homes_[topic] + 1});
+  members_.brokers()[broker].disk.put(kHomesFile, declared::file_text(declared::Declarations(std::move(entries))));
+}
+
+void Homes::move() {
+  const std::uint64_t count = members_.brokers().size();
+  homes_.front() = (first_home_ + 1 + draws_.below(count - 1)) % count;
+  stage_.account.add_home(topic_name(0), homes_.front());
+  stage_.availability.set_home(topic_name(0), homes_.front());
+  stage_.availability.faults.add(Availability::kTopicsFiles, stage_.world.now());
+  for (std::uint64_t broker = 0; broker < count; ++broker) {
+    outdated_.insert(broker);
+    stage_.world.at(static_cast<std::int64_t>(draws_.below(kEditLagMs)) * kMillisecond, [this, broker] {
+      write_file(broker);
+      await_reload(broker, stage_.world.now());
+    });
+  }
+}
+
+void Homes::await_reload(std::uint64_t broker, Instant edited_at) {
+  const Instant now = stage_.world.now(), since = now + -kReloadNs;
+  const Availability& record = stage_.availability;
+  const Members::Broker& member = members_.brokers()[broker];
+  const bool had_time = since >= edited_at && !member.asked_to_stop && !record.faults.troubled(member.name, since, now) &&
+                        !record.faults.troubled("volumes", since, now);
+  if (member.process->running() && !had_time) {
+    stage_.world.at(kHomesStepNs, [this, broker, edited_at] { await_reload(broker, edited_at); });
+    return;
+  }
+  if (broker == first_home_) stage_.account.remove_home(topic_name(0), broker);
+  outdated_.erase(broker);
+  if (outdated_.empty()) stage_.availability.faults.end(Availability::kTopicsFiles, now);
+}
+
+void Homes::look() {
+  for (std::uint64_t broker = 0; broker < members_.brokers().size(); ++broker) {
+    const Members::Broker& member = members_.brokers()[broker];
+    for (std::uint64_t topic = 0; topic < homes_.size() && member.process->serving(); ++topic) {
+      const bool was_home = broker == homes_[topic] || (topic == 0 && broker == first_home_);
+      if (!was_home && member.process->broker().engine().has_topic(topic_name(topic)))
+        stage_.fail(fmt::format("H1: {} has {}, and has never been its home", member.name, topic_name(topic)));
+    }
+  }
+  stage_.world.at(kHomesStepNs, [this] { look(); });
+}
+
+}  // namespace rq::sim::cluster
