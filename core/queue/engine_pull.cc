@@ -47,7 +47,7 @@ void Engine::set_watched(ConsumerId watcher, bool watched, Now now) {
 
 std::uint64_t Engine::waiting_for(ConsumerId consumer, Now now) {
   ChannelLane* lane = lane_of(impl_->shared, consumer);
-  return lane == nullptr ? 0 : lane->channel().offerable(*lane->topic().log(), now);
+  return lane == nullptr ? 0 : lane->topic().dispatcher.supply(*lane, now);
 }
 
 std::optional<Instant> Engine::lease_end(ConsumerId consumer, MessageId id) const {

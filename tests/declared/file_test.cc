@@ -68,12 +68,35 @@ TEST(TopicsText, AnErrorNamesTheEntryAndTheKey) {
       {"ttl_seconds = 1", "topics[1]: name is missing"},
       {"name = 'b'\nchannels = 'c'", R"(topics[1] "b": channels: expected a list)"},
       {"name = 'b'\nchannels = [{name = 'c', max_deliveries = 65535}]", R"(channels[0] "c": max_deliveries: expected a number)"},
+      {"name = 'b'\nhome = 0", R"(topics[1] "b": home: expected a Broker's node ID, from 1 to 65535, found 0)"},
+      {"name = 'b'\nhome = 65536", "home: expected a Broker's node ID"},
+      {"name = 'b'\nhome = 'rustqueue-0'", "home: expected a Broker's node ID"},
+      {"name = 'b'\nhome = '1m'", "home: expected a Broker's node ID"},
+      {"name = 'b'\nschedule = '@daily'", R"(topics[1] "b": home is missing: its schedule needs a home)"},
+      {"name = 'b*'\nhome = 1\nschedule = '@daily'", "schedule: only an exact name"},
+      {"name = 'b'\nchannels = [{name = 'c', rate = '5/s'}]", R"(home is missing: the limit of Channel "c" needs a home)"},
+      {"name = 'b'\nchannels = [{name = 'c', max_running = 1}]", "such as home = 1"},
+      {"name = 'b'\nhome = 1\nchannels = [{name = 'c', rate = 5}]", R"(channels[0] "c": rate: expected a rate such as 10/s)"},
+      {"name = 'b'\nhome = 1\nchannels = [{name = 'c', rate = '0/s'}]", "rate: expected a rate"},
+      {"name = 'b'\nhome = 1\nchannels = [{name = 'c', rate = '0.5/s'}]", "rate: expected a rate"},
+      {"name = 'b'\nhome = 1\nchannels = [{name = 'c', rate = '5/d'}]", "rate: expected a rate"},
+      {"name = 'b'\nhome = 1\nchannels = [{name = 'c', rate = '1000001/s'}]", "rate: expected a rate"},
+      {"name = 'b'\nhome = 1\nchannels = [{name = 'c', max_running = 0}]", "max_running: expected a number from 1 to 65534"},
+      {"name = 'b'\nhome = 1\nchannels = [{name = 'c', max_running = 65535}]", "max_running: expected a number from 1"},
       {"name = 'b'\nchannels = ['c', 'c']", "the same name"},
   };
   for (const auto& [lines, part] : cases)
     EXPECT_NE(second(lines).find(part), std::string::npos) << lines << "\n" << second(lines);
   EXPECT_EQ(error_of("[topics]\nname = 'a'"), "topics: each entry begins with [[topics]], not [topics]");
   EXPECT_EQ(error_of("\xff\xfe["), "it is not UTF-8 text; save it as UTF-8");
+}
+
+TEST(TopicsText, DevIsTheHomeOfEveryTopic) {
+  const Parsed parsed = service::parse_dev_topics_file(
+      "[[topics]]\nname = 'a'\nchannels = [{ name = 'c', rate = '5/Min' }]\n[[topics]]\nname = 'b'\nhome = 3");
+  ASSERT_TRUE(parsed) << parsed.error();
+  EXPECT_EQ(parsed->declarations.entries()[0].channels[0].rate, (Rate{5, 60 * kSecond}));
+  EXPECT_TRUE(parsed->declarations.entries()[1].at_home_on(1));
 }
 
 TEST(TopicsText, UnknownKeysOnlyWarn) {
@@ -112,6 +135,13 @@ RC_GTEST_PROP(TopicsText, WhatIsWrittenIsReadAgain, (const std::map<std::uint8_t
     if (number & 16 && entry.exact()) entry.ttl_seconds = number & 32 ? number : 0;
     for (std::uint32_t i = 0; i < number % 3; ++i)
       entry.channels.push_back({"c" + std::to_string(i), number & 64 ? std::optional<std::uint64_t>(i) : std::nullopt});
+    if (!(number & 128)) continue;
+    entry.home = 1 + number % kHomeMax;
+    if (number & 256 && entry.exact()) entry.schedule = "*/5 * * * *";
+    for (Channel& channel : entry.channels) {
+      if (number & 512) channel.rate = {1 + number % Rate::kRunsMax, number & 1'024 ? kSecond : 3'600 * kSecond};
+      if (number & 2'048) channel.max_running = 1 + number % kRunningMax;
+    }
   }
   const Declarations written(std::move(entries));
   const Parsed read = parse_topics_file(file_text(written));

@@ -1,9 +1,44 @@
 #include "core/broker/stats/metrics_declared.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <string>
 
+#include "core/base/rate.h"
+
 namespace rq::broker {
+namespace {
+
+void put_channel_limits(MetricsText& out, const std::vector<queue::TopicStats>& topics) {
+  struct Row {
+    const std::string* topic;
+    const queue::ChannelStats* channel;
+    std::string labels() const {
+      return fmt::format(R"(topic="{}",channel="{}")", metrics_label(*topic), metrics_label(channel->name));
+    }
+  };
+  std::vector<Row> rows;
+  for (const queue::TopicStats& topic : topics)
+    for (const queue::ChannelStats& channel : topic.channels)
+      if (!channel.rate.empty() || channel.max_running > 0) rows.push_back({&topic.name, &channel});
+  std::ranges::stable_sort(rows, {}, [](const Row& row) { return row.channel->limited_by.empty(); });
+  rows.resize(std::min(rows.size(), kLimitSeriesChannelsMax));
+
+  out.family("rustqueue_channel_limited", "gauge", "1 while jobs wait behind the Channel's rate or max_running.");
+  for (const Row& row : rows) out.sample("rustqueue_channel_limited", row.labels(), row.channel->limited_by.empty() ? "0" : "1");
+  out.family("rustqueue_channel_max_deliveries_per_hour", "gauge", "The Channel's rate.");
+  for (const Row& row : rows)
+    if (const std::optional<Rate> rate = parse_rate(row.channel->rate))
+      out.sample("rustqueue_channel_max_deliveries_per_hour", row.labels(),
+                 std::to_string(rate->runs * static_cast<std::uint64_t>(3'600 * kSecond / rate->per_ns)));
+  out.family("rustqueue_channel_max_running", "gauge", "The Channel's max_running.");
+  for (const Row& row : rows)
+    if (row.channel->max_running > 0)
+      out.sample("rustqueue_channel_max_running", row.labels(), std::to_string(row.channel->max_running));
+}
+
+}  // namespace
 
 void put_declared_metrics(MetricsText& out, const std::vector<queue::TopicStats>& topics, bool file_invalid, bool file_doubtful) {
   out.gauge("rustqueue_topics_file_invalid", "1 while the topics file is ignored because it is invalid.", file_invalid ? 1 : 0);
@@ -34,6 +69,7 @@ void put_declared_metrics(MetricsText& out, const std::vector<queue::TopicStats>
   put("rustqueue_topic_limit_refused_total", "counter", "Publishes refused at it.", &wire::DeclaredFigures::refused_publishes);
   put("rustqueue_topic_limit_dropped_messages_total", "counter", "Messages dropped at it.",
       &wire::DeclaredFigures::dropped_messages);
+  put_channel_limits(out, topics);
 }
 
 void put_schedule_metrics(MetricsText& out, const ScheduleFigures& figures) {

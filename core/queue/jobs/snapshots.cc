@@ -171,7 +171,8 @@ bool Snapshots::fill(Task& task, Now now) {
 void Snapshots::count_deferred(TopicStats& stats, Topic& topic, const DeferredCount& count, Now now) {
   for (ChannelStats& row : stats.channels) {
     std::uint64_t requeued = 0;
-    if (ChannelLane* lane = topic.lane(row.name)) {
+    ChannelLane* lane = topic.lane(row.name);
+    if (lane != nullptr) {
       requeued = lane->channel().requeued_future_count(now);
       measure_progress(shared_, *lane, requeued, row, now);
     }
@@ -180,6 +181,7 @@ void Snapshots::count_deferred(TopicStats& stats, Topic& topic, const DeferredCo
     row.deferred_count = std::min(requeued + figures.deferred, not_in_flight);  // R33
     row.deferred_counted = true;
     row.held_deferred = std::min(figures.held, row.deferred_count);
+    if (lane != nullptr && row.waiting() > 0) row.limited_by = topic.dispatcher.limited_by(*lane, now);
   }
 }
 

@@ -427,6 +427,10 @@ void ChannelLane::add_retirement(storage::Script& script) {
 void ChannelLane::declare(const declared::Channel* listed) {
   max_deliveries = listed != nullptr ? listed->max_deliveries : std::nullopt;
   limit_deliveries();
+  const bool limited = listed != nullptr && (listed->rate.runs > 0 || listed->max_running > 0);
+  if (limited && !start_limit) start_limit = std::make_unique<StartLimit>();
+  if (start_limit && !consumers.empty()) mark();  // A higher limit, or none, may let waiting messages start.
+  limited ? start_limit->set(listed->rate, listed->max_running) : start_limit.reset();
 }
 
 // A Topic with a TTL has no dead letters (R49).
@@ -469,6 +473,7 @@ void ChannelLane::reschedule(Now now) {
   if (channel_.counters_dirty() && !script_ && !shared_.committer.in_barrier(wal_))
     next = std::min(next, last_checkpoint_ + kCounterCheckpointNs);
   if (delivers_from > now.mono) next = std::min(next, delivers_from);
+  if (start_limit) next = std::min(next, start_limit->next_deadline(now.mono));
   // Each delivery and each FIN moves the deadline. One look that comes too early costs less than following that.
   if (next == Instant::never() || (is_scheduled_ && scheduled_ <= next.ns)) return;
   unschedule();

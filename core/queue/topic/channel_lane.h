@@ -29,6 +29,7 @@
 #include "core/queue/channel/checkpoint_encoder.h"
 #include "core/queue/channel/deferred_tally.h"
 #include "core/queue/channel/latency_window.h"
+#include "core/queue/channel/start_limit.h"
 #include "core/queue/node/reply_to.h"
 #include "core/storage/write/script.h"
 
@@ -134,6 +135,7 @@ class ChannelLane {
   DeferredTally finished_early;  // those of the Topic's tally that were cancelled or moved before their time
 
   std::optional<std::uint64_t> max_deliveries;  // as declared
+  std::unique_ptr<StartLimit> start_limit;      // while it has a rate or max_running
   void declare(const declared::Channel* listed);
   void limit_deliveries();  // Call it when the Topic's policy has changed.
 

@@ -109,11 +109,31 @@ Consumer* Dispatcher::next_ready(ChannelLane& lane) {
   return nullptr;
 }
 
-// The most messages that one batch may have: those that wait, divided by the ready consumers. Otherwise one consumer works
+std::uint64_t Dispatcher::starts_left(const ChannelLane& lane, Now now) const {
+  if (!lane.start_limit) return UINT64_MAX;
+  StartLimit::Load load{.in_flight = lane.channel().in_flight_count()};
+  for (const auto& fetch : fetches_)
+    if (fetch->lane == &lane && fetch->leases_end != Instant::never()) load.reading += fetch->items.size();
+  return lane.start_limit->starts_left(load, now.mono);
+}
+
+// A proxy sends receives for what is reported, and takes a Broker for hung if they get no response. So the limit applies here
+// too.
+std::uint64_t Dispatcher::supply(ChannelLane& lane, Now now) const {
+  return std::min(lane.channel().offerable(*topic_.log(), now), starts_left(lane, now));
+}
+
+std::string_view Dispatcher::limited_by(const ChannelLane& lane, Now now) const {
+  if (!lane.start_limit || lane.channel().paused() || topic_.paused()) return {};
+  const auto is_ready = [this](ConsumerId id) { return shared_.consumers.find(id)->ready(); };
+  return lane.start_limit->limited_by(lane.pulls.watched || std::ranges::any_of(lane.consumers, is_ready), now.mono);
+}
+
+// The most messages that one batch may have: those that may start, divided by the ready consumers. Otherwise one consumer works
 // through a burst while the others idle.
 std::uint64_t Dispatcher::fair_share(ChannelLane& lane, Now now) {
   if (lane.consumers.size() == 1) return kLongBatchMessages;
-  const std::uint64_t waiting = lane.channel().offerable(*topic_.log(), now);
+  const std::uint64_t waiting = supply(lane, now);
   if (waiting >= kLongBatchMessages * lane.consumers.size()) return kLongBatchMessages;
   std::uint64_t ready = 0;
   for (auto id = lane.consumers.begin(); id != lane.consumers.end() && ready < waiting; ++id)
@@ -136,7 +156,8 @@ void Dispatcher::dispatch(ChannelLane& lane, Now now) {
     while (consumer != nullptr && fill(lane, *consumer, share, now)) consumer = next_ready(lane);
   }
   if (lane.pulls.watched && settled && begun && topic_.live() && !lane.removing)
-    report_supply(lane, access == Code::ok && topic_.delivers(lane), now);
+    report_supply(lane, access == Code::ok && topic_.delivers(lane) && starts_left(lane, now) > 0, now);
+  if (lane.start_limit) lane.start_limit->note_in_flight(lane.channel().in_flight_count(), now.mono);
   if (lane.channel().dead_count() > 0) topic_.listeners().letters->on_dead(lane, now);
   topic_.memory.let_go_of_finished(lane);
   note_window(lane, now);
@@ -150,7 +171,7 @@ void Dispatcher::report_supply(ChannelLane& lane, bool delivers, Now now) {
   const Reserve result = delivers ? channel.reserve(*topic_.log(), now, lane.pulls.watcher, kSecond, trial) : Reserve::none;
   if (result == Reserve::reserved) {
     channel.cancel(trial.message.id, trial.token);
-    shared_.events.supplies.push_back({lane.pulls.watcher, std::max<std::uint64_t>(1, channel.offerable(*topic_.log(), now))});
+    shared_.events.supplies.push_back({lane.pulls.watcher, std::max<std::uint64_t>(1, supply(lane, now))});
   } else if (result == Reserve::none && (!delivers || channel.next_deadline(now) > now.mono)) {  // Otherwise it is still looking.
     shared_.events.supplies.push_back({lane.pulls.watcher, 0});
   }

@@ -26,6 +26,10 @@ class Dispatcher {
   void open_lease(const Consumer& lease);                     // It has its messages, and takes no more turns.
   std::int64_t lease_cap_ns(const Consumer& consumer) const;  // how long it may hold a message, with all extensions
 
+  // --- the Channel's rate and max_running
+  std::uint64_t supply(ChannelLane& lane, Now now) const;  // the most messages that its consumers could get now
+  std::string_view limited_by(const ChannelLane& lane, Now now) const;
+
   // --- ends
   void take_back(std::span<const Channel::Released> released);
   void detach(Consumer& consumer, bool abandons, Now now);  // it has disconnected
@@ -41,6 +45,7 @@ class Dispatcher {
  private:
   void dispatch(ChannelLane& lane, Now now);
   Consumer* next_ready(ChannelLane& lane);
+  std::uint64_t starts_left(const ChannelLane& lane, Now now) const;
   std::uint64_t fair_share(ChannelLane& lane, Now now);
   void refuse_consumers(ChannelLane& lane, Code code);
   void report_supply(ChannelLane& lane, bool delivers, Now now);
@@ -54,11 +59,11 @@ class Dispatcher {
   bool take_many(ChannelLane& lane, Consumer& consumer, Batch& batch, std::size_t most, Now now);
   Taken take_one(ChannelLane& lane, Consumer& consumer, Batch& batch, Now now);
   void admit(ChannelLane& lane, Consumer& consumer, Batch& batch, const Reservation& reservation, Slice body, Now now);
-  void pass_on(ChannelLane& lane, Consumer& consumer, Batch& batch, const Reservation& reservation, Slice body);
+  void pass_on(ChannelLane& lane, Consumer& consumer, Batch& batch, const Reservation& reservation, Slice body, Now now);
   void note_fetch(std::uint64_t messages, std::uint64_t bytes, bool reads);
   bool set_aside_if_dead(ChannelLane& lane, const Reservation& reservation, Now now);
   bool sampled_out(ChannelLane& lane, Consumer& consumer, const Reservation& reservation, Now now);
-  void hand_over(ConsumerId consumer, const Reservation& reservation, Slice body);
+  void hand_over(ChannelLane& lane, ConsumerId consumer, const Reservation& reservation, Slice body, Now now);
   bool limit_lease(ChannelLane& lane, const MessageMeta& message, Now now);
   bool must_cancel(const Fetch& fetch, Now now);
   void put_back(Fetch& fetch);

@@ -25,6 +25,9 @@ struct Dispatcher::Batch {
 bool Dispatcher::fill(ChannelLane& lane, Consumer& consumer, std::uint64_t share, Now now) {
   // An old backlog is set aside only as fast as it moves. If it cannot move, the gap limit bounds it, and new messages pass.
   if (lane.channel().aged_count() >= kLetterBatchMax && lane.letters.refused.empty()) return false;
+  if (lane.start_limit) share = std::min(share, starts_left(lane, now));
+  RQ_SOMETIMES(lane.start_limit && share == 0, "delivery: a Channel's limit holds a consumer back");
+  if (lane.start_limit && share == 0) return false;
   // By the next turn a page that was waited for may be gone again, and a Channel in memory may have dropped messages.
   const bool can_wait = !std::exchange(lane.waits_for_page, false) && !lane.in_memory();
   if (can_wait && (!shared_.allowance.left() || !shared_.allowance_turns.may_take(lane))) {
@@ -114,16 +117,17 @@ void Dispatcher::admit(ChannelLane& lane, Consumer& consumer, Batch& batch, cons
   batch.bytes += reservation.message.body_bytes;
   if (consumer.outstanding++ == 0 && now.mono >= consumer.silence_resumes_until) consumer.answered_at = now.mono;
   ++shared_.slots_in_use;
-  if (!sampled_out(lane, consumer, reservation, now)) pass_on(lane, consumer, batch, reservation, std::move(body));
+  if (!sampled_out(lane, consumer, reservation, now)) pass_on(lane, consumer, batch, reservation, std::move(body), now);
 }
 
 // Now, or with the batch.
-void Dispatcher::pass_on(ChannelLane& lane, Consumer& consumer, Batch& batch, const Reservation& reservation, Slice body) {
+void Dispatcher::pass_on(ChannelLane& lane, Consumer& consumer, Batch& batch, const Reservation& reservation, Slice body,
+                         Now now) {
   const std::uint64_t held = 2 * std::uint64_t{reservation.message.body_bytes};
   if (!body.empty()) ++shared_.metrics.payload_cache_hits;
   if (!batch.fetch && !body.empty() && shared_.holds.take(held, Shared::size_of(body.size()))) {
     consumer.held_bytes += held;
-    return hand_over(consumer.id, reservation, std::move(body));
+    return hand_over(lane, consumer.id, reservation, std::move(body), now);
   }
   // A lease gets its messages together. Those that it has must not wait for the disk or the budget, so the batch ends here.
   if (consumer.is_lease() && !batch.fetch && consumer.outstanding > 1) {
@@ -177,7 +181,8 @@ bool Dispatcher::sampled_out(ChannelLane& lane, Consumer& consumer, const Reserv
   return true;
 }
 
-void Dispatcher::hand_over(ConsumerId consumer, const Reservation& reservation, Slice body) {
+void Dispatcher::hand_over(ChannelLane& lane, ConsumerId consumer, const Reservation& reservation, Slice body, Now now) {
+  if (lane.start_limit) lane.start_limit->start(now.mono);
   const MessageMeta& message = reservation.message;
   shared_.events.deliveries.push_back({consumer, message.id, reservation.token, message.timestamp_ns, reservation.attempts,
                                        std::move(body), WallTime{topic_.expiry.time_of(message.timestamp_ns)}});
@@ -250,7 +255,7 @@ void Dispatcher::fetch_done(Fetch& fetch, Now now) {
       continue;
     }
     if (topic_.policy().ttl_discard) limit_lease(lane, reservation.message, now);
-    hand_over(consumer->id, reservation, std::move(item.body));
+    hand_over(lane, consumer->id, reservation, std::move(item.body), now);
   }
   copy_sparse_bodies(std::span(shared_.events.deliveries).subspan(handed_before));
   consumer->held_bytes += fetch.pass_on();
