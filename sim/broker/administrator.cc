@@ -204,6 +204,7 @@ void Administrator::read_stats(const std::string& body, Now now) {
   if (error || !document.is_object() || !document.as_object().contains("topics"))
     return stage_.complain("/stats is not a document with topics");
   if (const std::string wrong = watch_.look(document); !wrong.empty()) stage_.complain("/stats: " + wrong);
+  check_max_running(stage_, document);
   if (stage_.calm) read_backlog(document, now);
 }
 

@@ -18,6 +18,9 @@ void declare_topics(Stage& stage, SimDisk& disk) {
                         .keep_finished_seconds = static_cast<std::uint64_t>(swarm.keep_s)};
   for (std::int64_t c = 0; c < swarm.channels; ++c) entry.channels.push_back({"channel" + std::to_string(c)});
   if (swarm.first_attempts > 0 && swarm.max_attempts > 0) entry.channels[0].max_deliveries = swarm.first_attempts - 1;
+  entry.channels[0].rate = {static_cast<std::uint64_t>(swarm.rate)};
+  entry.channels[0].max_running = static_cast<std::uint64_t>(swarm.max_running);
+  if (swarm.rate > 0 || swarm.max_running > 0) entry.home = swarm.config().node.id;
   if (swarm.unread != 0) entry.channels.push_back({kUnreadChannel});
   std::vector<declared::Entry> entries;
   if (swarm.declared == 2) entries.push_back(entry);
@@ -40,6 +43,19 @@ void check_size_limits(Stage& stage) {
     if (const std::uint64_t bytes = stage.ledger.acknowledged_bytes("topic" + std::to_string(t));
         bytes > static_cast<std::uint64_t>(swarm.limit_bytes + swarm.body_bytes))
       stage.fail(fmt::format("BR8: topic{} has accepted {} bytes with a limit of {}", t, bytes, swarm.limit_bytes));
+}
+
+void check_max_running(Stage& stage, const boost::json::value& stats) {
+  if (stage.swarm.declared == 0 || stage.swarm.max_running == 0) return;
+  for (const boost::json::value& topic : stats.at("topics").as_array()) {
+    const std::string_view name = topic.at("topic_name").as_string();
+    if (!name.starts_with("topic") || name.find_first_of(".#") != name.npos) continue;
+    for (const boost::json::value& channel : topic.at("channels").as_array())
+      if (const auto in_flight = channel.at("in_flight_count").to_number<std::int64_t>();
+          channel.at("channel_name") == "channel0" && in_flight > stage.swarm.max_running)
+        stage.fail(
+            fmt::format("BR8: {} has {} jobs in flight with a max_running of {}", name, in_flight, stage.swarm.max_running));
+  }
 }
 
 std::int64_t owed_by_rewind(const Stage& stage, std::int64_t since_ms, const std::string& answer) {

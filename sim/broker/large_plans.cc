@@ -23,6 +23,8 @@ void draw_large_workload(Swarm& s, const PlanDraws& draws) {
   s.gap_bytes = 1 << 28;
   s.slots = 262'144;
   s.limit_bytes *= 100;
+  s.rate *= 100;
+  s.max_running *= 100;
   s.disk_us = std::min<std::int64_t>(s.disk_us, 2'000);
   s.net_us = std::min<std::int64_t>(s.net_us, 1'000);
   // These are rates for each call, and there are far more calls now. Aimed faults take their place.

@@ -48,6 +48,8 @@ constexpr Swarm::Key kKeys[] = {
     {"drop_oldest", &Swarm::drop_oldest},
     {"keep_s", &Swarm::keep_s},
     {"first_attempts", &Swarm::first_attempts},
+    {"rate", &Swarm::rate},
+    {"max_running", &Swarm::max_running},
     {"rewinds", &Swarm::rewinds},
     {"safety_ms", &Swarm::safety_ms},
     {"topics", &Swarm::topics},
@@ -158,6 +160,8 @@ void draw_declarations(Swarm& s, const PlanDraws& draws) {
   s.drop_oldest = s.limit_bytes > 0 ? draws.one_of("drop_oldest", {0, 1}) : 0;
   s.keep_s = draws.one_of("keep_s", {0, 3, 600});
   s.first_attempts = draws.maybe("first_attempts", 4, 1, 4);
+  s.rate = draws.one_of("rate", {0, 0, 0, 0, 0, 40, 200, 2'000});
+  s.max_running = draws.one_of("max_running", {0, 0, 0, 0, 0, 1, 3, 16});
   s.rewinds = draws.maybe("rewinds", 5, 200, 800);
   if (s.rewinds > 0) s.admin_gap_ms = draws.one_of("rewind admin_gap_ms", {300, 1'000, 2'000});
 }

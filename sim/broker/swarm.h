@@ -50,7 +50,8 @@ struct Swarm {
   std::int64_t declared = 0;  // 1: every Topic and its Channels are declared; 2: by a prefix
   std::int64_t unread = 0;    // 1: a further declared Channel has no consumer until the faults have ended
   std::int64_t limit_bytes = 0, drop_oldest = 0, keep_s = 0;
-  std::int64_t first_attempts = 0;  // the first Channel's `max_deliveries` + 1, if there are dead letters; 0: not declared
+  std::int64_t first_attempts = 0;         // the first Channel's `max_deliveries` + 1, if there are dead letters; 0: not declared
+  std::int64_t rate = 0, max_running = 0;  // of the first Channel; deliveries per second
   // Workload
   std::int64_t safety_ms = 10'000;
   std::int64_t topics = 1, channels = 1, producers = 1, consumers = 1;  // channels per Topic, consumers per Channel

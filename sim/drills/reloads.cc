@@ -120,6 +120,14 @@ void the_topics_file_applies_in_both_directions(BrokerScene& s) {
     consumer.close();
     return gone;
   };
+  const auto holds_back = [&](const std::string& topic) {
+    s.post("/channel/empty?channel=c&topic=" + topic);
+    s.publish(3, 20, topic);
+    Client& consumer = s.consumer(10, "", "c", topic);
+    const bool held = s.take(consumer).size() < 3;
+    consumer.close();
+    return held;
+  };
   const auto takes_a_long_lease = [&] {
     return status_of(s, "broker", "POST", "/v1/receive?topic=slow&channel=c&wait=0&lease=7200000") == 204;
   };
@@ -144,6 +152,10 @@ void the_topics_file_applies_in_both_directions(BrokerScene& s) {
                           [&] { return new_topic_has_d("pair"); }),
                       row("channels.max_deliveries", "once", "channels = [{ name = 'c', max_deliveries = 1 }]",
                           "channels = [{ name = 'c' }]", gives_up),
+                      row("channels.rate", "paced", "home = 1\nchannels = [{ name = 'c', rate = '1/s' }]",
+                          "channels = [{ name = 'c' }]", [&] { return holds_back("paced"); }),
+                      row("channels.max_running", "few", "home = 1\nchannels = [{ name = 'c', max_running = 2 }]",
+                          "channels = [{ name = 'c' }]", [&] { return holds_back("few"); }),
                   });
 }
 

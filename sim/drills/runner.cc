@@ -174,7 +174,10 @@ namespace rq::sim::drills {
   X(ProxyScene, healthy_workers_cause_no_finding) \
   X(ProxyScene, one_killed_worker_causes_no_finding) \
   X(ProxyScene, a_new_broker_does_not_open_an_old_cluster) \
-  X(BrokerScene, each_tick_is_stored_once)
+  X(BrokerScene, each_tick_is_stored_once) \
+  X(BrokerScene, a_rate_holds_for_all_workers) \
+  X(BrokerScene, max_running_holds_for_all_workers) \
+  X(ProxyScene, a_proxy_waits_for_a_limit)
 // clang-format on
 
 #define RQ_DECLARE_DRILL(Stage, name) void name(Stage& s);
