@@ -68,8 +68,8 @@ Pulls::Channel& Pulls::channel_of(const std::string& topic, const std::string& n
   return *found->second;
 }
 
-// Takes the next step for the requests that wait. A receive creates its Channel, and its Topic unless that has a home elsewhere. A
-// watch creates nothing.
+// Takes the next step for the requests that wait. A receive creates its Channel, and its Topic unless that has a home elsewhere.
+// A watch creates nothing.
 void Pulls::tend(Channel& channel, Now now) {
   if (channel.watcher != ConsumerId::none) return update_watched(channel, now);
   if (channel.subscribing || (channel.receives.empty() && channel.watches.empty())) return;
