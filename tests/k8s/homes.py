@@ -85,9 +85,11 @@ def drain(test: Any) -> None:
 
 @row("H4", "a maintenance and a scale-down wait while the Broker is a home, and say why", machine=True)
 def stays(test: Any) -> None:
-    upgrade(test, "--set-json", topics(3), "--set", f"queue.maintenance.broker={BROKERS[2]},queue.maintenance.enabled=true")
+    upgrade(test, "--set-json", topics(3))
+    test.queue.ctl("maintenance", BROKERS[2], "enable")
     says(test, f"{BROKERS[2]} is the home of homed")
-    upgrade(test, "--set", "queue.maintenance.enabled=false,queue.replicas=2")
+    test.queue.ctl("maintenance", BROKERS[2], "disable")
+    upgrade(test, "--set", "queue.replicas=2")
     says(test, "Broker 3 can't exist with at most 2 Brokers")
     time.sleep(15)
     need(test.queue.broker_ready(BROKERS[2]), "the home is out of service")
