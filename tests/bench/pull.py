@@ -99,7 +99,7 @@ def latency(args: argparse.Namespace) -> Iterator[Goal]:
 
 
 def keep_idle(cluster: Cluster, count: int, ramp_seconds: float, stop: threading.Event) -> None:
-    request = b"POST /v1/receive?topic=idle&channel=c HTTP/1.1\r\nHost: proxy\r\nContent-Length: 0\r\n\r\n"
+    request = b"POST /v1/receive?topic=idle&channel=c&wait=20000 HTTP/1.1\r\nHost: proxy\r\nContent-Length: 0\r\n\r\n"
     began = time.monotonic()
     with contextlib.ExitStack() as connections, selectors.DefaultSelector() as selector:
         while not stop.is_set():

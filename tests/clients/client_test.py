@@ -199,13 +199,20 @@ def test_rule_13_a_wrong_token_fails_a_worker_only_at_startup_and_is_never_logge
     assert not [driver.name for driver in rig.drivers if TOKEN in driver.output() or WRONG_TOKEN in driver.output()]
 
 
-def test_rule_13_a_missing_topic_is_named_once(start):
-    rig = start()
+def start_without_the_home(start, workspace):
+    """No Broker may create the Topic jbos."""
+    return start(topics_file=workspace.file("topics.toml", '[[topics]]\nname = "jbos"\nhome = 2\n'))
+
+
+def test_rule_13_a_missing_topic_is_named_once(start, workspace):
+    rig = start_without_the_home(start, workspace)
     worker = rig.worker(topics=["jbos"])
     worker.wait_for_warning('the Topic "jbos" does not exist')
     asked = len(rig.relay.requests("receive"))
     until("it asks twice more", lambda: len(rig.relay.requests("receive")) > asked + 2)
     assert worker.warnings().count("jbos") == 1
+    workspace.file("topics.toml", "")
+    until("the Broker takes the Topic", lambda: rig.broker.post("/v1/receive?topic=jbos&channel=workers&wait=0", want=204) and rig.broker.topic("jbos"))
     rig.put("found", topic="jbos")
     worker.wait_for("done")
 
@@ -250,13 +257,11 @@ def test_rule_10_a_publish_gives_up_after_70_seconds(start):
 
 
 @pytest.mark.gate
-def test_rule_13_a_warning_returns_after_a_minute(start):
-    rig = start()
+def test_rule_13_a_warning_returns_after_a_minute(start, workspace):
+    rig = start_without_the_home(start, workspace)
     worker = rig.worker(topics=["jbos"])
     until("it warns twice", lambda: worker.warnings().count("does not exist") == 2)
     assert time.monotonic() - rig.relay.log[0].began >= 60
-    rig.put(*numbered("job", 2), topic="jbos")
-    worker.wait_for("done", 2)
 
 
 def start_with_https(start, workspace):

@@ -80,6 +80,6 @@ class Rig(Cluster):
 
     def next_attempts(self):
         """Receives a job, and returns which attempt that is."""
-        status, _, headers = exchange(self.broker.address, "POST", "/v1/receive" + NAMES)
+        status, _, headers = exchange(self.broker.address, "POST", "/v1/receive" + NAMES + "&wait=20000")
         assert status == 200
         return int(headers["X-RustQueue-Attempts"])

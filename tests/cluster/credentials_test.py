@@ -25,9 +25,9 @@ OF_SUBSCRIBERS = {"RDY": "RDY 2", "FIN": "FIN {}", "REQ": "REQ {} 0", "REJ": "RE
 UPGRADE = {"Connection": "Upgrade", "Upgrade": "websocket", "Sec-WebSocket-Version": "13",
            "Sec-WebSocket-Key": "MDEyMzQ1Njc4OWFiY2RlZg==", "Sec-WebSocket-Protocol": "rustqueue.live.v1"}
 FOR_APPLICATIONS = {"/pub", "/mpub", "/topic/cancel", "/topic/create", "/channel/create", "/v1/receive", "/v1/finish", "/v1/requeue",
-                    "/v1/reject", "/v1/extend", "/ping", "/v1/health"}  # The proxy's HTTPS port serves only these.
+                    "/v1/reject", "/v1/extend", "/v1/find", "/ping", "/v1/health"}  # The proxy's HTTPS port serves only these.
 STRANGERS = (None, "other.secret", "revoked.secret", "right.token")
-# Each user's grant, and the values of `channel` with which it may cancel. An empty one stands for all Channels.
+# Each user's grant, and the values of `channel` with which it may cancel or find. An empty one stands for all Channels.
 CANCELLERS = {"one": (("--subscribe", "t/c"), {"c"}), "prefix": (("--subscribe", "t/c*"), {"c", "cc"}),
               "all": (("--subscribe", "t/*"), {"c", "cc", "d", ""}), "producer": (("--publish", "t"), set())}
 
@@ -117,7 +117,7 @@ def is_refused(client, command):
 def test_route(guarded, server, method, path):
     tokens, before = TOKENS_OF[method, path], guarded.state()
     target = path + (ARGUMENTS.get(path, "delete") if path.endswith("/") else "") + "?topic=t" + "&channel=c" * ("/topic" not in path)
-    if path == "/topic/cancel":
+    if path in ("/topic/cancel", "/v1/find"):
         target += "&id=" + guarded.newest_id()
 
     def status(credential):
@@ -155,6 +155,31 @@ def test_a_cancel_needs_a_grant_for_each_channel_that_it_changes_or_shows(guarde
         shown = [each["channel"] for result in json.loads(answer).get("results", []) for each in result["channels"]]
         assert shown == ([] if not allowed else [channel] if channel else ["c", "cc", "d"])
         assert (guarded.state() != before) == allowed
+
+
+@pytest.mark.parametrize("server", ["broker", "proxy", "proxy_https"], indirect=True)
+@pytest.mark.parametrize("user", CANCELLERS)
+def test_a_find_needs_a_grant_for_each_channel_that_it_shows(guarded, server, user):
+    guarded.broker.create("t", "cc", "d")
+    guarded.broker.publish("t", ["private"])
+    for channel in ("c", "cc", "d", ""):
+        target = f"/v1/find?topic=t&id={guarded.newest_id()}" + f"&channel={channel}" * bool(channel)
+        status, answer = server.request("GET", target, None, guarded.bearer(user + ".token"))[:2]
+        allowed = channel in CANCELLERS[user][1]
+        assert status == (200 if allowed else 403) and b"private" not in answer
+        shown = [each["channel"] for each in json.loads(answer).get("channels", [])]
+        assert shown == ([] if not allowed else [channel] if channel else ["c", "cc", "d"])
+
+
+@pytest.mark.parametrize("server", ["broker", "proxy", "proxy_https"], indirect=True)
+def test_a_receive_creates_its_topic_only_with_a_grant_for_its_channel(guarded, server):
+    guarded.broker.post("/topic/delete?topic=t")
+    target = "/v1/receive?topic=t&channel=d&wait=0"
+    for credential, status in ((None, 401), ("revoked.token", 401), ("other.token", 403), ("producer.token", 403), ("one.token", 403)):
+        server.post(target, headers=guarded.bearer(credential), want=status)
+    assert "t" not in guarded.broker.stats()
+    server.post(target, headers=guarded.bearer("all.token"), want=204)
+    assert list(guarded.broker.stats()["t"]["channels"]) == ["d"]
 
 
 def test_live_feed(guarded):

@@ -60,7 +60,7 @@ class Secured(Cluster):
     def ask(self, port, method, path, headers=None):
         """The status and the body. A refused handshake counts as 403."""
         target = path + (ARGUMENTS.get(path, "delete") if path.endswith("/") else "") + "?topic=t" + "&channel=c" * ("/topic" not in path)
-        target += "&id=0001000000000001" * (path == "/topic/cancel")
+        target += "&id=0001000000000001" * (path in ("/topic/cancel", "/v1/find"))
         try:
             return self.ports[port].request(method, target, b"m" if path.endswith("pub") else None, headers)
         except (ssl.SSLError, ConnectionError):
@@ -87,7 +87,7 @@ def passed(queue, wanted_routes, headers=None):
 
 def test_a_stranger_changes_and_reads_nothing_over_http(secured):
     before = secured.state()
-    guarded = [route for route in routes() if TOKENS_OF[route] in (["publish"], ["admin"]) or route[1].startswith("/v1/manage/")]
+    guarded = [route for route in routes() if TOKENS_OF[route][0] in ("publish", "admin") or route[1].startswith("/v1/manage/")]
     assert len(guarded) > 30
     assert passed(secured, guarded) == []
     assert secured.state() == before

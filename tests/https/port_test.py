@@ -40,7 +40,7 @@ def test_every_other_route_is_404_however_it_is_spelled(workspace):
             assert raw_status(cluster.https, request) == 404, target
     assert b"\x16\x03" not in cluster.second_hop(), "a request has reached the Broker"
     for path in FOR_APPLICATIONS:
-        assert cluster.https.request("GET" if path in ("/ping", "/v1/health") else "POST", path)[0] in (200, 400, 401), path
+        assert cluster.https.request("GET" if path in ("/ping", "/v1/health", "/v1/find") else "POST", path)[0] in (200, 400, 401), path
 
 
 @pytest.mark.parametrize("victim", ["proxy", "broker"])

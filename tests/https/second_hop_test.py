@@ -25,7 +25,7 @@ def begin_receive(stack, server, token, query):
     plain = socket.create_connection(("127.0.0.1", server.http), 90)
     plain.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
     connection = stack.enter_context(server.https_context.wrap_socket(plain, server_hostname="127.0.0.1"))
-    connection.sendall(f"POST /v1/receive?{query} HTTP/1.1\r\nHost: queue\r\nAuthorization: Bearer {token}\r\n\r\n".encode())
+    connection.sendall(f"POST /v1/receive?{query}&wait=20000 HTTP/1.1\r\nHost: queue\r\nAuthorization: Bearer {token}\r\n\r\n".encode())
     return connection
 
 
@@ -121,7 +121,7 @@ def test_a_restart_under_a_thousand_watches_costs_the_other_broker_nothing(works
     def first_outcome(channel):
         connection = http.client.HTTPSConnection(cluster.https.address, timeout=90, context=cluster.https.https_context)
         while True:
-            connection.request("POST", "/v1/receive?topic=orders2&channel=" + channel, headers={"Authorization": "Bearer " + cluster.token})
+            connection.request("POST", "/v1/receive?wait=20000&topic=orders2&channel=" + channel, headers={"Authorization": "Bearer " + cluster.token})
             with connection.getresponse() as response:
                 if response.status != 204:
                     return response.status, response.read()

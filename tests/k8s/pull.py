@@ -24,7 +24,7 @@ def post(test: Any, target: str, body: str | None = None) -> tuple[int, Any]:
 
 
 def receive_and_finish(test: Any) -> str:
-    said = str(test.clients.run("curl", "-sSi", "-X", "POST", f"{PROXY}/v1/receive{NAMES}"))
+    said = str(test.clients.run("curl", "-sSi", "-X", "POST", f"{PROXY}/v1/receive{NAMES}&wait=20000"))
     receipt = re.findall(r"X-RustQueue-Receipt: (\S+)", said)
     need(receipt and post(test, f"/v1/finish{NAMES}&receipt={receipt[0]}") == (200, "OK"), said)
     return said.split()[-1]

@@ -28,7 +28,7 @@ def install(test: Any) -> None:
 @row("T2", "a message of one's own is published and shown, and an HTTP worker receives it", machine=True)
 def own_message(test: Any) -> None:
     paste(test, "ctl()")
-    body = Kube(namespace="trial").http("services/rustqueue-proxy:4151", "/v1/receive?topic=greetings&channel=readers", "POST")
+    body = Kube(namespace="trial").http("services/rustqueue-proxy:4151", "/v1/receive?topic=greetings&channel=readers&wait=20000", "POST")
     need(body.strip() == "hello", body)
 
 

@@ -15,14 +15,11 @@ def waiting(cluster, topic, lookup):
     return json.loads(cluster.ctl("topics", topic, "--lookup", lookup, "-o", "json").stdout)["topics"][0]["waiting"]
 
 
-def test_the_proxy_is_no_lookup_server_but_workers_and_producers_only_warn(cluster):
+def test_the_proxy_is_no_lookup_server(cluster):
     cluster.create("orders", "c")
     cluster.publish("orders", 90)
-    for command in ("topics", "topic delete orders --yes", "doctor"):
+    for command in ("topics", "topic delete orders --yes", "doctor", "pub orders job", "consume orders c --count 1 -- true"):
         assert b"this is the proxy" in cluster.ctl("--lookup", cluster.proxy.address, *command.split(), status=1).stderr
-    for command in ("pub orders job", "consume orders c --count 1 -- true"):
-        said = cluster.ctl("--lookup", cluster.proxy.address, *command.split()).stderr
-        assert said.count(b"Warning") == 1 and b"this is the proxy" in said, said
     assert waiting(cluster, "orders", f"{cluster.proxy.address},{cluster.lookup}") == 90
 
 

@@ -84,7 +84,6 @@ def test_an_owner_that_is_left_out_is_named_with_its_cure(cluster):
     for key, cure in ((("owner_unread", "unread/billing"), "discovery"), (("owner_unready", "unready/billing"), "max_in_flight to 3")):
         detail = finding(cluster, key)["detail"]
         assert [broker.address in detail for broker in cluster.brokers] == [False, False, True] and cure in detail, detail
-    assert "consumer_via_proxy" in cluster.proxy.output()
 
 
 def test_an_outage_and_a_loss_come_first(cluster):

@@ -8,7 +8,7 @@ import shutil, subprocess
 import pytest
 
 from tests.support.broker import merge
-from tests.support.cluster import Cluster
+from tests.support.cluster import Cluster, Discovery, Proxy
 from tests.support.consumer import Consumer, finish, hang, requeue
 from tests.support.waiting import until
 from tests.support.web import request
@@ -160,8 +160,14 @@ def too_little_rdy(cluster):
 
 
 def proxied_consumer(cluster):
+    """The proxy admits a consumer only while it knows a single Broker, as before a scale-up."""
     cluster.create("proxied", "billing")
-    Consumer(cluster.proxy, "proxied", "billing", finish)
+    programs, folder = cluster.workspace.programs, cluster.folder / "before-scale-up"
+    folder.mkdir()
+    discovery = cluster.workspace.enter_context(Discovery(programs, folder, "discovery", cluster.brokers[0].address))
+    proxy = cluster.workspace.enter_context(Proxy(programs, folder, [discovery]))
+    proxy.wait_for_brokers(1)
+    Consumer(proxy, "proxied", "billing", finish)
     return "consumer_via_proxy", "proxied/billing"
 
 

@@ -129,7 +129,7 @@ def use_dead_letters(call, ids):
     listed = call("listDeadLetters", state="waiting", id=ids[0], since_ms=1, limit=5, body_bytes=9, **letters, **{"from": 1})
     assert listed["messages"][0]["cause"] == "moved"
     assert call("redriveDeadLetter", id=ids[0], **letters)["moved"] == 1
-    assert call("findMessage", id=ids[0], **ORDERS)["channels"][0]["state"] == "redriven"
+    assert call("findMessage", id=ids[0], **BILLING)["channels"][0]["state"] == "redriven"
     tail = call("getStatistics")["tail"]
     assert call("redriveDeadLetters", tail=tail, limit=10, **letters)["moved"] == 1
     assert call("purgeDeadLetters", tail=tail, with_refused=True, **letters)["purged"] == 0

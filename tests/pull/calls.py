@@ -36,7 +36,7 @@ def job_of(entry):
 
 def receive(server, **query):
     """Returns the jobs of one receive, in whichever form they came."""
-    status, body, headers = post(server, "receive", **query)
+    status, body, headers = post(server, "receive", **{"wait": 20_000, **query})
     if status == 204:
         return []
     if status != 200:

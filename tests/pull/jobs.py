@@ -51,7 +51,8 @@ class Shop(Cluster):
         until("every job is finished", lambda: self.total("depth") == 0)
 
     def receive(self, more=""):
-        return exchange(self.proxy.address, "POST", "/v1/receive" + NAMES + more)
+        wait = "" if "wait=" in more else "&wait=20000"
+        return exchange(self.proxy.address, "POST", "/v1/receive" + NAMES + more + wait)
 
     def answer(self, verb, headers, body=b""):
         return self.proxy.post(f"/v1/{verb}{NAMES}&receipt={headers['X-RustQueue-Receipt']}", body, want=None)[0]

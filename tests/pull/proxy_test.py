@@ -56,7 +56,7 @@ def test_channels_beyond_the_proxys_connections_get_their_jobs(workspace):
     proxy = cluster.add_proxy("--max-connections", "100")
     proxy.wait_for_brokers(4)
     with contextlib.ExitStack() as stack:
-        receives = [begin_receive(stack, proxy, f"?topic=orders&channel={name}") for name in channels]
+        receives = [begin_receive(stack, proxy, f"?topic=orders&channel={name}&wait=20000") for name in channels]
         until("the rest is polled", lambda: proxy.metric("rustqueue_proxy_missing_watches") == 4 * 45 - 100)
         cluster.brokers[3].publish("orders", ["job"])
         assert [outcome(each) for each in receives] == [(200, b"job")] * 45
@@ -74,7 +74,7 @@ def test_channels_beyond_a_brokers_connections_get_their_jobs_and_no_error(works
         def begin_all(more):
             return [begin_receive(stack, proxy, f"?topic=orders&channel={name}{more}") for proxy in proxies for name in channels]
         assert [outcome(each)[0] for each in begin_all("&wait=3000")] == [204] * 36
-        receives = begin_all("")
+        receives = begin_all("&wait=20000")
         until("the rest is polled", lambda: sum(each.metric("rustqueue_proxy_missing_watches") for each in proxies) >= 36 - 10)
         cluster.brokers[0].publish("orders", ["job"] * 3)
         assert [outcome(each) for each in receives] == [(200, b"job")] * 36
@@ -111,10 +111,10 @@ def test_workers_that_stop_reading_their_batches_cost_the_proxy_little_memory(wo
 def test_a_job_goes_to_the_live_receive_beside_those_that_a_load_balancer_keeps_open(shop):
     with contextlib.ExitStack() as stack:
         for _ in range(8):
-            begin_receive(stack, shop.proxy, NAMES)
+            begin_receive(stack, shop.proxy, NAMES + "&wait=20000")
         until("they wait", lambda: shop.proxy.metric("rustqueue_proxy_waiting_receives") == 8)
         for _ in range(3):
-            live = begin_receive(stack, shop.proxy, NAMES + "&lease=60000")
+            live = begin_receive(stack, shop.proxy, NAMES + "&lease=60000&wait=20000")
             until("it waits", lambda: shop.proxy.metric("rustqueue_proxy_waiting_receives") == 9)
             shop.proxy.post("/pub?topic=orders", b"job")
             assert outcome(live) == (200, b"job")
@@ -174,7 +174,7 @@ def test_doctor_names_a_proxy_that_has_no_room_for_receives(workspace):
         return [one["detail"] for one in json.loads(done.stdout)["findings"] if one["subject"] == "proxy"]
     with contextlib.ExitStack() as stack:
         for _ in range(10):
-            begin_receive(stack, cluster.proxy, NAMES)
+            begin_receive(stack, cluster.proxy, NAMES + "&wait=20000")
         until("they wait", lambda: cluster.proxy.metric("rustqueue_proxy_waiting_receives") == 10)
         assert findings() == []
         for _ in range(3):

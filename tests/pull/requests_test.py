@@ -31,7 +31,7 @@ def test_replacing_200_idle_workers_costs_no_attempt(workspace):
         return shop.proxy.metric("rustqueue_proxy_waiting_receives")
     with contextlib.ExitStack() as old:
         for _ in range(200):
-            old.enter_context(begin_receive(shop))
+            old.enter_context(begin_receive(shop, "&wait=20000"))
         until("all wait", lambda: waiting() == 200)
     until("the proxy has noticed", lambda: waiting() == 0)
     shop.order(map(str, range(200)))
