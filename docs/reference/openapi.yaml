@@ -6,10 +6,11 @@ info:
   description: |
     The public routes of a Broker's HTTP port. A request affects only the Broker that receives it.
 
-    The proxy takes the same requests. It sends `/topic/*` and `/channel/*` to every Broker, a worker's request to the right
-    one, and any other request to one of them. So ask each Broker itself for its statistics and its messages. Outside the routes
-    for workers, the proxy's own errors have the described form only if the request has exactly `Accept: application/json`.
-    The proxy's HTTPS port serves only the routes for publishing, cancelling, creating and workers, and the health checks.
+    The proxy takes the same requests. It sends `/topic/*` and `/channel/*` to every Broker, and a publish, a worker's request
+    and `/v1/find` to the right one. With several Brokers, it refuses statistics, lookups and the other requests that concern
+    one of them with 409 `E_BROKER_REQUIRED`. Outside `/v1/find` and the routes for workers, the proxy's own errors have the
+    described form only if the request has exactly `Accept: application/json`. Its HTTPS port serves only the routes for
+    publishing, cancelling, finding, creating and workers, and the health checks.
 
     `x-tokens` names the tokens that a route accepts. The route is open if none of them is configured. Later versions may add
     keys to any response.
@@ -77,8 +78,9 @@ paths:
       tags: [workers]
       summary: Receive messages
       description: >-
-        Waits for a message, and leases it to the caller. Give your client a timeout of 60 s. A single message's receipt is in a
-        header, so a generated client must use the variant of this call that returns the headers.
+        Waits for a message, and leases it to the caller. It creates a missing Topic and Channel. Give your client a timeout of
+        60 s. A single message's receipt is in a header, so a generated client must use the variant of this call that returns the
+        headers.
       x-tokens: [admin]
       security: [{bearer: []}, {header: []}, {}]
       parameters:
@@ -87,7 +89,7 @@ paths:
         - name: wait
           in: query
           description: How long to wait for a message, in milliseconds.
-          schema: {type: integer, format: int64, minimum: 0, maximum: 20000, default: 20000}
+          schema: {type: integer, format: int64, minimum: 0, maximum: 20000, default: 2000}
         - name: lease
           in: query
           description: How long the caller may keep it, in milliseconds. The default is `queue.message_timeout_ms`.
@@ -129,7 +131,7 @@ paths:
           description: No message came in time.
           headers:
             X-RustQueue-No-Topic:
-              description: It is `true` if no Broker has the Topic, and absent otherwise.
+              description: It is `true` if the Topic is missing and only its home may create it, and absent otherwise.
               schema: {type: string, nullable: true}
         default: {$ref: "#/components/responses/Refused"}
   /v1/finish:
@@ -431,12 +433,18 @@ paths:
     get:
       operationId: findMessage
       tags: [messages]
-      summary: The state of one message in each Channel
-      description: For its body, call `/v1/peek` with `scope=log` and the same `id`.
+      summary: The state of one message
+      description: >-
+        With `channel`, it admits whoever may receive from that Channel. The proxy asks the Broker that the ID names, and returns
+        503 if that doesn't respond. It never shows the body. For that, call `/v1/peek` with `scope=log` and the same `id`.
       x-tokens: [admin, console]
       security: [{bearer: []}, {header: []}, {}]
       parameters:
         - $ref: "#/components/parameters/Topic"
+        - name: channel
+          in: query
+          description: Show only this Channel. Without it, show all of them.
+          schema: {$ref: "#/components/schemas/Name"}
         - $ref: "#/components/parameters/Id"
       responses:
         "200":

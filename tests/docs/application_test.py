@@ -70,6 +70,13 @@ def test_the_plain_loop_requeues_a_job_that_fails(tree, queue):
     assert [each["state"] for each in messages(tree, "peek emails sender")] == ["deferred"]
 
 
+def test_a_job_is_found_by_its_id(tree, queue):
+    publish = "ID=$(curl -s -d job 'http://127.0.0.1:4151/pub?topic=emails&ids=true' | jq -r .first_id)\n"
+    shown = sandbox.screen(publish + sandbox.block("docs/guides/publishing.md", "/v1/find"), tree)
+    found, promised = json.loads(shown.splitlines()[-1]), json.loads(sandbox.listing("docs/guides/publishing.md", "json", "status"))
+    assert found.keys() == promised.keys() and (found["status"], found["channels"]) == (promised["status"], promised["channels"])
+
+
 def test_a_delayed_job_is_cancelled_or_run_early(tree, queue):
     def comparable(text):
         return re.sub(r'"id":"\w+"|\d{13}', "", text)
