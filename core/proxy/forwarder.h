@@ -11,9 +11,8 @@
 //     first byte until it is written. Large responses get half of the budget, so that slow readers cannot stop publishing.
 //  I4 At most kAttemptsPerBrokerMax requests are in flight to one Broker. Further ones wait, the oldest first, for any Broker.
 //  I5 If a Topic is full everywhere, a publish asks one Broker, so a flood costs no more than it did before the limit.
-//  I6 A publish to a Topic with a home waits for that Broker alone (forwarder_homes.cc), in a queue of its own. It never stands
-//  in
-//     the way of a request that another Broker could take.
+//  I6 A publish to a Topic with a home waits for that Broker alone (forwarder_homes.cc), in a queue of its own. It never
+//     stands in the way of a request that another Broker could take.
 #pragma once
 
 #include <cstdint>

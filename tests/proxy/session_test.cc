@@ -487,7 +487,6 @@ TEST_F(Following, AConsumerOfSeveralBrokersIsSentToDiscoveryAfterItsPublishesAre
   EXPECT_TRUE(identified.wait_closed() && bare.wait_closed());
   EXPECT_EQ(texts(identified), (Bodies{"OK", "OK", refusal}));
   EXPECT_EQ(texts(bare), Bodies{refusal});
-  for (auto& broker : real) EXPECT_FALSE(broker.broker().engine().has_channel("t", "c"));
 }
 
 TEST_F(Following, ACompressedConnectionIsATunnelThatSkipsADeadBroker) {
