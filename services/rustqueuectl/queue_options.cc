@@ -116,8 +116,8 @@ std::string take_rate(std::string_view text, Rate& out) {
 }
 
 std::string take_worker_options(const CtlWords& words, ctl::Command& command) {
-  constexpr std::int64_t kPostTimeoutNs = 60 * kSecond;
-  command.route = ctl::Route::direct;  // The API server relays only HTTP.
+  constexpr std::int64_t kPostTimeoutNs = 600 * kSecond;  // as in the client libraries
+  command.route = ctl::Route::direct;                     // The API server relays only HTTP.
   Values values;
   if (const auto backoff = values.duration_ns("--backoff", words.backoff, 0)) command.backoff_ms = *backoff / kMillisecond;
   command.timeout_ns =
@@ -211,13 +211,13 @@ std::string take_queue_options(const CtlWords& words, bool terminal, ctl::Comman
   if (command.raw && command.format == ctl::Format::json) return "--raw cannot be combined with -o json";
   command.state = lower(command.state) == "in-flight" ? "in_flight" : lower(command.state);
   if (!words.message.empty()) command.message = words.message;
-  if (!words.since.empty()) command.since = read_since(words.since);
-  if (!words.since.empty() && !command.since)
-    return fmt::format("{}: \"{}\" is not a duration such as 2h, a time such as 2026-03-01T14:30:00Z, or oldest",
-                       command.action == Action::rewind ? "--to"
-                       : command.action == Action::find ? "--since"
-                                                        : "--from",
-                       ctl::printable(words.since));
+  if (!words.since.empty()) {
+    command.since = read_since(words.since);
+    const std::string wrong = command.since ? since_refusal(words.since)
+                                            : "is not a duration such as 2h, a time such as 2026-03-01T14:30:00Z, or oldest";
+    const char* flag = command.action == Action::rewind ? "--to" : command.action == Action::find ? "--since" : "--from";
+    if (!wrong.empty()) return fmt::format("{}: \"{}\" {}", flag, ctl::printable(words.since), wrong);
+  }
 
   Values values;
   if (words.reliable) command.policy = DeliveryPolicy{};

@@ -96,7 +96,7 @@ class QueueUsage {
           "PATH");
     value(consume, "--hold", words_.hold, "How long to retry during an outage; 0 treats a refusal as a 500 (default: 5m)",
           "TIME");
-    value(consume, "--timeout", words_.timeout, "End a command or request after this time (default: none, or 1m with --post)",
+    value(consume, "--timeout", words_.timeout, "End a command or request after this time (default: none, or 10m with --post)",
           "TIME");
     value(consume, "--parallel", words_.parallel, "Maximum number of concurrent jobs (default: 1)", "N");
     value(consume, "--rate", words_.rate, "Maximum rate of jobs, including retries, such as 10/s or 500/m", "RATE");

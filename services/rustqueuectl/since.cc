@@ -2,7 +2,9 @@
 
 #include <fmt/format.h>
 
+#include <cstdlib>
 #include <ctime>
+#include <filesystem>
 #include <string>
 
 // With AddressSanitizer, GCC 12 warns about std::regex's own code, and the release gate fails on any warning.
@@ -62,6 +64,19 @@ std::string with_dashed_date(std::string text) {
   return fmt::format("{}-{:02}-{:02} {}", today.tm_year + 1'900, today.tm_mon + 1, today.tm_mday, text);
 }
 
+// The C library takes a zone without its file for UTC, and doesn't say so. Empty if the zone needs no file, or has it.
+std::string missing_zone_file() {
+  namespace fs = std::filesystem;
+  static const std::regex kNeedsNoFile(R"(|(Etc/)?(UTC|GMT|UCT|Universal|Zulu)|([A-Za-z]{3,}|<[^>]+>)[+-]?\d.*)");
+  std::error_code ignored;
+  const char *zone = std::getenv("TZ"), *folder = std::getenv("TZDIR");
+  std::string name = zone != nullptr ? zone : "/etc/localtime";
+  if (name.starts_with(':')) name.erase(0, 1);
+  const fs::path file = fs::path(folder != nullptr && *folder != 0 ? folder : "/usr/share/zoneinfo") / name;
+  const bool has_no_zone = file == "/etc/localtime" && !fs::is_symlink(file, ignored);
+  return has_no_zone || std::regex_match(name, kNeedsNoFile) || fs::is_regular_file(file, ignored) ? "" : file.string();
+}
+
 // Without the "-" or " ago" that says that it lies in the past.
 std::string_view span_in(std::string_view text) {
   text = trimmed(text, " \t\r\n");
@@ -86,6 +101,17 @@ std::optional<ctl::Since> read_since(std::string_view given) {
   // The Broker takes 0 for the oldest message, so a bare 0 could mean either end of the history.
   if (!seconds || span_in(text) == "0" || *seconds >= 10 * kLeastUnixSeconds) return std::nullopt;
   return ctl::Since{static_cast<std::int64_t>(*seconds) * 1'000, true};
+}
+
+std::string since_refusal(std::string_view given) {
+  const std::string text = with_dashed_date(lower(trimmed(given, " \t\r\n")));
+  const bool is_local = text.size() <= kSinceBytesMax && read_date_ms(text + "z") >= kLeastUnixMs;
+  const std::string file = is_local ? missing_zone_file() : "";
+  if (file.empty()) return {};
+  return fmt::format(
+      "is a local time, but the time zone's file {} is missing; install tzdata, correct TZ, or add a zone, as in "
+      "2026-03-01T14:30-05:00",
+      file);
 }
 
 std::string since_doubt(std::string_view text) {

@@ -389,6 +389,16 @@ TEST(RewindTimes, AreReadAsPeopleWriteThem) {
   for (const char* text : {"1130", "6M ago", "20260230", "202602301200"}) EXPECT_NE(service::since_doubt(text), "") << text;
   for (const char* text : {"2h", "oldest", "20260301", "202603011330", "1772368200"})
     EXPECT_EQ(service::since_doubt(text), "") << text;
+  for (const char* missing : {"Mars/Olympus_Mons", ":Mars/Olympus_Mons", "/no/such/zone", "Mars/GMT+5"}) {
+    setenv("TZ", missing, 1);
+    for (const char* text : {"2026-03-01 13:30", "20260301", "9:30"}) EXPECT_NE(service::since_refusal(text), "") << text;
+    for (const char* text : {"2h", "oldest", "1772368200", "2026-03-01T12:30Z", "2026-03-01 07:30 -05"})
+      EXPECT_EQ(service::since_refusal(text), "") << text;
+  }
+  for (const char* complete : {"", "UTC", "Etc/UTC", "EST5", "CET-1CEST,M3.5.0,M10.5.0/3", "<+03>-3"}) {
+    setenv("TZ", complete, 1);
+    EXPECT_EQ(service::since_refusal("2026-03-01 13:30"), "") << complete;
+  }
   zone.empty() ? unsetenv("TZ") : setenv("TZ", zone.c_str(), 1);
 }
 
