@@ -71,7 +71,7 @@ TEST_F(Posting, AnythingButARefusalRequeuesAtOnce) {
                                                                        {"400", "HTTP 400 Status \"ok\""},
                                                                        {"500", "HTTP 500"},
                                                                        {"504", "HTTP 504"},
-                                                                       {"hang", "no response within 1m0s"}}) {
+                                                                       {"hang", "no response within 10m0s"}}) {
     fill(1);
     answer_all(status);
     function.requests.clear();
@@ -96,6 +96,53 @@ TEST_F(Posting, RetryAfterOnlyLengthensAWait) {
   EXPECT_EQ(wait_after("429\r\nRetry-After: 7", "--count 1"), 7);
   EXPECT_EQ(wait_after("503\r\nRetry-After: 100", "--count 2 --hold 30s"), 100);
   EXPECT_TRUE(has(function.requests.at(1).head, "X-RustQueue-Attempts: 2"));
+}
+
+TEST_F(Posting, AJobOfSeveralMinutesIsPostedOnce) {
+  fill(1);
+  function.answer_ns = 540 * kSecond;
+  must(line("billing --count 1"));
+  EXPECT_EQ(function.requests.size(), 1u);
+}
+
+// The worker's routine TOUCH comes only every five seconds, and a retry can come sooner.
+TEST_F(Posting, AHeldJobIsNotPostedAfterItsCancellation) {
+  for (std::int64_t ms = 100; ms < 12'000; ms += 700) {
+    fill(1);
+    const std::string peeked = must("peek orders billing"), id = peeked.substr(peeked.find('\n') + 1, 16);
+    answer_all("503");
+    function.requests.clear();
+    meanwhile = [&](sim::ProgramProcess& process, const Result&) {
+      ASSERT_TRUE(world.run_until([&] { return !function.requests.empty(); }, 10 * kSecond));
+      world.run_for(ms * kMillisecond);
+      must("cancel orders --id " + id);
+      world.run_for(20 * kMillisecond);  // A request may be on its way.
+      answer_all("200");
+      world.run_for(20 * kSecond);
+      interrupt(process);
+    };
+    must(line("billing"));
+    EXPECT_EQ(function.accepted.size(), 0u) << ms;
+  }
+}
+
+TEST_F(Posting, AHeldJobWaitsForItsSilentBrokerWithoutAPlace) {
+  publish(*brokers[0], "orders", 1, "held");
+  answer_all("503");
+  meanwhile = [&, name = "ctl-" + std::to_string(processes + 1)](sim::ProgramProcess& process, const Result&) {
+    ASSERT_TRUE(world.run_until([&] { return !function.requests.empty(); }, 10 * kSecond));
+    world.partition(name, "rustqueue-0");
+    answer_all("200");
+    publish(*brokers[1], "orders", 1, "other");
+    world.run_for(15 * kSecond);
+    EXPECT_EQ(function.accepted, std::multiset<std::string>{"other"});
+    world.heal();
+    world.run_for(30 * kSecond);
+    interrupt(process);
+  };
+  must(line("billing"));
+  EXPECT_EQ(function.accepted, (std::multiset<std::string>{"held", "other"}));
+  EXPECT_EQ(letters(), 0u);
 }
 
 TEST_F(Posting, AnEndpointThatIsDownCostsNoDelivery) {

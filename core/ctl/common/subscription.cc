@@ -51,9 +51,10 @@ void Subscription::set_ready(std::uint64_t count) {
   if (std::exchange(ready_, count) != count) send(fmt::format("RDY {}", count));
 }
 
-void Subscription::ask_for_receipt() {
-  if (receipts_++ == 0) receipt_due_ = host_.clock.now() + kSecond;
+std::uint64_t Subscription::ask_for_receipt() {
+  if (!awaits_receipt()) receipt_due_ = host_.clock.now() + kSecond;
   send(fmt::format("TOUCH {}", kReceiptId));
+  return ++receipts_asked_;
 }
 
 // ---- the stream
@@ -186,7 +187,7 @@ void Subscription::take_error(std::string_view text) {
   if (text.starts_with(kTouchFailed)) {
     const std::string_view id = text.substr(kTouchFailed.size(), nsq::kMessageIdBytes);
     if (id != kReceiptId) return lost_.push_back(escaped_controls(id));
-    if (receipts_ > 0) --receipts_;
+    if (awaits_receipt()) ++receipts_;
   } else if (text.starts_with("E_FIN_FAILED") || text.starts_with("E_REQ_FAILED") || text.starts_with("E_REJ_FAILED")) {
     if (role_ == Role::worker) refusals_.push_back(escaped_controls(text));
   } else if (!subscribed() && text.starts_with("E_UNAUTHORIZED")) {

@@ -45,9 +45,11 @@ class Subscription {
   void set_ready(std::uint64_t count);
   // RDY has no answer, so this sends a command that has one. With it, every message of an earlier RDY has arrived, except one
   // that the Broker is still reading from its disk.
-  void ask_for_receipt();
-  bool awaits_receipt() const { return receipts_ > 0; }
-  bool stalled(Now now) const { return awaits_receipt() && now.mono >= receipt_due_; }
+  std::uint64_t ask_for_receipt();  // returns its number, counted from 1
+  bool has_receipt(std::uint64_t number) const { return number <= receipts_; }
+  bool awaits_receipt() const { return !has_receipt(receipts_asked_); }
+  Instant stalls_at() const { return awaits_receipt() ? receipt_due_ : Instant::never(); }
+  bool stalled(Now now) const { return now.mono >= stalls_at(); }
   std::uint64_t ready_max() const { return ready_max_; }
   std::int64_t delay_ms_max() const { return delay_ms_max_; }
   std::int64_t lease_ns() const { return lease_ns_; }
@@ -98,7 +100,7 @@ class Subscription {
   bool auth_required_ = false, hopeless_ = false;
   std::int64_t delay_ms_max_ = 0;
   std::vector<std::string> lost_, refusals_;
-  std::uint64_t ready_ = 0, ready_max_ = 1, receipts_ = 0;
+  std::uint64_t ready_ = 0, ready_max_ = 1, receipts_asked_ = 0, receipts_ = 0;
   std::int64_t lease_ns_ = kSecond, hold_ns_max_ = kSecond;
 };
 

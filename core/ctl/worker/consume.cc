@@ -75,6 +75,7 @@ void Consume::interrupt() {
 
 void Consume::settle(Now now) {
   for (auto& [name, owner] : owners_) tend(owner, now);
+  take_receipts(now);
   rate_.reserve(offers_.size() + unstarted());
   for (const Handler::Outcome& outcome : handler_->take_outcomes(now)) take_outcome(outcome, now);
   announce();
@@ -102,7 +103,10 @@ Instant Consume::next_deadline() const {
   for (const auto& [name, owner] : owners_)
     next = std::min({next, owner.confirm_at, owner.link ? owner.link->next_deadline() : owner.listed ? owner.ask_at : next});
   for (const Offer& offer : offers_) next = std::min(next, offer.until);
-  for (const Job& job : jobs_) next = std::min(next, job.held ? job.touch_at : next);
+  for (const Job& job : jobs_) {
+    if (job.held) next = std::min(next, job.touch_at);
+    if (job.receipt != 0 && !job.postponed) next = std::min(next, job.owner->link->stalls_at());
+  }
   return next;
 }
 
@@ -112,10 +116,11 @@ void Consume::check_invariants() const {
   RQ_CHECK(started_ == count(jobs_, [](const Job& job) { return job.run != 0; }) && handler_->waiting() <= started_);
   RQ_CHECK(taken_ <= command_.limit && overdue_.size() <= kParallelMax);
   if (session_.ended) return;
-  RQ_CHECK(started_ == jobs_.size() || running() == command_.parallel || rate_.allowance(settled_at_) == 0);       // I2
+  const std::uint64_t idle = count(jobs_, [](const Job& job) { return job.run == 0 && job.receipt == 0; });
+  RQ_CHECK(idle == 0 || running() == command_.parallel || rate_.allowance(settled_at_) == 0);                      // I2
   RQ_CHECK(running() + count(offers_, [](const Offer& offer) { return !offer.withdrawn; }) <= command_.parallel);  // I3
   for (const Offer& offer : offers_) RQ_CHECK(offer.owner->link != nullptr);
-  for (const Job& job : jobs_) RQ_CHECK(job.held ? job.owner->link != nullptr : job.run != 0);
+  for (const Job& job : jobs_) RQ_CHECK(job.held ? job.owner->link != nullptr : job.run != 0 && job.receipt == 0);
 }
 
 // ---- the owners
@@ -199,6 +204,7 @@ void Consume::disconnect(Owner& owner, Now now) {
   for (Job& job : jobs_) {
     if (job.owner != &owner || !std::exchange(job.held, false)) continue;
     log_loss(job.message, fmt::format("message {} was taken back when its connection ended, and may run twice", job.message.id));
+    job.receipt = 0;
     handler_->give_up(job.run);
   }
   if (!owner.link->at_rest()) return;

@@ -12,6 +12,9 @@
 //  I5 A run that succeeds after the Broker's limit on touching would do so at every delivery. Its message is finished without
 //     another run when it comes again.
 //  I6 It ends when every run has ended and the Brokers have confirmed the answers.
+//  I7 A message that has waited here is run, or posted again, only after its Broker has accepted a TOUCH, because it may have
+//  been
+//     cancelled meanwhile. While that Broker is silent, the message takes no place.
 #pragma once
 
 #include <deque>
@@ -80,6 +83,9 @@ class Consume final : public Task {
     Instant touch_at{}, kept_until{};  // The Broker takes the message back at `kept_until`, however it is touched.
     std::uint64_t run = 0;             // 0 until it starts
     bool held = true;                  // as far as this worker knows
+    Instant confirmed_at{};            // when its Broker last showed that, by a delivery or a receipt
+    std::uint64_t receipt = 0;         // the one that follows the TOUCH of I7, while it is awaited
+    bool postponed = false;            // That receipt is late.
   };
 
   // The owners (consume.cc).
@@ -96,13 +102,16 @@ class Consume final : public Task {
   void take(Owner& owner, Message message, Now now);
   static std::string loss_text(const Job& job, Now now);
   void take_loss(Owner& owner, const std::string& id, Now now);
+  void touch(Job& job, Now now);
+  void check(Job& job, Now now);
+  void take_receipts(Now now);
   void tend_jobs(Now now);
   void take_outcome(const Handler::Outcome& outcome, Now now);
   static std::string next_attempt_text(const Job& job, bool rejects, std::int64_t delay_ms);
   void log_loss(const Message& message, std::string sentence);
   void requeue(const Job& job, const Handler::Outcome& outcome, Now now);
   std::uint64_t running() const { return started_ - handler_->waiting(); }
-  std::uint64_t unstarted() const { return jobs_.size() - started_; }
+  std::uint64_t unstarted() const;  // without those that are postponed
   void answer(Owner& owner, const std::string& line, Now now);
 
   // The offers (consume_offers.cc).
@@ -116,7 +125,7 @@ class Consume final : public Task {
   const std::unique_ptr<Handler> handler_;
   std::map<std::string, Owner> owners_;
   std::vector<Offer> offers_;
-  std::list<Job> jobs_;          // in the order of their arrival, which is also that of their starts
+  std::list<Job> jobs_;          // in the order of their arrival
   std::deque<Message> overdue_;  // the latest messages of I5, without their bodies
   std::uint64_t started_ = 0;    // of the jobs
   Owner* supplier_ = nullptr;    // of the latest message

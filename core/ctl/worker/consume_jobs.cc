@@ -54,6 +54,7 @@ void Consume::take(Owner& owner, Message message, Now now) {
     job = jobs_.insert(jobs_.end(), {&owner, std::move(message), turn_end});
   }
   job->held = true;
+  job->confirmed_at = now.mono;
   job->touch_at = now.mono + std::min(owner.link->lease_ns() / 3, kTouchNsMax);
   job->kept_until = now.mono + (owner.link->hold_ns_max() - kArrivalNs);
 }
@@ -72,23 +73,64 @@ void Consume::take_loss(Owner& owner, const std::string& id, Now now) {
   const auto job = std::ranges::find_if(jobs_, [&](const Job& each) { return each.owner == &owner && each.message.id == id; });
   if (job == jobs_.end() || !std::exchange(job->held, false)) return;
   log_loss(job->message, fmt::format("message {} was taken back: {}", id, loss_text(*job, now)));
+  job->receipt = 0;
   if (job->run != 0) return handler_->give_up(job->run);
   jobs_.erase(job);
   --taken_;
 }
 
+void Consume::touch(Job& job, Now now) {
+  job.touch_at = now.mono + std::min(job.owner->link->lease_ns() / 3, kTouchNsMax);
+  job.owner->link->send("TOUCH " + job.message.id);
+}
+
+// A TOUCH that succeeds has no response. Responses keep their order, so a receipt with no error before it stands for one.
+void Consume::check(Job& job, Now now) {
+  touch(job, now);
+  job.receipt = job.owner->link->ask_for_receipt();
+}
+
+void Consume::take_receipts(Now now) {
+  for (auto at = jobs_.begin(); at != jobs_.end();) {
+    const auto job = at++;
+    if (job->receipt == 0) continue;
+    Owner& owner = *job->owner;
+    if (owner.link->has_receipt(job->receipt)) {
+      job->receipt = 0;
+      job->postponed = false;
+      job->confirmed_at = now.mono;
+      if (job->run != 0) handler_->confirm(job->run);
+    } else if (!job->postponed && owner.link->stalled(now)) {
+      job->postponed = true;
+      if (job->run != 0) handler_->postpone(job->run);
+    }
+    if (!stopping_ || !job->postponed || job->run != 0) continue;
+    const std::string requeue_line = fmt::format("REQ {} 0", job->message.id);
+    jobs_.erase(job);
+    --taken_;
+    answer(owner, requeue_line, now);
+  }
+}
+
+std::uint64_t Consume::unstarted() const {
+  if (jobs_.size() == started_) return 0;
+  return static_cast<std::uint64_t>(std::ranges::count_if(jobs_, [](const Job& job) { return job.run == 0 && !job.postponed; }));
+}
+
 void Consume::tend_jobs(Now now) {
+  for (const std::uint64_t run : handler_->take_checks()) check(*std::ranges::find(jobs_, run, &Job::run), now);
   for (Job& job : jobs_) {
-    if (job.run == 0 && running() < command_.parallel && rate_.allowance(now.mono) > 0) {
+    const bool has_place = job.run == 0 && job.receipt == 0 && running() < command_.parallel && rate_.allowance(now.mono) > 0;
+    if (has_place && job.confirmed_at < now.mono) {
+      check(job, now);
+    } else if (has_place) {
       rate_.start(now.mono);
       job.run = ++runs_;
       ++started_;
       handler_->start(job.run, job.message, now);
       if (stopping_) handler_->give_up(job.run);
     }
-    if (!job.held || now.mono < job.touch_at) continue;
-    job.touch_at = now.mono + std::min(job.owner->link->lease_ns() / 3, kTouchNsMax);
-    job.owner->link->send("TOUCH " + job.message.id);
+    if (job.held && now.mono >= job.touch_at) touch(job, now);
   }
 }
 

@@ -9,8 +9,8 @@ namespace rq::ctl {
 std::uint64_t Consume::offers_max(Now now) const {
   if (stopping_) return 0;
   const auto without = [](std::uint64_t all, std::uint64_t used) { return all - std::min(all, used); };
-  const std::uint64_t retries = rate_.limits() && handler_->wants_retry(now) ? 1 : 0;
-  return std::min({without(command_.limit, taken_), without(command_.parallel, jobs_.size() - handler_->waiting()),
+  const std::uint64_t retries = handler_->checking() + (rate_.limits() && handler_->wants_retry(now) ? 1 : 0);
+  return std::min({without(command_.limit, taken_), without(command_.parallel, running() + unstarted()),
                    without(handler_->intake(now), unstarted()), without(rate_.allowance(now.mono), unstarted() + retries)});
 }
 

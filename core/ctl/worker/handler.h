@@ -1,6 +1,7 @@
 // What `consume` does with a message: it runs a command (command_runs.h), or posts the message to a URL (poster.h).
 //
 //  I1 Each start() is followed by exactly one Outcome with its number.
+//  I2 A message that has waited is tried again only in the turn of a confirm(), because it may have been cancelled meanwhile.
 #pragma once
 
 #include <cstdint>
@@ -35,6 +36,11 @@ class Handler {
   // The messages that wait for another try, which take no place.
   virtual std::uint64_t waiting() const { return 0; }
   virtual bool wants_retry(Now) const { return false; }  // One of them would start now if --rate allowed it.
+  // The messages that have a place for another try. For each, confirm() or give_up() follows, perhaps after a postpone().
+  virtual std::vector<std::uint64_t> take_checks() { return {}; }
+  virtual std::uint64_t checking() const { return 0; }  // those that still have their place
+  virtual void confirm(std::uint64_t /*number*/) {}     // Its Broker has just said that this worker holds it.
+  virtual void postpone(std::uint64_t /*number*/) {}    // Its Broker is silent, so it gives up its place.
   // A Broker hands out no more than its limit on RDY, and takes each message back after some time.
   virtual void hold_at_most(std::uint64_t /*messages*/, std::int64_t /*ns*/) {}
   // How many further messages it wants now.

@@ -62,14 +62,45 @@ std::vector<Handler::Outcome> Poster::take_outcomes(Now now) {
   http_.expire(now);
   while (const auto event = http_.next()) take_event(*event, now);
   for (const Retries::HandedBack& message : retries_.take_handed_back(now.mono)) hand_back(message, now);
-  while (rate_.spare(now.mono) > 0) {
-    const auto number = retries_.post_again(now.mono);
-    if (!number) break;
-    rate_.start(now.mono);
-    send(*number, now);
-    if (rate_.allowance(now.mono) == 0) retries_.let_new_go_first(rate_.grows_at(now.mono));
-  }
+  retry(now);
   return std::exchange(outcomes_, {});
+}
+
+// A retry counts against --rate when it is sent. Until then its start is set aside, but a message that came unasked can take it.
+void Poster::retry(Now now) {
+  for (const std::uint64_t number : confirmed_) {
+    if (checking_.erase(number) == 0)
+      retries_.resume(number);
+    else
+      rate_.allowance(now.mono) > 0 ? send_again(number, now) : retries_.put_back(number, false);
+  }
+  while (rate_.spare(now.mono) > checking_.size()) {
+    const auto number = retries_.take_retry(now.mono);
+    if (!number) break;
+    if (confirmed_.contains(*number)) {
+      send_again(*number, now);
+    } else {
+      checking_.insert(*number);
+      new_checks_.push_back(*number);
+    }
+  }
+  confirmed_.clear();
+}
+
+void Poster::send_again(std::uint64_t number, Now now) {
+  retries_.post_again(number, now.mono);
+  rate_.start(now.mono);
+  send(number, now);
+  if (rate_.allowance(now.mono) == 0) retries_.let_new_go_first(rate_.grows_at(now.mono));
+}
+
+void Poster::postpone(std::uint64_t number) {
+  if (checking_.erase(number) > 0) retries_.put_back(number, true);
+}
+
+void Poster::give_up(std::uint64_t number) {
+  postpone(number);
+  retries_.give_up(number);
 }
 
 void Poster::settle(Now now) {
@@ -80,12 +111,12 @@ void Poster::settle(Now now) {
 Instant Poster::next_deadline() const {
   const Instant retry_at = retries_.post_at(settled_at_);
   return std::min({http_.next_deadline(), header_file_.next_deadline(), retries_.next_deadline(settled_at_),
-                   retry_at > settled_at_ || rate_.spare(settled_at_) > 0 ? retry_at : Instant::never()});
+                   retry_at > settled_at_ || rate_.spare(settled_at_) > checking_.size() ? retry_at : Instant::never()});
 }
 
 void Poster::check_invariants() const {
   retries_.check_invariants();
-  RQ_CHECK(posts_.size() == retries_.size() && calls_.size() == retries_.open() && outcomes_.empty());
+  RQ_CHECK(posts_.size() == retries_.size() && calls_.size() + checking_.size() == retries_.open() && outcomes_.empty());
   RQ_CHECK(singled_out_.size() == oldest_singled_out_.size() && singled_out_.size() <= kRememberedMax);
 }
 

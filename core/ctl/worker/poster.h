@@ -35,7 +35,11 @@ class Poster final : public Handler {
   std::vector<Outcome> take_outcomes(Now now) override;
   void settle(Now now) override;
   Instant next_deadline() const override;
-  void give_up(std::uint64_t number) override { retries_.give_up(number); }
+  void give_up(std::uint64_t number) override;
+  std::vector<std::uint64_t> take_checks() override { return std::exchange(new_checks_, {}); }
+  std::uint64_t checking() const override { return checking_.size(); }
+  void confirm(std::uint64_t number) override { confirmed_.insert(number); }
+  void postpone(std::uint64_t number) override;
   void hold_at_most(std::uint64_t messages, std::int64_t ns) override { retries_.hold_at_most(messages, ns); }
   bool wants_retry(Now now) const override { return retries_.post_at(now.mono) <= now.mono; }
   std::uint64_t waiting() const override { return retries_.size() - retries_.open(); }
@@ -61,6 +65,8 @@ class Poster final : public Handler {
   };
 
   void use_headers(http::Headers headers);
+  void retry(Now now);
+  void send_again(std::uint64_t number, Now now);
   void send(std::uint64_t number, Now now);
   void take_event(const http::CallEvent& event, Now now);
   void take_response(std::uint64_t number, Now now);
@@ -82,6 +88,8 @@ class Poster final : public Handler {
   Retries retries_;
   std::map<std::uint64_t, Post> posts_;
   std::map<http::CallId, std::uint64_t> calls_;
+  std::set<std::uint64_t> checking_, confirmed_;  // The second is of this turn.
+  std::vector<std::uint64_t> new_checks_;
   std::vector<Outcome> outcomes_;
   std::set<Identity> singled_out_;
   std::deque<std::set<Identity>::iterator> oldest_singled_out_;

@@ -13,10 +13,12 @@ void Retries::post_new(Number number, std::uint64_t bytes, bool singled_out_befo
   if (!singled_out_before) intake_.taken(held(), now);
   find_witnessed(singled_out_before ? std::nullopt : std::optional(number), now);
   in_a_row_ = 0;
-  post(entries_.emplace(number, Entry{bytes, singled_out_before}).first->second, now);
+  Entry& entry = entries_.emplace(number, Entry{bytes, singled_out_before}).first->second;
+  take_place(entry);
+  post(entry, now);
 }
 
-std::optional<Retries::Number> Retries::post_again(Instant now) {
+std::optional<Retries::Number> Retries::take_retry(Instant now) {
   if (now < post_at(now)) return std::nullopt;
   const auto first = std::ranges::min_element(entries_, {}, [&](const auto& each) {
     return std::tuple(!is_urgent(each.second, now), due_at(each.second), each.second.sent_at);
@@ -26,15 +28,36 @@ std::optional<Retries::Number> Retries::post_again(Instant now) {
   rest_until_ = now + kPauseNsFirst;
   if (entry.suspect && !std::exchange(entry.has_turn, true)) ++turns_taken_;
   if (entry.needs_own_turn()) turns_ = 1;
-  find_witnessed(std::nullopt, now);
-  post(entry, now);
+  take_place(entry);
   return first->first;
 }
 
-void Retries::post(Entry& entry, Instant now) {
-  RQ_CHECK(!entry.open && open_ < places_);
+void Retries::post_again(Number number, Instant now) {
+  find_witnessed(std::nullopt, now);
+  post(entries_.at(number), now);
+}
+
+void Retries::put_back(Number number, bool postponed) {
+  Entry& entry = entries_.at(number);
+  RQ_CHECK(entry.open && entry.refusals > 0);
+  --open_;
+  entry.open = false;
+  entry.postponed = postponed;
+  if (std::exchange(entry.has_turn, false)) --turns_taken_;
+}
+
+void Retries::resume(Number number) {
+  if (const auto found = entries_.find(number); found != entries_.end()) found->second.postponed = false;
+}
+
+void Retries::take_place(Entry& entry) {
+  RQ_CHECK(!entry.open && !entry.postponed && open_ < places_);
   ++open_;
   entry.open = true;
+  entry.witness = Witness::none;
+}
+
+void Retries::post(Entry& entry, Instant now) {
   entry.sent_at = now;
   entry.witness = Witness::wanted;
   if (!entry.crashes() && now < others_turn_until_) others_turn_until_ = Instant::never();
@@ -120,7 +143,7 @@ Retries::Entry Retries::remove(Number number) {
 void Retries::let_go_first(int count, Instant early_by) {
   for (auto at = entries_.begin(); refused_ > 0 && count > 0 && at != entries_.end(); ++at) {
     Entry& entry = at->second;
-    if (entry.open || awaits_verdict(entry) || entry.early_at > early_by) continue;
+    if (entry.open || entry.postponed || awaits_verdict(entry) || entry.early_at > early_by) continue;
     entry.retry_at = std::min(entry.retry_at, answered_at_);
     --count;
   }
@@ -133,7 +156,7 @@ void Retries::let_new_go_first(Instant possible_at) {
 
 // The end of the hold brings a last try, because the endpoint may be well again and only busy with the others.
 Instant Retries::due_at(const Entry& entry) const {
-  if (entry.open) return Instant::never();
+  if (entry.open || entry.postponed) return Instant::never();
   const bool waits =
       awaits_verdict(entry) || (entry.suspect && !entry.has_turn && turns_taken_ >= (entry.needs_own_turn() ? 1 : turns_));
   Instant retry_at = entry.not_before > entry.retry_at && percent_full() < 50 ? entry.not_before : entry.retry_at;

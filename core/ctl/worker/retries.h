@@ -50,7 +50,11 @@ class Retries {
 
   // Each post ends with refused(), answered() or timed_out().
   void post_new(Number number, std::uint64_t bytes, bool singled_out_before, Instant now);
-  std::optional<Number> post_again(Instant now);
+  // A retry takes its place first, and is then either posted or put back. A postponed one is not due until resume().
+  std::optional<Number> take_retry(Instant now);
+  void post_again(Number number, Instant now);
+  void put_back(Number number, bool postponed);
+  void resume(Number number);
   void refused(Number number, Refusal kind, Instant not_before, Instant now);
   void answered(Number number, bool succeeded, Instant now);
   void timed_out(Number number, Instant now);
@@ -64,7 +68,7 @@ class Retries {
   std::uint64_t size() const { return entries_.size(); }
   std::uint64_t intake(Instant now) const;
   bool narrowed() const { return intake_.narrowed(held()); }
-  Instant post_at(Instant now) const;        // when post_again() has the next message
+  Instant post_at(Instant now) const;        // when take_retry() has the next message
   Instant next_deadline(Instant now) const;  // of everything else
   void check_invariants() const;
 
@@ -78,7 +82,7 @@ class Retries {
   struct Entry {
     std::uint64_t bytes = 0;
     bool singled_out_before = false;  // in an earlier delivery, so that one more refusal is enough
-    bool open = false, given_up = false;
+    bool open = false, given_up = false, postponed = false;
     int refusals = 0, busy_refusals = 0, strikes = 0;
     Instant sent_at{}, hold_until = Instant::never();
     Instant retry_at{}, not_before{};  // The second is that of Retry-After.
@@ -98,6 +102,7 @@ class Retries {
   };
 
   // retries.cc
+  void take_place(Entry& entry);
   void post(Entry& entry, Instant now);
   Entry remove(Number number);
   Instant due_at(const Entry& entry) const;
