@@ -1,4 +1,5 @@
-// The name of the Channel that `rustqueuectl tail` subscribes to. The Broker knows by it that the Channel only watches.
+// The names of the Channels that `rustqueuectl tail` and `nsq_tail` subscribe to. The Broker knows by them that a Channel only
+// watches.
 #pragma once
 
 #include <cstdint>
@@ -13,7 +14,9 @@ namespace rq::nsq {
 inline std::string tail_channel(std::uint32_t number) { return "tail-" + hex16(number).substr(8).append(kEphemeralSuffix); }
 
 inline bool is_tail_channel(std::string_view name) {
-  return name.starts_with("tail-") && name.find(kEphemeralSuffix) == 13 && from_hex(name.substr(5, 8));
+  const std::size_t end = name.find(kEphemeralSuffix);
+  if (name.starts_with("tail-")) return end == 13 && from_hex(name.substr(5, 8));
+  return name.starts_with("tail") && end == 10 && name.find_first_not_of("0123456789", 4) == end;
 }
 
 }  // namespace rq::nsq

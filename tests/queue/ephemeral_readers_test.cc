@@ -87,11 +87,14 @@ TEST_F(LikeNsqd, TheBoundaryPassesAnOverflowAndIsSavedSoonOrAtAStop) {
 TEST_F(LikeNsqd, WatchersAndReadersOfDeadLettersTakeNothing) {
   for (const char* topic : {"t", "t.c.DLQ"}) w.publish_and_wait(topic, {"old"});
   w.subscribe("t", nsq::tail_channel(7), 100);
+  w.subscribe("t", "tail012345#ephemeral", 100);
   w.subscribe("t", "feed#ephemeral", 100, {.live_feed = true});
   w.subscribe("t.c.DLQ", "a#ephemeral", 100);
   for (const char* topic : {"t", "t.c.DLQ"}) w.publish_and_wait(topic, {"new"});
-  EXPECT_EQ(consume(), Bodies(3, "new"));
+  EXPECT_EQ(consume(), Bodies(4, "new"));
   for (const TopicStats& topic : w.stats()) EXPECT_EQ(topic.unrouted_depth, 2u);
+  for (const char* name : {"tail012345", "tail12345#ephemeral", "tail0123456#ephemeral", "tailor1234#ephemeral"})
+    EXPECT_FALSE(nsq::is_tail_channel(name)) << name;
 }
 
 TEST_F(LikeNsqd, AChannelThatDiscoveryNamesLaterMissesNothing) {
