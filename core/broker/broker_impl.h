@@ -49,7 +49,7 @@ struct Broker::Impl {
         engine(engine_host, engine_options(config, process, host.clock.wall())),
         vitals(host.log, disk, engine, {process.loop_time, process.cores, config.network.io_threads}),
         topics_file(host, config.queue.topics_file, process.topics_parser, engine, config.queue.max_topics,
-                    config.storage.feature_level),
+                    config.storage.feature_level, config.in_pod),
         scheduler(host.log, config, engine, gates, node_budget, counters),
         guard(host, config.storage),
         tokens(host, config.security),

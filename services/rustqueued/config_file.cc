@@ -64,7 +64,10 @@ std::vector<std::string> Loaded::doubts() const {
 tl::expected<std::vector<std::string>, std::string> check_topics_file(const broker::Config& config) {
   const std::string path = config.queue.topics_file.value_or("");
   if (path.empty()) return {};
-  if (!FileProbe().exists(path)) return std::vector{fmt::format("topics file {} does not exist, and counts as empty", path)};
+  if (!FileProbe().exists(path)) {
+    if (!config.in_pod) return tl::unexpected(fmt::format("topics file {}: {}", path, broker::kTopicsFileMissing));
+    return std::vector{fmt::format("topics file {} does not exist, and counts as empty", path)};
+  }
   const auto text = read_text(path, "topics file", declared::kFileBytesMax);
   if (!text) return tl::unexpected(text.error());
   declared::Parsed parsed = parse_topics_text(*text, {.dev = config.throwaway});

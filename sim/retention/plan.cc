@@ -81,6 +81,7 @@ void Plan::configure(broker::Config& config) const {
   config.queue.max_delivery_attempts = 0;
   config.security.open_bodies = true;
   config.queue.topics_file = "topics.toml";
+  config.in_pod = true;  // There a missing file counts as empty.
   if (imported > 0) config.storage.nsqd_data_path = "nsq";
   if (imported > 0) config.storage.data_path = "nsq/rustqueue-data";
   if (provisional != 0) config.node.discovery_urls = {"http://127.0.0.1:4161"};  // The user answers in its place.

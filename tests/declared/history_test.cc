@@ -32,6 +32,7 @@ TEST(ShortenedHistory, ItStaysForAnHourFromTheFirstSightAlsoAcrossRestarts) {
   KeptForADay b;
   b.h.kill();
   b.h.disk().remove("topics.toml");
+  b.h.config().in_pod = true;
   ASSERT_TRUE(b.h.start());
   EXPECT_EQ(b.stored_after_minutes(58), 100u);
   EXPECT_TRUE(b.exports("rustqueue_history_shortened_topics 1") && b.exports("rustqueue_topics_file_doubtful 1"));

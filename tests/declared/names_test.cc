@@ -166,7 +166,18 @@ TEST(DeclaredFile, AnInvalidFileRefusesAStartAndIsIgnoredLater) {
             R"(topics file topics.toml: topics[0] "orders": overflow: expected refuse or drop_oldest, found 1)");
   b.h.disk().put("topics.toml", std::string((4 << 20) + 1, '\n'));
   EXPECT_EQ(b.h.start_expecting_refusal(), "topics file topics.toml: it is larger than the limit of 4 MiB");
-  b.h.config().queue.topics_file = "missing.toml";
+}
+
+TEST(DeclaredFile, AMissingFileIsInvalidExceptInAPod) {
+  DeclaredBroker b(kOrders);
+  b.h.disk().remove("topics.toml");
+  b.h.run_for(10'000);
+  EXPECT_EQ(b.logged("error topics_file_invalid"), 1u);
+  EXPECT_EQ(b.post("/topic/delete?topic=orders"), "409 E_DECLARED");
+  b.h.kill();
+  EXPECT_EQ(b.h.start_expecting_refusal(),
+            "topics file topics.toml: it does not exist; create it, or correct or unset queue.topics_file");
+  b.h.config().in_pod = true;
   EXPECT_TRUE(b.h.start());
   EXPECT_EQ(b.logged("warn topics_file_missing"), 1u);
 }

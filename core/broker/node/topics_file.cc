@@ -19,16 +19,18 @@ void warn_of_excess(declared::Document& document, std::uint64_t topics_max) {
 }
 
 TopicsFile::TopicsFile(io::Host& host, std::optional<std::string> path, declared::FileParser parser, queue::Engine& engine,
-                       std::uint64_t topics_max, std::uint64_t feature_level)
+                       std::uint64_t topics_max, std::uint64_t feature_level, bool in_pod)
     : ReloadedFile(host, "topics file", std::move(path).value_or(""), declared::kFileBytesMax),
       parser_(parser),
       engine_(engine),
       topics_max_(topics_max),
-      feature_level_(feature_level) {
+      feature_level_(feature_level),
+      in_pod_(in_pod) {
   RQ_CHECK(path_.empty() || parser_ != nullptr);
 }
 
 std::string TopicsFile::apply(bool missing) {
+  if (missing && !in_pod_) return std::string(kTopicsFileMissing);
   if (!parsed_) return parsed_.error();
   warn_of_excess(*parsed_, topics_max_);
   declared::warn_of_delays(*parsed_, feature_level_);

@@ -1,4 +1,5 @@
-// Hands the topics file to the engine. A missing file is an empty one, because an older operator removes it from the ConfigMap.
+// Hands the topics file to the engine. A missing file is invalid, because a misspelt path would leave Topics without their
+// Channels. Only in a Pod is it an empty one, since the operator removes it from the ConfigMap before the Pods are replaced.
 #pragma once
 
 #include <cstdint>
@@ -16,7 +17,7 @@ namespace rq::broker {
 class TopicsFile final : public ReloadedFile {
  public:
   TopicsFile(io::Host& host, std::optional<std::string> path, declared::FileParser parser, queue::Engine& engine,
-             std::uint64_t topics_max, std::uint64_t feature_level);
+             std::uint64_t topics_max, std::uint64_t feature_level, bool in_pod);
 
   const std::string& doubt() const { return doubt_; }            // the first warning about the content in force
   bool take_change() { return std::exchange(changed_, false); }  // true once after the engine has got new declarations
@@ -30,10 +31,13 @@ class TopicsFile final : public ReloadedFile {
   queue::Engine& engine_;
   const std::uint64_t topics_max_;
   const std::uint64_t feature_level_;
+  const bool in_pod_;
   declared::Parsed parsed_;
   std::string doubt_;
   bool changed_ = false;
 };
+
+inline constexpr std::string_view kTopicsFileMissing = "it does not exist; create it, or correct or unset queue.topics_file";
 
 // Adds a warning if the file names more Topics than the Broker may have.
 void warn_of_excess(declared::Document& document, std::uint64_t topics_max);
