@@ -209,6 +209,7 @@ void Engine::Impl::recovered() {
       std::make_unique<storage::MetaStore>(host, shared.retries, shared.paths.broker_meta(), meta, image.found_sequence);
   for (storage::TopicImage& topic : image.topics) unsettled.push_back(topics.add_recovered(std::move(topic)).id());
   image.topics.clear();
+  sweep.restart();
   histories.load();
   origins.load();
   errors.load();

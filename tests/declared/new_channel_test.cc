@@ -63,9 +63,10 @@ TEST(LaterChannel, WhatIsBacklogAnywayIsNeverCut) {
 
 bool verifies(DeclaredBroker& b) { return DamageSite(data_files(b.h.disk()), {}).verify().ok; }
 
-TEST(LostCheckpoint, ItFailsTheVerificationAndADeclaredChannelKeepsItsBacklog) {
-  for (const bool clean : {false, true}) {
-    DeclaredBroker b("[[topics]]\nname = 't'\nchannels = ['c', 'd']", 3);
+TEST(LostCheckpoint, ItFailsTheVerificationAndTheChannelKeepsItsBacklog) {
+  for (const auto& [declared, clean] : {std::pair{true, false}, {true, true}, {false, false}, {false, true}}) {
+    DeclaredBroker b(declared ? "[[topics]]\nname = 't'\nchannels = ['c', 'd']" : "", 3);
+    for (const std::string channel : {"c", "d"}) b.h.consumer("t", channel, 0).close();
     b.publish("t", 1, 20);
     b.consume("t", "c");
     Client& slow = b.h.consumer("t", "d");
@@ -92,6 +93,23 @@ TEST(LostCheckpoint, ItFailsTheVerificationAndADeclaredChannelKeepsItsBacklog) {
     b.h.run_for(20'000);
     EXPECT_EQ(b.topic("t").message_count, 0u);
   }
+}
+
+TEST(LostCheckpoint, TheOnlyChannelReturnsWithoutATopicsFileAndCanThenBeDeleted) {
+  DeclaredBroker b("", 1, [](broker::Config& config) { config.queue.topics_file.reset(); });
+  b.h.consumer("t", "c", 0).close();
+  b.publish("t", 1, 20);
+  ASSERT_TRUE(b.h.stop());
+  b.h.disk().remove("data/topics/74/channels/63.checkpoint");
+  ASSERT_TRUE(b.h.start());
+  b.h.run_for(20'000);
+  EXPECT_EQ(b.channels("t"), Bodies{"c"});
+  EXPECT_EQ(b.consume("t", "c"), "1-20");
+  EXPECT_EQ(b.post("/channel/delete?topic=t&channel=c"), "200");
+  b.h.run_for(20'000);
+  ASSERT_TRUE(b.h.restart());
+  b.h.run_for(20'000);
+  EXPECT_EQ(b.channels("t"), Bodies{});
 }
 
 TEST(LostCheckpoint, AnInterruptedCreationOrDeletionIsNoDamage) {

@@ -1,5 +1,7 @@
 #include "core/queue/jobs/declared_sweep.h"
 
+#include <algorithm>
+
 namespace rq::queue {
 
 void DeclaredSweep::restart() {
@@ -7,7 +9,9 @@ void DeclaredSweep::restart() {
   after_.clear();
   told_limit_ = false;
   over_limit_ = lost_ = shared_.metrics.declared_over_limit = shared_.metrics.declared_lost = 0;
-  next_at_ = shared_.declarations.entries().empty() ? Instant::never() : Instant{};
+  const auto lacks_channel = [](const auto& each) { return each.second->declared.lacks_lost_channel(); };
+  const bool has_work = !shared_.declarations.entries().empty() || std::any_of(topics_.begin(), topics_.end(), lacks_channel);
+  next_at_ = has_work ? Instant{} : Instant::never();
 }
 
 Instant DeclaredSweep::next_deadline(Now now) const {
@@ -40,7 +44,7 @@ bool DeclaredSweep::complete_next() {
   if (at == topics_.end()) return false;
   after_ = at->first;
   Topic& topic = *at->second;
-  if (!topic.live() || topic.declared.entry() == nullptr) return true;
+  if (!topic.live() || (topic.declared.entry() == nullptr && !topic.declared.lacks_lost_channel())) return true;
   const bool was_idle = topic.operations.idle();
   topic.declared.want_channels();
   topic.declared.want_policy();

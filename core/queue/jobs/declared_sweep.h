@@ -1,5 +1,5 @@
-// Creates what the topics file declares and nobody has asked for yet: exact Topics, Channels and TTLs. A Topic that somebody uses
-// does not wait for this (declared_topic.h).
+// Creates what the topics file declares and nobody has asked for yet: exact Topics, Channels and TTLs. It also creates the
+// Channels that have lost their checkpoints. A Topic that somebody uses does not wait for this (declared_topic.h).
 //
 //  I1 One Topic is worked on at a time, so a file with thousands of entries takes little of the disk from publishes.
 //  I2 The sweep repeats, so what a fence, a drain or a limit has prevented is made up for when that ends.

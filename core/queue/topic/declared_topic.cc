@@ -24,9 +24,10 @@ void DeclaredTopic::adopt() {
                   return topic_.lane(each.name) == nullptr;
                 });
   recovered_ = recovered_ && incomplete_;
+  incomplete_ = incomplete_ || lacks_lost_channel();
   for (const auto& [name, lane] : topic_.lanes()) lane->declare(channel(name));
   if (topic_.publisher.queued() > 0 || !topic_.operations.idle()) want_channels();
-  if (entry_ != nullptr) topic_.mark();
+  if (entry_ != nullptr || due_) topic_.mark();
 }
 
 std::optional<DeliveryPolicy> DeclaredTopic::policy() const {
@@ -49,23 +50,35 @@ void DeclaredTopic::want_policy() {
   topic_.operations.add({.action = Admin::configure_topic, .policy = *wanted, .declared = true});
 }
 
+std::vector<std::string> DeclaredTopic::wanted_channels() const {
+  std::vector<std::string> names;
+  for (const std::string& name : without_checkpoint)
+    if (channel(name) == nullptr) names.push_back(name);
+  if (entry_ != nullptr)
+    for (const declared::Channel& each : entry_->channels) names.push_back(each.name);
+  return names;
+}
+
 std::vector<std::string> DeclaredTopic::take_missing(Now now) {
   due_ = false;
+  // A fence says that the Channel has been deleted since, so its backlog is no longer wanted.
+  std::erase_if(without_checkpoint, [&](const std::string& name) {
+    return channel(name) == nullptr && shared_.access.check(topic_.name(), name, now.wall) == Code::channel_tombstoned;
+  });
   std::vector<std::string> names;
   // A publish that was admitted before a drain began is still stored, so its Channels are created during the drain too (I1).
   const bool held_back = shared_.draining && topic_.publisher.queued() == 0 && !lacks_lost_channel();
-  if (entry_ == nullptr || !topic_.live() || held_back) return names;
+  if (!topic_.live() || held_back) return names;
   incomplete_ = false;
   std::size_t count = topic_.other_channels();
-  for (const declared::Channel& each : entry_->channels) {
-    if (topic_.lane(each.name) != nullptr) continue;
-    const bool provisional = topic_.provisional.contains(each.name);
-    if (shared_.access.check(topic_.name(), each.name, now.wall) != Code::ok ||
-        (!provisional && count >= storage::kChannelsMax)) {
+  for (std::string& name : wanted_channels()) {
+    if (topic_.lane(name) != nullptr) continue;
+    const bool provisional = topic_.provisional.contains(name);
+    if (shared_.access.check(topic_.name(), name, now.wall) != Code::ok || (!provisional && count >= storage::kChannelsMax)) {
       incomplete_ = true;
       continue;
     }
-    names.push_back(each.name);
+    names.push_back(std::move(name));
     if (!provisional) ++count;
   }
   creating_ = !names.empty();
@@ -77,13 +90,7 @@ void DeclaredTopic::put_back() {
   creating_ = false;
 }
 
-bool DeclaredTopic::is_lost(std::string_view name) const {
-  return std::ranges::count(without_checkpoint, name) > 0 && channel(name) != nullptr;
-}
-
-bool DeclaredTopic::lacks_lost_channel() const {
-  return std::ranges::any_of(without_checkpoint, [this](const std::string& name) { return channel(name) != nullptr; });
-}
+bool DeclaredTopic::is_lost(std::string_view name) const { return std::ranges::count(without_checkpoint, name) > 0; }
 
 bool DeclaredTopic::holds_publishes() const { return due_ || creating_; }
 

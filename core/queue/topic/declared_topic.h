@@ -5,7 +5,8 @@
 //     publish.
 //  I3 Channels that are created together start together. If a crash comes between their checkpoints, those that exist have
 //     finished nothing (I1), and the others start where they stand.
-//  I4 A declared Channel that has lost its checkpoint starts as far back as a rewind reaches, also during a drain.
+//  I4 A Channel that has lost its checkpoint is created like a declared one, whether it is declared or not. It starts as far
+//     back as a rewind reaches, also during a drain.
 #pragma once
 
 #include <optional>
@@ -31,7 +32,7 @@ class DeclaredTopic {
   bool forbids(const Operation& operation) const;
 
   // --- what is missing
-  void note_removal() { incomplete_ = entry_ != nullptr; }
+  void note_removal() { incomplete_ = entry_ != nullptr || lacks_lost_channel(); }
   void want_channels() { due_ = incomplete_; }
   void want_policy();
   bool due() const { return due_; }
@@ -45,11 +46,13 @@ class DeclaredTopic {
   // --- I4
   std::vector<std::string> without_checkpoint;  // The start found only their WALs, and they have not been created since.
   bool is_lost(std::string_view name) const;
-  bool lacks_lost_channel() const;
+  bool lacks_lost_channel() const { return !without_checkpoint.empty(); }
 
   void add_stats(TopicStats& stats) const;
 
  private:
+  std::vector<std::string> wanted_channels() const;
+
   Shared& shared_;
   Topic& topic_;
   const declared::Entry* entry_ = nullptr;

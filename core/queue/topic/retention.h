@@ -9,7 +9,7 @@
 //                                                        delivery, compaction copies what the Channel has not finished.
 //  in flight    lowest          -             -          It protects ephemeral Channels too. Compaction copies these messages.
 //  provisional  start           start         start      It has no state, so it has finished nothing.
-//  lost         rewind floor    rewind floor  -          A declared Channel without its checkpoint is about to start there.
+//  lost         rewind floor    rewind floor  -          A Channel without its checkpoint is about to start there.
 //  hold         lowest          its segment   -          A read has an offset into the file, or an intent names the message.
 //  kept         first           first         -          The bootstrap window and the history are finished messages that a new
 //                                                        Channel or a rewind may ask for.

@@ -54,7 +54,7 @@ VerifyReport verify_report(const Opener& opener) {
   for (const std::string& damage : opener.damage()) out += "damage " + damage + "\n";
   for (const Fault& fault : opener.faults()) out += "fault " + fault.message() + "\n";
   std::size_t faults = opener.faults().size();
-  for (const TopicImage& topic : image.topics) faults += topic.without_checkpoint.size();  // A start would go on without them.
+  for (const TopicImage& topic : image.topics) faults += topic.without_checkpoint.size();  // A start would create them anew.
   report.ok = faults == 0;
   fmt::format_to(std::back_inserter(out), "{}: {} topics, {} repairs when opened, {} faults\n", report.ok ? "ok" : "FAILED",
                  image.topics.size(), opener.repairs().size(), faults);

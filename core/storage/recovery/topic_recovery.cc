@@ -184,8 +184,8 @@ bool TopicRecovery::take_channel_list() {
                  "missing beside its WAL, and the compacted log has no other Channel to keep its unfinished messages"});
   for (const std::string& stem : orphans) {
     const std::string& name = plan_.image.without_checkpoint.emplace_back(from_hex(stem).value_or(stem));
-    plan_.damage.push_back("channels/" + stem + ".checkpoint: missing beside its WAL, so Channel " + name +
-                           " does not exist. Run --salvage to restore it, or delete the WAL if the Channel is not wanted");
+    plan_.damage.push_back("channels/" + stem + ".checkpoint: missing beside its WAL, so a start creates Channel " + name +
+                           " again, and it repeats the finished messages that are still stored. Delete it if it is not wanted");
   }
   return false;
 }
