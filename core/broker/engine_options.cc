@@ -9,6 +9,12 @@
 
 namespace rq::broker {
 
+// The operator makes the admin token the publish token for Kodo, and in no other case.
+bool serves_kodo(const Config& config) {
+  const auto& security = config.security;
+  return config.in_pod && security.publish_token_file && security.publish_token_file == security.admin_token_file;
+}
+
 queue::EngineOptions engine_options(const Config& config, const Process& process, WallTime now) {
   queue::EngineOptions o;
   o.maintenance_startup_delay_seconds = config.storage.maintenance_startup_delay_seconds;
@@ -50,6 +56,7 @@ queue::EngineOptions engine_options(const Config& config, const Process& process
   o.bootstrap_window_yields = config.queue.bootstrap_window_yields;
   o.node_ephemeral_bytes = config.limits.node_ephemeral_bytes;
   o.http_consumers = config.queue.http_consumers;
+  o.keeps_discards = !serves_kodo(config);
   o.console_management = config.security.console_management_enabled;
   o.follows_owners = !config.node.discovery_urls.empty();
   o.ack_mode = config.queue.publish_ack_mode;

@@ -27,6 +27,7 @@ struct Process {
 // At most half of the descriptors are logs being written, and no more than this: the rest is for connections and reads.
 inline constexpr std::uint64_t kWriteHandlesMax = 16'384;
 
+bool serves_kodo(const Config& config);
 queue::EngineOptions engine_options(const Config& config, const Process& process, WallTime now = {});
 
 }  // namespace rq::broker

@@ -272,7 +272,11 @@ Code Engine::Impl::check_command(ConsumerId id, MessageId message, Now now) cons
   return held_too_long(*consumer, message, now) ? Code::not_in_flight : Code::ok;
 }
 
-Code Engine::finish(ConsumerId id, MessageId message, Now now) { return finish(id, std::span(&message, 1), now).code; }
+Code Engine::finish(ConsumerId id, MessageId message, Now now) {
+  const Code code = finish(id, std::span(&message, 1), now).code;
+  if (Consumer* refused = code == Code::ok ? nullptr : impl_->shared.consumers.find(id)) refused->library.note_refused_response();
+  return code;
+}
 
 Engine::Finished Engine::finish(ConsumerId id, std::span<const MessageId> messages, Now now) {
   if (impl_->shared.fault) return {0, Code::storage};
@@ -287,6 +291,11 @@ Engine::Finished Engine::finish(ConsumerId id, std::span<const MessageId> messag
   while (done < messages.size()) {
     const MessageId first = messages[done];
     if (impl_->held_too_long(*consumer, first, now)) return {done, Code::not_in_flight};  // the rest of a run is no older
+    if (consumer->lane->takes_for_discard(*consumer, first)) {
+      if (const Code code = requeue(id, first, 0, now, true, LibraryDiscards::kError); code != Code::ok) return {done, code};
+      ++done;
+      continue;
+    }
     std::optional<storage::WalCommand> command;
     // Asking for the timestamp takes the message out of its batch, so each FIN is then a run of its own.
     const auto timestamp_ns = impl_->options.latency_quantiles.empty() ? std::nullopt : channel.timestamp_in_flight(first);
@@ -312,7 +321,9 @@ Code Engine::requeue(ConsumerId id, MessageId message, std::int64_t delay_ms, No
     delay_ms = rejection_delay_ms(consumer->lane->channel().attempts_in_flight(message));
   const std::int64_t delay = std::clamp<std::int64_t>(delay_ms, 0, impl_->options.max_defer_ms);
   const std::uint64_t dead_before = consumer->lane->channel().dead_count();
+  if (!rejects) consumer->lane->note_handled(*consumer, message);
   const Held held = consumer->lane->channel().requeue(id, message, delay, now, command, rejects);
+  if (held != Held::ok) consumer->library.note_refused_response();
   if (held != Held::ok) return code_of(held);
   if (!error.empty() && consumer->lane->channel().dead_count() > dead_before) impl_->errors.keep(*consumer->lane, message, error);
   consumer->lane->commit(command, {.consumer = id, .id = message, .requeue = true}, now);
@@ -323,6 +334,7 @@ Code Engine::requeue(ConsumerId id, MessageId message, std::int64_t delay_ms, No
 Code Engine::touch(ConsumerId id, MessageId message, Now now, std::optional<std::int64_t> lease_ms) {
   if (const Code code = impl_->check_command(id, message, now); code != Code::ok) return code;
   Consumer* consumer = impl_->shared.consumers.find(id);
+  consumer->lane->note_handled(*consumer, message);
   const Held held = consumer->lane->channel().touch(id, message, now, lease_ms ? *lease_ms * kMillisecond : consumer->lease_ns(),
                                                     consumer->lane->topic().dispatcher.lease_cap_ns(*consumer));
   if (held != Held::ok) return code_of(held);

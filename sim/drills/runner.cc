@@ -177,7 +177,9 @@ namespace rq::sim::drills {
   X(BrokerScene, each_tick_is_stored_once) \
   X(BrokerScene, a_rate_holds_for_all_workers) \
   X(BrokerScene, max_running_holds_for_all_workers) \
-  X(ProxyScene, a_proxy_waits_for_a_limit)
+  X(ProxyScene, a_proxy_waits_for_a_limit) \
+  X(BrokerScene, a_library_that_gives_up_leaves_dead_letters) \
+  X(BrokerScene, a_library_without_a_limit_leaves_no_spare_letter)
 // clang-format on
 
 #define RQ_DECLARE_DRILL(Stage, name) void name(Stage& s);

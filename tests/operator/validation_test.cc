@@ -7,6 +7,7 @@
 #include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 
+#include "core/broker/engine_options.h"
 #include "core/kube/quantity.h"
 #include "core/operator/objects/config_text.h"
 
@@ -111,6 +112,20 @@ TEST(Config, texts_of_users_stay_texts) {
   spec.websocket.origins.emplace_back("https://\"]\nadmin = true");
   const std::string text = config_text(spec, "q-auth");
   EXPECT_NE(text.find(R"(allowed_origins = ["https://a:8443", "https://\"]\nadmin = true"])"), std::string::npos) << text;
+}
+
+TEST(Config, a_Broker_can_tell_that_it_serves_Kodo) {
+  for (const bool kodo : {false, true}) {
+    Spec spec = spec_of("");
+    spec.kodo.enabled = kodo;
+    const auto values = config_values(config_text(spec, "s", true));
+    broker::Config config;
+    config.security.admin_token_file = values.at("security.admin_token_file");
+    config.security.publish_token_file = values.at("security.publish_token_file");
+    EXPECT_TRUE(broker::engine_options(config, {}, {}).keeps_discards);
+    config.in_pod = true;
+    EXPECT_EQ(broker::engine_options(config, {}, {}).keeps_discards, !kodo);
+  }
 }
 
 TEST(Config, names_the_keys_that_changed) {

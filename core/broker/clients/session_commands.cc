@@ -140,6 +140,7 @@ void Session::run_subscribe(Now now) {
   options.sample_rate = static_cast<std::uint32_t>(settings_.sample_rate);
   options.via_proxy = via_proxy_;
   options.rate_per_hour = rate_per_hour_;
+  options.user_agent = user_agent_;
   const queue::WaiterId waiter = next_waiter();
   add_answer(Kind::none, now);
   subscribing_ = true;

@@ -56,7 +56,8 @@ class Engine {
   void unsubscribe(ConsumerId consumer, Now now, bool abandons = false);
   void set_ready(ConsumerId consumer, std::uint32_t rdy);  // RDY; 0 stops
   void set_writable(ConsumerId consumer, bool writable);   // false while the connection's output is backed up
-  // ok: a CommandDone follows when durable. Any other code is final and changes nothing.
+  // ok: a CommandDone follows when durable. Any other code is final and changes nothing. A FIN with which a library may be
+  // discarding the message is a rejection (channel/library_discards.h).
   Code finish(ConsumerId consumer, MessageId id, Now now);
   // FINs that came together, in their order, until one is refused.
   struct Finished {

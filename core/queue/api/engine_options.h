@@ -49,6 +49,7 @@ struct EngineOptions {
   std::uint64_t node_ephemeral_bytes = 64ull << 20;  // of all ephemeral Topics
   bool ephemeral_channels_consume = false;
   bool bootstrap_window_yields = false;
+  bool keeps_discards = true;       // channel/library_discards.h
   bool console_management = false;  // no Topic may be touched before the first sync_fences()
   bool follows_owners = false;      // follow_owners() is called with the answers of discovery
   bool http_consumers = false;      // The statistics then say when a worker last asked for a Channel's messages.

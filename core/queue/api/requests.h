@@ -27,6 +27,7 @@ struct SubscribeOptions {
   Role role = Role::connection;
   bool creates_channel = true;      // and its Topic. Otherwise the Channel must exist, or be provisional.
   std::uint64_t rate_per_hour = 0;  // the limit that the consumer has set itself, for the statistics
+  std::string user_agent{};         // of an NSQ client
 };
 
 enum class Admin : std::uint8_t {

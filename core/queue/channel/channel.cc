@@ -230,9 +230,10 @@ void Channel::cap_lease(MessageId id, Instant limit) {
   if (entry != nullptr && limit < entry->deadline()) state_->outstanding.renew(*entry, limit, kCappedLane);
 }
 
+// Asking leaves the message in its batch, which has only first deliveries.
 std::uint16_t Channel::attempts_in_flight(MessageId id) const {
-  const Outstanding::Entry* entry = state_->entry_of(id);
-  return entry == nullptr ? 0 : entry->attempts;
+  if (const Outstanding::Entry* entry = state_->outstanding.in_flight_by_id(id)) return entry->attempts;
+  return state_->batches.deadline_of(id) ? 1 : 0;
 }
 
 std::optional<std::int64_t> Channel::timestamp_in_flight(MessageId id) const {

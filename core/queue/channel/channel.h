@@ -119,7 +119,8 @@ class Channel {
 
   // --- dead messages, which are not offered, and wait for their move to the dead letters. A message is dead once its last
   // allowed delivery has ended without a FIN.
-  void allow_deliveries(std::uint64_t most);       // Dead messages with fewer attempts are offered again.
+  void allow_deliveries(std::uint64_t most);  // Dead messages with fewer attempts are offered again.
+  bool limits_deliveries() const;
   void set_aside(const Reservation& reservation);  // It is too old for its hand-over, so its attempt does not count.
   std::uint64_t dead_count() const;
   std::uint64_t aged_count() const;  // those of set_aside()

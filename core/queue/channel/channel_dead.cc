@@ -68,6 +68,7 @@ Position Channel::only_dead_below(std::size_t steps) const {
   return position;
 }
 
+bool Channel::limits_deliveries() const { return state_->deliveries_max != UINT64_MAX; }
 std::uint64_t Channel::dead_count() const { return state_->outstanding.dead(); }
 std::uint64_t Channel::aged_count() const { return state_->outstanding.aged(); }
 

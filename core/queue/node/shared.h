@@ -17,6 +17,7 @@
 #include "core/declared/declarations.h"
 #include "core/queue/api/engine.h"
 #include "core/queue/channel/channel.h"
+#include "core/queue/channel/library_discards.h"
 #include "core/queue/node/access.h"
 #include "core/queue/node/bootstrap_window.h"
 #include "core/queue/node/byte_holds.h"
@@ -61,6 +62,7 @@ struct Consumer {
   Instant committed_at{};           // when its last FIN or REQ set out for the disk
   Instant rdy_since{};              // its SUB, or the last change of its RDY
   std::optional<WallTime> finished_at;
+  LibraryDiscards::Client library;
   bool writable = true;
   bool fetching = false;  // a batch is being read for it
   bool full = false;      // its next message did not fit beside held_bytes

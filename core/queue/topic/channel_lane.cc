@@ -90,6 +90,7 @@ void ChannelLane::finish_messages(std::span<const MessageMeta> messages, Request
       commit(std::exchange(run, std::nullopt), {.count = std::exchange(count, 1)}, now);
     if (Consumer* holder = shared_.consumers.find(channel_.holder(message.id))) {
       shared_.give_back_slot(*holder);
+      holder->library.note_taken_back();
       shared_.events.timed_out.push_back({holder->id, message.id});
     }
     if (!in_memory() && !topic_.deferred.is_unread(message.position))
@@ -439,6 +440,18 @@ void ChannelLane::limit_deliveries() {
   channel_.allow_deliveries(
       topic_.policy().ttl_discard ? UINT64_MAX : deliveries_allowed(shared_.options.dead_letters, topic_.name(), max_deliveries));
   if (dead_before + channel_.dead_count() > 0) mark();
+}
+
+// Without dead letters, a rejected message would come back indefinitely. A declared limit is the user's own word on when a
+// message becomes one.
+bool ChannelLane::takes_for_discard(const Consumer& consumer, MessageId id) const {
+  return consumer.library.may_discard() && discards.is_discard(consumer.library, channel_.attempts_in_flight(id)) &&
+         channel_.holder(id) == consumer.id && !max_deliveries && channel_.limits_deliveries();
+}
+
+void ChannelLane::note_handled(const Consumer& consumer, MessageId id) {
+  if (consumer.library.may_discard() && channel_.holder(id) == consumer.id)
+    discards.note_handled(consumer.library, channel_.attempts_in_flight(id));
 }
 
 void ChannelLane::prefetch() const {

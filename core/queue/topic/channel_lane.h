@@ -139,6 +139,10 @@ class ChannelLane {
   void declare(const declared::Channel* listed);
   void limit_deliveries();  // Call it when the Topic's policy has changed.
 
+  LibraryDiscards discards;
+  bool takes_for_discard(const Consumer& consumer, MessageId id) const;  // Its FIN of this message is then a rejection.
+  void note_handled(const Consumer& consumer, MessageId id);             // It requeues or touches the message.
+
   // --- only for an ephemeral Channel of a Topic with files
   bool watches = false;        // It neither consumes nor holds the Topic's messages.
   Position overflowed_at = 0;  // the last position that it had no room for

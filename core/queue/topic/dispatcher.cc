@@ -49,6 +49,7 @@ Consumer& Dispatcher::attach(ChannelLane& lane, const SubscribeOptions& options)
   Consumer& consumer = shared_.consumers.add();
   consumer.lane = &lane;
   consumer.options = options;
+  if (shared_.options.keeps_discards) consumer.library = LibraryDiscards::Client(options.user_agent);
   if (options.role == Role::lease)  // The Broker's default length may exceed the Topic's limit.
     consumer.options.message_timeout_ms = std::min(options.message_timeout_ms, lease_cap_ns(consumer) / kMillisecond);
   consumer.rdy_since = shared_.host.clock.now();
@@ -253,6 +254,7 @@ void Dispatcher::take_back(std::span<const Channel::Released> released) {
     Consumer* consumer = shared_.consumers.find(entry.owner);
     if (consumer == nullptr) continue;
     shared_.give_back_slot(*consumer);
+    consumer->library.note_taken_back();
     shared_.events.timed_out.push_back({entry.owner, entry.id});
   }
 }

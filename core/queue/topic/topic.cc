@@ -140,6 +140,7 @@ ChannelLane& Topic::replace_lane(const storage::ChannelImage& image) {
   dispatcher.drop_fetches(old);
   dispatcher.unmark(old);
   const Outcomes outcomes = old.outcomes;
+  LibraryDiscards discards = std::move(old.discards);
   // Only the log says which of the delays that the Channel had finished early are back.
   if (!old.finished_early.empty()) {
     deferred = {};
@@ -150,6 +151,7 @@ ChannelLane& Topic::replace_lane(const storage::ChannelImage& image) {
   lanes_.erase(image.name);
   ChannelLane& replacement = add_lane(image, false);
   replacement.outcomes = outcomes;
+  replacement.discards = std::move(discards);
   return replacement;
 }
 

@@ -1,0 +1,73 @@
+// Where the Broker takes a late FIN of go-nsq or pynsq for a discard.
+#include "core/queue/channel/library_discards.h"
+#include "tests/declared/declared_broker.h"
+
+namespace rq::sim {
+namespace {
+
+// A go-nsq worker holds the fifth delivery of the only message.
+struct FifthDelivery : DeclaredBroker {
+  explicit FifthDelivery(std::string_view file = "", const BrokerHarness::Tweak& tweak = {})
+      : DeclaredBroker(file, 3, [&](broker::Config& config) {
+          config.queue.max_delivery_attempts = 16;
+          config.security.open_bodies = true;
+          if (tweak) tweak(config);
+        }) {
+    worker = &h.consumer("t", "c", 1, R"({"user_agent":"go-nsq/1.1.0","msg_timeout":5000})");
+    publish("t", 1, 1);
+    id = worker->message().value().id;
+    for (int attempt = 1; attempt < 5; ++attempt) fail();
+  }
+  void fail() {
+    worker->req(id, 0);
+    EXPECT_TRUE(worker->message());
+  }
+  std::uint64_t letters_after_fin() {
+    worker->fin(id);
+    h.run_for(2'000);
+    EXPECT_EQ(topic("t").channels.at(0).depth, 0u);
+    return topic("t.c.DLQ").message_count;
+  }
+  std::string id;
+  Client* worker = nullptr;
+};
+
+TEST(Discards, TheSixthDeliveryLeavesALetterThatNamesTheSetting) {
+  EXPECT_EQ(FifthDelivery().letters_after_fin(), 0u);
+  FifthDelivery b;
+  b.fail();
+  EXPECT_EQ(b.letters_after_fin(), 1u);
+  EXPECT_NE(b.h.http("GET", "/v1/dead-letters?topic=t&channel=c").body.find(queue::LibraryDiscards::kError), std::string::npos);
+  EXPECT_TRUE(b.worker->frames().empty());
+}
+
+TEST(Discards, ALateRequeueOrTouchEndsThat) {
+  for (const bool touches : {false, true}) {
+    FifthDelivery b;
+    b.fail();
+    touches ? b.worker->touch(b.id) : b.fail();
+    EXPECT_EQ(b.letters_after_fin(), 0u) << touches;
+  }
+}
+
+TEST(Discards, TheRequeueOfAFifthAttemptThatHasTimedOutDoesNot) {
+  FifthDelivery b;
+  ASSERT_EQ(b.worker->message().value().attempts, 6);
+  b.fail();
+  EXPECT_EQ(b.letters_after_fin(), 1u);
+}
+
+TEST(Discards, AChannelWithoutDeadLettersOrWithItsOwnLimitTakesTheFin) {
+  const auto letters = [](std::string_view file, const BrokerHarness::Tweak& tweak = {}) {
+    FifthDelivery b(file, tweak);
+    b.fail();
+    return b.letters_after_fin();
+  };
+  EXPECT_EQ(letters("", [](broker::Config& config) { config.queue.max_delivery_attempts = 0; }), 0u);
+  EXPECT_EQ(letters("[[topics]]\nname = 't'\nttl_seconds = 3600"), 0u);
+  EXPECT_EQ(letters("[[topics]]\nname = 't'\nchannels = [{name = 'c', max_deliveries = 10}]"), 0u);
+  EXPECT_EQ(letters("[[topics]]\nname = 't'\nchannels = ['c']"), 1u);
+}
+
+}  // namespace
+}  // namespace rq::sim
