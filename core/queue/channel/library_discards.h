@@ -21,8 +21,8 @@ class LibraryDiscards {
   static constexpr std::uint16_t kHandledAttempts = 5;  // the default of both libraries
   static constexpr std::size_t kAgentsMax = 16;
   static constexpr std::string_view kError =
-      "finished after 5 attempts, when go-nsq and pynsq discard a message by default; set MaxAttempts or max_tries to 0. If "
-      "yours is set already, this job may have succeeded";
+      "finished after 5 attempts, when go-nsq and pynsq discard a message by default, although it may have succeeded. To avoid "
+      "this, set MaxAttempts or max_tries to 0, and then give the client a user agent of its own";
 
   // One connection.
   class Client {
