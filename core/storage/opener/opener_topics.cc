@@ -10,6 +10,14 @@
 namespace rq::storage {
 namespace {
 bool opens(const TopicPlan& plan) { return plan.kind == TopicPlan::Kind::open; }
+
+// The clock keeps a restored directory from repeating ids only while the stored sequence isn't far ahead of it, as it is after
+// one start with a fast clock. A random jump then makes a repeat unlikely. The last quarter of the sequence is kept from jumps.
+std::uint64_t jump_from(std::uint64_t sequence, std::uint64_t of_clock, Random random) {
+  constexpr std::uint64_t kFarAhead = 64 * kSequenceBlock;  // 17 minutes of the clock
+  constexpr std::uint64_t kJumpMax = 1ull << 32;
+  return sequence > of_clock + kFarAhead && sequence < kSequenceEnd / 4 * 3 ? random.below(kJumpMax) : 0;
+}
 }  // namespace
 
 Progress Opener::Impl::take_topic_list() {
@@ -303,6 +311,7 @@ Progress Opener::Impl::finish_directory() {
   // A restored directory has lost the ids that were given out after its backup, and callers may still hold them.
   found_sequence_ = meta_missing_ && plans_.empty() ? options_.first_sequence : meta_.next_sequence;
   meta_.next_sequence = std::max(found_sequence_, options_.first_sequence);
+  meta_.next_sequence += jump_from(meta_.next_sequence, options_.first_sequence, host_.random.split("sequence jump"));
   if (meta_.registry_revision != UINT64_MAX) ++meta_.registry_revision;
   meta_.journal_epoch = journal_header_ ? journal_header_->epoch : 0;
   script_->replace_file(paths_.broker_meta(), encode_broker_meta(meta_));
