@@ -318,8 +318,8 @@ Code Engine::requeue(ConsumerId id, MessageId message, std::int64_t delay_ms, No
   Consumer* consumer = impl_->shared.consumers.find(id);
   std::optional<storage::WalCommand> command;
   if (rejects && consumer->options.role == Role::lease)
-    delay_ms = rejection_delay_ms(consumer->lane->channel().attempts_in_flight(message));
-  const std::int64_t delay = std::clamp<std::int64_t>(delay_ms, 0, impl_->options.max_defer_ms);
+    delay_ms = std::min(rejection_delay_ms(consumer->lane->channel().attempts_in_flight(message)), impl_->options.max_defer_ms);
+  const std::int64_t delay = std::clamp<std::int64_t>(delay_ms, 0, requeue_ms_max(id));
   const std::uint64_t dead_before = consumer->lane->channel().dead_count();
   if (!rejects) consumer->lane->note_handled(*consumer, message);
   const Held held = consumer->lane->channel().requeue(id, message, delay, now, command, rejects);

@@ -22,11 +22,17 @@ ConsumerId Engine::add_lease(ConsumerId watcher, std::int64_t lease_ms, std::uin
   return lease.id;
 }
 
+std::int64_t Engine::requeue_ms_max(ConsumerId id) const {
+  const Consumer* consumer = impl_->shared.consumers.find(id);
+  if (consumer == nullptr || !consumer->is_lease()) return impl_->options.max_defer_ms;
+  return std::max(impl_->options.max_defer_ms, defer_ms_max(consumer->lane->topic().name()));
+}
+
 Code Engine::give_back(ConsumerId consumer, MessageId id, std::int64_t delay_ms, Now now) {
   if (const Code code = impl_->check_command(consumer, id, now); code != Code::ok) return code;
   ChannelLane& lane = *lane_of(impl_->shared, consumer);
   std::optional<storage::WalCommand> command;
-  const std::int64_t delay = std::clamp<std::int64_t>(delay_ms, 0, impl_->options.max_defer_ms);
+  const std::int64_t delay = std::clamp<std::int64_t>(delay_ms, 0, requeue_ms_max(consumer));
   if (lane.channel().give_back(consumer, id, delay, now, command) != Held::ok) return Code::not_in_flight;
   // A worker that stops gives back the jobs that it has been running. One that gives back each job at once is stuck in a loop.
   const Instant delivered_at = impl_->shared.consumers.find(consumer)->rdy_since;  // A lease gets RDY 0 with its jobs.

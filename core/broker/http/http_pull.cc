@@ -60,10 +60,16 @@ http::Response batch_response(const Pulls::Reply& reply, std::uint64_t start_id,
   return response;
 }
 
+http::Response results_response(const Pulls::Reply& reply) {
+  http::Response response =
+      reply.is_batch ? pull::receipts_response(reply.results) : pull::receipt_response(reply.results.front());
+  if (reply.shortened_ms) response.headers.add(pull::kShortenedHeader, std::to_string(*reply.shortened_ms));
+  return response;
+}
+
 http::Response short_response(const Pulls::Reply& reply, Route route) {
   using Kind = Pulls::Reply::Kind;
-  if (reply.kind == Kind::results)
-    return reply.is_batch ? pull::receipts_response(reply.results) : pull::receipt_response(reply.results.front());
+  if (reply.kind == Kind::results) return results_response(reply);
   if (reply.kind == Kind::retry) return pull::unavailable(reply.outcome.detail);
   return route == Route::watch ? pull::watch_response(reply.waiting, reply.lacks_topic) : pull::no_message(reply.lacks_topic);
 }

@@ -61,6 +61,7 @@ class Pulls {
     bool is_batch = false;  // The request had `max` or `receipts`.
     std::vector<Message> messages{};
     std::vector<pull::Result> results{};
+    std::optional<std::int64_t> shortened_ms{};  // the delay of a requeue that asked for a longer one
     queue::Outcome outcome{};
   };
 

@@ -31,6 +31,9 @@ void Pulls::use_receipts(Ticket ticket, const pull::Request& request, std::strin
       } else {
         target.job->answer = answer.reply.ticket;
         ++answer.pending;
+        // A refusal would be worse, because the lease would expire and the job would run again at once.
+        if (const std::int64_t most_ms = engine_.requeue_ms_max(target.consumer); request.defer_ms > most_ms)
+          answer.reply.shortened_ms = most_ms;
       }
     }
   }

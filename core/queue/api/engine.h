@@ -65,7 +65,9 @@ class Engine {
     Code code = Code::ok;  // of the one behind them
   };
   Finished finish(ConsumerId consumer, std::span<const MessageId> ids, Now now);
-  // The delay is clamped here. If the consumer `rejects` the message, a Channel that has dead letters sets it aside instead.
+  // A Topic's max_defer_seconds can raise this for a lease, but not for a connection, to which IDENTIFY has announced it.
+  std::int64_t requeue_ms_max(ConsumerId consumer) const;
+  // The delay is clamped to that. If the consumer `rejects` the message, a Channel that has dead letters sets it aside instead.
   // The `error` is kept if this delivery makes a dead letter. A lease that rejects gets a backoff instead of `delay_ms`.
   Code requeue(ConsumerId consumer, MessageId id, std::int64_t delay_ms, Now now, bool rejects = false,
                std::string_view error = {});

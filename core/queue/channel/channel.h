@@ -94,7 +94,7 @@ class Channel {
     std::uint32_t count = 0;
   };
   Finished finish_run(ConsumerId owner, std::span<const MessageId> ids, std::optional<storage::WalCommand>& out);
-  // delay_ms is already clamped to 0..max_defer_ms; the target is now.wall + delay, and in this process the earlier of wall and
+  // delay_ms is already within the longest delay; the target is now.wall + delay, and in this process the earlier of wall and
   // steady. If the consumer `rejects` it and the deliveries have a limit, this one was its last, also after a restart.
   Held requeue(ConsumerId owner, MessageId id, std::int64_t delay_ms, Now now, std::optional<storage::WalCommand>& out,
                bool rejects = false);
