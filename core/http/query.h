@@ -22,6 +22,8 @@ class Query {
   // Null when absent; an empty value is present.
   const std::string* find(std::string_view key) const;
   std::size_t size() const { return pairs_.size(); }
+  auto begin() const { return pairs_.begin(); }  // over pairs of key and value, with repeated keys
+  auto end() const { return pairs_.end(); }
 
  private:
   std::vector<std::pair<std::string, std::string>> pairs_;

@@ -296,20 +296,34 @@ TEST(HttpPublish, AnAnswerForAConnectionThatIsGoneIsDroppedAndItsBudgetGivenBack
   EXPECT_EQ(drain(h, "t", "c"), (Bodies{"x"}));
 }
 
-TEST(HttpPublish, AnIgnoredDelayIsLoggedOnceAMinute) {
+TEST(HttpPublish, ABatchIsDelayedAsAWholeAlsoThroughAPowerLoss) {
   BrokerHarness h;
   ASSERT_TRUE(h.start());
-  const auto warnings = [&] {
-    return std::ranges::count_if(h.log, [](const std::string& line) { return line.starts_with("warn delay_ignored topic=t"); });
-  };
-  EXPECT_EQ(h.http("POST", "/pub?topic=t&defer=1000", "x").status, 200);
-  EXPECT_EQ(warnings(), 0);
-  for (int i = 0; i < 3; ++i) EXPECT_EQ(h.http("POST", "/mpub?topic=t&defer=1000", "x").status, 200);
-  EXPECT_EQ(warnings(), 1);
-  h.run_for(60'000);
-  EXPECT_EQ(h.http("POST", "/pub?topic=t&delay=1000", "x").status, 200);
-  EXPECT_EQ(warnings(), 2);
-  EXPECT_NE(h.http("POST", "/pub?topic=t&defer=3600001", "x").body.find("max_defer_seconds"), std::string::npos);
+  h.http("POST", "/topic/create?topic=t");
+  h.http("POST", "/channel/create?topic=t&channel=c");
+  ASSERT_EQ(h.http("POST", "/mpub?topic=t&defer=600000", "a\nb\nc").status, 200);
+  h.power_loss();
+  ASSERT_TRUE(h.start());
+  Client& consumer = h.consumer("t", "c", 10);
+  h.run_for(590'000);
+  EXPECT_TRUE(consumer.messages().empty());
+  EXPECT_TRUE(consumer.wait_messages(3, 11'000));
+}
+
+TEST(HttpPublish, ADelayThatWouldNotBeKeptIsRefused) {
+  BrokerHarness h;
+  ASSERT_TRUE(h.start());
+  const std::pair<const char*, const char*> refused[] = {
+      {"delay=1000", "is defer"},     {"defer_ms=1000", "is defer"},          {"DelaySeconds=1", "is defer"},
+      {"defer=abc", "INVALID_DEFER"}, {"defer=3600001", "max_defer_seconds"}, {"ids=yes", "true or false"}};
+  for (const std::string route : {"/pub", "/mpub"}) {
+    for (const auto& [parameter, cause] : refused) {
+      const HttpReply reply = h.http("POST", route + "?topic=t&" + parameter, "x");
+      EXPECT_EQ(reply.status, 400) << route << ' ' << parameter;
+      EXPECT_NE(reply.body.find(cause), std::string::npos) << reply.body;
+    }
+  }
+  EXPECT_EQ(h.http("GET", "/lookup?topic=t").status, 404);
 }
 
 TEST(HttpPublish, PublishedMessagesAreCounted) {

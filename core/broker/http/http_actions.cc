@@ -147,10 +147,6 @@ void HttpApi::act_publish(Exchange& exchange) {
       routed.route == Route::pub ? parse_pub(routed.target.query, body, limits) : parse_mpub(routed.target.query, body, limits);
   if (parsed.refusal) return respond(exchange, std::move(*parsed.refusal));
   PublishRequest& request = parsed.request;
-  if (!request.ignored.empty() && now_.mono >= delay_warning_at_) {
-    delay_warning_at_ = now_.mono + 60 * kSecond;
-    env_.host.log.log(io::Level::warn, "delay_ignored", "topic=" + request.topic + " reason=" + json_quoted(request.ignored));
-  }
   if (request.bodies.empty()) return respond(exchange, published_response(routed.target.query, 0, 0));
   if (!env_.gates.accepting()) return respond(exchange, http::error_response(503, "E_DRAINING"));
   if (refuse_after_fault(exchange)) return;

@@ -227,7 +227,6 @@ class HttpApi {
   std::uint64_t waiter_ = 0;                                  // number of the latest one
   Now now_{};
   bool only_receipts_ = false;
-  Instant delay_warning_at_{};  // An ignored delay is logged at most once a minute.
 };
 
 }  // namespace rq::broker

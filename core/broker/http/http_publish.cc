@@ -5,15 +5,13 @@
 #include "core/base/bytes.h"
 #include "core/base/hex.h"
 #include "core/base/json_writer.h"
+#include "core/base/text.h"
 #include "core/http/query.h"
 #include "core/nsq/names.h"
 #include "core/storage/format/types.h"
 
 namespace rq::broker {
 namespace {
-
-constexpr std::string_view kDelayIgnored = "the parameter `delay` has no effect; use `defer`, in milliseconds";
-constexpr std::string_view kBatchDelayIgnored = "/mpub cannot delay messages, so they are due at once; use /pub with `defer`";
 
 PublishParse publish_refused(int status, std::string_view code, std::string_view detail = {}) {
   return {http::error_response(status, code, detail), {}};
@@ -46,6 +44,37 @@ std::optional<std::int64_t> parse_defer(std::string_view text, std::uint64_t max
   if (error != std::errc() || end != text.data() + text.size() || text.empty()) return std::nullopt;
   if (value < 0 || static_cast<std::uint64_t>(value) > max) return std::nullopt;
   return value;
+}
+
+// Other unknown parameters are ignored, as nsqd ignores them. But a message must not run early because its delay was misspelt.
+bool is_misspelt_delay(std::string_view key) {
+  const std::string_view start = key.substr(0, 5);
+  return key != "defer" && (equal_ignoring_case(start, "defer") || equal_ignoring_case(start, "delay"));
+}
+
+// What /pub and /mpub share.
+PublishParse read_parameters(const TopicParse& topic, const PublishLimits& limits) {
+  if (topic.refusal) return {topic.refusal, {}};
+  for (const auto& [key, value] : topic.query) {
+    if (is_misspelt_delay(key))
+      return publish_refused(400, "E_BAD_ARGUMENT", "the parameter for a delay is defer, in milliseconds");
+    if (key == "ids" && value != "true" && value != "1" && value != "false" && value != "0")
+      return publish_refused(400, "E_BAD_ARGUMENT", "ids must be true or false");
+  }
+  PublishRequest request{topic.topic, {}, 0};
+  if (const std::string* defer = topic.query.find("defer")) {
+    const std::uint64_t most =
+        limits.engine != nullptr ? static_cast<std::uint64_t>(limits.engine->defer_ms_max(request.topic)) : limits.defer_ms_max;
+    const char* key =
+        most == limits.defer_ms_max ? "queue.max_defer_ms, or the Topic's max_defer_seconds" : "the Topic's max_defer_seconds";
+    const auto value = parse_defer(*defer, most);
+    if (!value) {
+      const char* hint = defer->find_first_not_of("0123456789") == std::string::npos ? "" : ", written as a whole number";
+      return publish_refused(400, "INVALID_DEFER", "the delay must be 0 to " + std::to_string(most) + " ms (" + key + ")" + hint);
+    }
+    request.defer_ms = *value;
+  }
+  return {std::nullopt, std::move(request)};
 }
 
 PublishParse split_lines(PublishRequest request, const Slice& body, const PublishLimits& limits) {
@@ -88,24 +117,9 @@ PublishParse split_binary(PublishRequest request, const Slice& body, const Publi
 
 PublishParse parse_pub(std::string_view query, const Slice& body, const PublishLimits& limits) {
   if (body.empty()) return publish_refused(400, "MSG_EMPTY");
-  TopicParse topic = parse_topic(query);
-  if (topic.refusal) return {std::move(topic.refusal), {}};
-  PublishRequest request{std::move(topic.topic), {}, 0};
-  if (const std::string* defer = topic.query.find("defer")) {
-    const std::uint64_t most =
-        limits.engine != nullptr ? static_cast<std::uint64_t>(limits.engine->defer_ms_max(request.topic)) : limits.defer_ms_max;
-    const char* key =
-        most == limits.defer_ms_max ? "queue.max_defer_ms, or the Topic's max_defer_seconds" : "the Topic's max_defer_seconds";
-    const auto value = parse_defer(*defer, most);
-    if (!value) {
-      const char* hint = defer->find_first_not_of("0123456789") == std::string::npos ? "" : ", written as a whole number";
-      return publish_refused(400, "INVALID_DEFER", "the delay must be 0 to " + std::to_string(most) + " ms (" + key + ")" + hint);
-    }
-    request.defer_ms = *value;
-  }
-  if (topic.query.find("delay") != nullptr) request.ignored = kDelayIgnored;
-  request.bodies.push_back(body);
-  return {std::nullopt, std::move(request)};
+  PublishParse parsed = read_parameters(parse_topic(query), limits);
+  if (!parsed.refusal) parsed.request.bodies.push_back(body);
+  return parsed;
 }
 
 http::Response published_response(std::string_view query, std::uint64_t first_id, std::uint64_t count) {
@@ -128,10 +142,10 @@ http::Response published_response(std::string_view query, std::uint64_t first_id
 std::optional<http::Response> mpub_topic_refusal(std::string_view query) { return parse_topic(query).refusal; }
 
 PublishParse parse_mpub(std::string_view query, const Slice& body, const PublishLimits& limits) {
-  TopicParse topic = parse_topic(query);
-  if (topic.refusal) return {std::move(topic.refusal), {}};
-  PublishRequest request{std::move(topic.topic), {}, 0};
-  if (topic.query.find("defer") != nullptr || topic.query.find("delay") != nullptr) request.ignored = kBatchDelayIgnored;
+  const TopicParse topic = parse_topic(query);
+  PublishParse parsed = read_parameters(topic, limits);
+  if (parsed.refusal) return parsed;
+  PublishRequest& request = parsed.request;
   const std::string* binary = topic.query.find("binary");
   const bool text_mode = binary == nullptr || *binary == "0" || *binary == "false";
   return text_mode ? split_lines(std::move(request), body, limits) : split_binary(std::move(request), body, limits);

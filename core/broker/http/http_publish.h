@@ -25,7 +25,6 @@ struct PublishRequest {
   std::string topic;
   std::vector<Slice> bodies;  // parts of the request's body; empty: nothing to publish, the answer is OK
   std::int64_t defer_ms = 0;
-  std::string_view ignored{};  // a literal that explains a delay which the caller has asked for in vain
 };
 // Either a refusal or a request.
 struct PublishParse {
