@@ -83,6 +83,8 @@ http::Response Proxy::own_response(const http::Target& target, Instant now) cons
   const auto query = http::Query::parse(target.query);
   const std::string* any_broker = query ? query->find("any_broker") : nullptr;
   const bool any_will_do = any_broker != nullptr && (*any_broker == "true" || *any_broker == "1");
+  if (any_broker != nullptr && !any_will_do && *any_broker != "false" && *any_broker != "0")
+    return http::error_response(400, "E_BAD_ARGUMENT", "any_broker must be true or false");
   return probe_response(path, any_will_do ? balancer_.reachable() : balancer_.usable(), shutdown_.requested());
 }
 

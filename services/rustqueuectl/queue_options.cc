@@ -155,6 +155,8 @@ std::string take_environment(CtlWords& words) {
   };
   const bool named =
       !(words.brokers + words.lookup + words.name_space + words.name + words.kubeconfig + words.context + words.server).empty();
+  if (!(words.brokers + words.lookup).empty() && !(words.name_space + words.name).empty())
+    return "--brokers and --lookup cannot be combined with --namespace or --name, which name a cluster on Kubernetes";
   if (words.name_space.empty()) words.name_space = variable("RUSTQUEUE_NAMESPACE");
   if (words.name.empty()) words.name = variable("RUSTQUEUE_NAME");
   if (!named && !words.direct && !words.proxied && ctl::asks_brokers(words.command.action)) {
@@ -225,8 +227,10 @@ std::string take_queue_options(const CtlWords& words, bool terminal, ctl::Comman
     if (*ttl % kSecond != 0) return "--ttl must be a whole number of seconds";
     command.policy = DeliveryPolicy::of_ttl(static_cast<std::uint64_t>(*ttl / kSecond));
   }
-  if (const auto grace = values.duration_ns("--grace", words.grace, 0))
+  if (const auto grace = values.duration_ns("--grace", words.grace, 0)) {
+    if (*grace % kSecond != 0) return "--grace must be a whole number of seconds";
     command.grace_seconds = static_cast<std::uint64_t>(*grace / kSecond);
+  }
   command.interval_ns = values.duration_ns("--interval", words.interval).value_or(command.interval_ns);
   command.defer_ms = values.duration_ns("--defer", words.defer, 0).value_or(0) / kMillisecond;
   const bool tails = ctl::subscribes(command.action);

@@ -211,7 +211,9 @@ TEST(CtlLine, BrokersAreNamedAsPeopleWriteThem) {
   EXPECT_EQ(parse({"topics", "--brokers", "a, http://b:80/,[::1]:5,a:4151,"}).command().brokers,
             (std::vector<std::string>{"a:4151", "b:80", "[::1]:5"}));
   EXPECT_EQ(parse({"topics", "--lookup", "discovery"}).command().lookups.at(0).address(), "discovery:4161");
-  EXPECT_EQ(parse({"topics", "--brokers", "a", "--context", "prod"}).status(), 2);
+  for (const char* flag : {"--context=prod", "-nprod", "--name=orders"})
+    EXPECT_EQ(parse({"topics", "--brokers", "a", flag}).status(), 2) << flag;
+  EXPECT_EQ(parse({"doctor", "--brokers", "a", "--grace", "1500ms"}).status(), 2);
   EXPECT_EQ(parse({"rollout", "status", "--brokers", "a"}).status(), 1);
   EXPECT_EQ(parse({"topic", "empty", "it's", "--up-to", "a=0001000000000001"}).status(), 1);
   EXPECT_EQ(parse({"topic", "empty", "a#ephemeral", "--up-to", "q-0=0001000000000001", "-y"}).command().invocation,
