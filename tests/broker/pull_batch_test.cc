@@ -72,6 +72,63 @@ TEST_F(PullBatches, ALargeMessageEndsABatchAndThenArrivesAlone) {
   EXPECT_EQ(h.broker().engine().metrics().delivery_bytes, 0u);
 }
 
+// A batch that is too large for the socket's buffers, on its way to a worker that doesn't read yet.
+class StalledBatch : public Pulling {
+ protected:
+  void receive_without_reading() {
+    worker_ = &h.client();
+    worker_->connect(h.http_address(), "");
+    worker_->stop_reading(true);
+    worker_->send(http_request("POST", "/v1/receive?topic=t&channel=c&max=3", "", {}));
+    h.run_for(100);
+    EXPECT_TRUE(shows("/metrics", "rustqueue_http_leases 3\n"));
+    EXPECT_TRUE(shows("/metrics", "rustqueue_http_receives_total 0\n"));
+  }
+  std::string read_and_finish() {
+    worker_->stop_reading(false);
+    if (!h.run_until([&] { return reply_of(*worker_).status == 200; }, 2'000)) return "the response was cut";
+    return answer_all("finish", boost::json::parse(reply_of(*worker_).body).at("messages").as_array()).body;
+  }
+  void set_ttl(int seconds) {
+    const std::string target = "/v1/topics/policy?topic=t&delivery_mode=TTL_DISCARD&message_ttl_seconds=";
+    ASSERT_EQ(h.http("POST", target + std::to_string(seconds)).status, 200);
+  }
+
+  const std::string large_ = std::string(300'000, 'x');
+  Client* worker_ = nullptr;
+};
+
+TEST_F(StalledBatch, LosesOnlyTheJobThatExpires) {
+  start();
+  set_ttl(10);
+  publish_many(1, large_);
+  h.run_for(9'000);
+  publish_many(2, large_);
+  receive_without_reading();
+  h.run_for(1'500);
+  EXPECT_EQ(read_and_finish(), R"({"results":[{"status":410,"reason":"removed"},{"status":200},{"status":200}]})");
+}
+
+TEST_F(StalledBatch, OutlastsAChangeOfPolicy) {
+  start();
+  publish_many(3, large_);
+  receive_without_reading();
+  set_ttl(600);
+  EXPECT_EQ(read_and_finish(), R"({"results":[{"status":200},{"status":200},{"status":200}]})");
+}
+
+TEST_F(StalledBatch, ComesBackAtOnceIfItsWorkerLeavesAfterOneJobWasCancelled) {
+  start();
+  const std::string id = h.http("POST", "/pub?topic=t", large_).header("x-rustqueue-message-id");
+  publish_many(2, large_);
+  receive_without_reading();
+  ASSERT_EQ(h.http("POST", "/topic/cancel?topic=t&id=" + id).status, 200);
+  EXPECT_TRUE(shows("/metrics", "rustqueue_http_leases 2\n"));
+  worker_->close();
+  h.run_for(1'000);
+  EXPECT_EQ(receive_batch(3).size(), 2u);
+}
+
 TEST_F(PullBatches, ABadListChangesNothing) {
   start();
   publish_many(101);

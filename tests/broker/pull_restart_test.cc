@@ -175,6 +175,38 @@ TEST_F(PullRestarts, AStopWaitsFiveSecondsForAJobOrInAPodUntilItIsAsOldAsTheGrac
   EXPECT_EQ(answer("finish", message).status, 200);
 }
 
+TEST_F(PullRestarts, ClientsThatHaveStalledDoNotDelaySavingTheLeases) {
+  start();
+  h.publish("t", "job");
+  const HttpReply message = receive();
+  h.publish("t", std::string(1'000'000, 'x'));
+  Client &reader = h.client(), &sender = h.client();
+  reader.connect(h.http_address(), "");
+  reader.stop_reading(true);
+  reader.send(http_request("POST", "/v1/receive?topic=t&channel=c", "", {}));
+  sender.connect(h.http_address(), "");
+  sender.send("POST /pub?topic=t HTTP/1.1\r\nHost: h\r\nContent-Length: 100\r\n\r\nhalf");
+  h.run_for(100);
+  EXPECT_NEAR(stop_ms(), 6'000, 200);
+  EXPECT_TRUE(logged("grace_expired tcp=0 http=2"));
+  ASSERT_TRUE(h.start());
+  EXPECT_EQ(answer("finish", message).status, 200);
+  EXPECT_EQ(receive().body.size(), 1'000'000u);
+}
+
+TEST_F(PullRestarts, AStartThatIsRefusedForItsTokenFileKeepsTheLeases) {
+  start();
+  h.publish("t", "job");
+  const HttpReply message = receive();
+  ASSERT_TRUE(h.stop());
+  h.config().security.registry_token_file = "registry.token";
+  h.disk().put("registry.token", "");
+  EXPECT_EQ(h.start_expecting_refusal(), "token file registry.token cannot be read or is empty");
+  h.disk().put("registry.token", "secret");
+  ASSERT_TRUE(h.start());
+  EXPECT_EQ(answer("finish", message).status, 200);
+}
+
 TEST_F(PullRestarts, AShortLeaseOutlastsAStopThatWaitsForAnNsqConsumer) {
   start();
   publish_many(2);

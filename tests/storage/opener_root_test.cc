@@ -185,6 +185,24 @@ TEST(Opening, S_13_WithoutARevisionItBecomes1) {
   EXPECT_EQ(machine.content(kPaths.broker_meta()), encode_broker_meta({1, 1'048'577, 1}));
 }
 
+TEST(Opening, CopiesOfADirectoryWhoseIdsAreFarAheadOfTheClockGoOnFromDifferentIds) {
+  constexpr std::uint64_t kClock = 1ull << 40, kDayAhead = kClock + 64ull * 86'400'000;
+  const auto next_after = [](std::uint64_t stored, std::uint64_t seed) {
+    Machine machine(seed);
+    put_g1(machine);
+    machine.put(kPaths.broker_meta(), encode_broker_meta({1, stored, 2}));
+    machine.options.first_sequence = kClock;
+    const std::uint64_t next = machine.open().image.value().next_sequence;
+    EXPECT_EQ(machine.content(kPaths.broker_meta()), encode_broker_meta({1, next, 3}));
+    return next;
+  };
+  const auto [low, high] = std::minmax({next_after(kDayAhead, 1), next_after(kDayAhead, 2)});
+  EXPECT_GE(low, kDayAhead);
+  EXPECT_GT(high, low + kSequenceBlock);
+  EXPECT_LT(high, kDayAhead + (1ull << 32));
+  for (const std::uint64_t stored : {kClock + kSequenceBlock, kSequenceEnd / 4 * 3}) EXPECT_EQ(next_after(stored, 1), stored);
+}
+
 TEST(Opening, S_14_WithoutBrokerMetaNoStoredIdIsIssuedAgain) {
   Machine machine;
   put_g1(machine);
