@@ -25,7 +25,9 @@ void check_arguments(std::string_view query) {
     if (const auto transfer = parse_transfer(route, query))
       RQ_CHECK(rq::nsq::valid_name(transfer->channel) && transfer->limit >= 1 && transfer->limit <= kRedriveMessagesMax);
   if (const auto list = parse_console_list(query, 2)) RQ_CHECK(list->strict && list->body_bytes == 0 && list->via.empty());
-  if (const auto purge = parse_console_transfer(Route::letters_purge, query))
+  const Routed of_console{
+      .target = {.path = "", .query = std::string(query)}, .argument = "", .parameters = "topic, channel, tail"};
+  if (const auto purge = parse_console_transfer(Route::letters_purge, query); purge && !refuse_parameters(of_console))
     RQ_CHECK(purge->strict && purge->via.empty() && !purge->with_refused);
   if (const auto cancel = parse_cancel(query)) RQ_CHECK(rq::nsq::valid_name(cancel->topic) && !cancel->ids.empty());
   if (const auto find = parse_find(query)) RQ_CHECK(rq::nsq::valid_name(find->topic));

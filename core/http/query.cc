@@ -2,9 +2,23 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "core/base/text.h"
 
 namespace rq::http {
+namespace {
+
+bool is_listed(std::string_view key, std::string_view keys) {
+  while (!keys.empty()) {
+    const std::size_t end = std::min(keys.find(','), keys.size());
+    if (trimmed(keys.substr(0, end), " ") == key) return true;
+    keys.remove_prefix(std::min(end + 1, keys.size()));
+  }
+  return false;
+}
+
+}  // namespace
 
 std::string percent_encode(std::string_view text, bool space_is_plus) {
   std::string out;
@@ -61,6 +75,19 @@ const std::string* Query::find(std::string_view key) const {
   for (const auto& [name, value] : pairs_)
     if (name == key) return &value;
   return nullptr;
+}
+
+std::optional<std::string> Query::defect(std::string_view keys) const {
+  constexpr std::size_t kShownBytesMax = 64;
+  for (const auto& [key, value] : pairs_) {
+    if (!is_listed(key, keys)) {
+      return fmt::format("this route does not take the parameter {}; it takes {}{}",
+                         percent_encode(key.substr(0, kShownBytesMax)), keys.empty() ? "none" : "only ", keys);
+    }
+    if (find(key) != &value)
+      return fmt::format("give {} at most once{}", key, key == "id" ? "; where it takes several, separate them by commas" : "");
+  }
+  return std::nullopt;
 }
 
 std::optional<Target> parse_target(std::string_view target) {

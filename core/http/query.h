@@ -22,6 +22,8 @@ class Query {
   // Null when absent; an empty value is present.
   const std::string* find(std::string_view key) const;
   std::size_t size() const { return pairs_.size(); }
+  // Names a key that is repeated, or missing from `keys`, a list such as "topic, channel".
+  std::optional<std::string> defect(std::string_view keys) const;
   auto begin() const { return pairs_.begin(); }  // over pairs of key and value, with repeated keys
   auto end() const { return pairs_.end(); }
 

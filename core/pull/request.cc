@@ -1,11 +1,9 @@
 #include "core/pull/request.h"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <array>
-#include <span>
 
 #include "core/base/hex.h"
 #include "core/base/text.h"
@@ -19,16 +17,13 @@ constexpr std::string_view kBlanks = " \t\r\n";
 
 struct VerbRow {
   std::string_view path;
-  std::string_view parameters[6];  // empty ones at the end do not count
+  std::string_view parameters;
 };
 // In the order of Verb.
 constexpr VerbRow kVerbs[] = {
-    {"/v1/receive", {"topic", "channel", "wait", "lease", "max"}},
-    {"/v1/waiting", {"topic", "channel", "wait"}},
-    {"/v1/finish", {"topic", "channel", "receipt", "receipts"}},
-    {"/v1/requeue", {"topic", "channel", "receipt", "receipts", "defer", "attempt"}},
-    {"/v1/reject", {"topic", "channel", "receipt", "receipts"}},
-    {"/v1/extend", {"topic", "channel", "receipt", "receipts", "lease"}},
+    {"/v1/receive", "topic, channel, wait, lease, max"}, {"/v1/waiting", "topic, channel, wait"},
+    {"/v1/finish", "topic, channel, receipt, receipts"}, {"/v1/requeue", "topic, channel, receipt, receipts, defer, attempt"},
+    {"/v1/reject", "topic, channel, receipt, receipts"}, {"/v1/extend", "topic, channel, receipt, receipts, lease"},
 };
 
 const VerbRow& row_of(Verb verb) { return kVerbs[static_cast<std::size_t>(verb)]; }
@@ -38,11 +33,8 @@ using Refusal = std::optional<http::Response>;
 http::Response bad_argument(std::string_view detail) { return http::error_response(400, "E_BAD_ARGUMENT", detail); }
 
 Refusal refuse_unknown(Verb verb, const http::Query& query) {
-  const auto& all = row_of(verb).parameters;
-  const std::span known(all, std::ranges::find(all, std::string_view()));
-  const auto given = std::ranges::count_if(known, [&](std::string_view key) { return query.find(key) != nullptr; });
-  if (static_cast<std::size_t>(given) == query.size()) return std::nullopt;
-  return bad_argument(fmt::format("this route takes only {}, each at most once", fmt::join(known, ", ")));
+  const std::optional<std::string> defect = query.defect(row_of(verb).parameters);
+  return defect ? Refusal(bad_argument(*defect)) : std::nullopt;
 }
 
 Refusal read_name(const std::string* text, std::string_view missing, std::string_view invalid, std::string& out) {

@@ -92,6 +92,37 @@ TEST(HttpPeek, WrongArgumentsAreNamed) {
   for (const auto& [target, result] : rows) EXPECT_EQ(result_of(s.call("GET", target)), result) << target;
 }
 
+TEST(HttpParameters, OneThatWouldBeIgnoredIsRefusedByName) {
+  OnCall s;
+  s.create("t", {"c"});
+  s.publish("t", {"kept"});
+  const std::tuple<const char*, const char*, const char*> rows[] = {
+      {"GET", "/v1/peek?topic=t&chanel=c", "parameter chanel; it takes only topic, channel, scope"},
+      {"GET", "/v1/peek?topic=t&via=c", "parameter via"},
+      {"GET", "/v1/peek?topic=t&limit=1&limit=2", "give limit at most once"},
+      {"GET", "/v1/peek?topic=t&%ff%22=1", "parameter %FF%22"},
+      {"GET", "/v1/dead-letters?topic=t&channel=c&scope=log", "parameter scope"},
+      {"GET", "/v1/find?topic=t&id=0001000000000001&id=0001000000000002", "give id at most once"},
+      {"GET", "/v1/stats?topics=t", "parameter topics"},
+      {"POST", "/v1/storage/scrub?topic=t", "parameter topic; it takes none"},
+      {"POST", "/v1/drain?enabled=false", "parameter enabled"},
+      {"POST", "/channel/empty?topic=t&channel=c&since_ms=5", "argument since_ms"},
+  };
+  for (const auto& [method, target, cause] : rows) {
+    const HttpReply reply = s.call(method, target);
+    EXPECT_EQ(result_of(reply), "400 E_BAD_ARGUMENT") << target;
+    EXPECT_NE(reply.body.find(cause), std::string::npos) << reply.body;
+  }
+  const HttpReply misspelt = s.h.http("POST", "/v1/drain", R"({"enable":false})",
+                                      {{"Authorization", "Bearer admin"}, {"Content-Type", "application/json"}});
+  EXPECT_EQ(result_of(misspelt), "422 E_BAD_BODY");
+  EXPECT_FALSE(s.h.broker().draining());
+  EXPECT_EQ(s.column("/v1/peek?topic=t&channel=c"), Texts{"kept"});
+  EXPECT_EQ(result_of(s.h.http("GET", "/v1/peek?x=1")), "401 E_UNAUTHORIZED");
+  for (const char* lenient : {"/ping?x=1", "/stats?x=1", "/lookup?topic=t&x=1", "/v1/health?x=1", "/metrics?x=1"})
+    EXPECT_EQ(s.call("GET", lenient).status, 200) << lenient;
+}
+
 TEST(HttpEmpty, ATailKeepsNewerMessagesAcrossARestartAndANewTopicOfTheSameName) {
   OnCall s;
   s.create("t", {"c"});

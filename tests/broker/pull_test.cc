@@ -1,4 +1,5 @@
 // Workers that pull from one Broker.
+#include <deque>
 #include <set>
 
 #include "core/pull/request.h"
@@ -83,6 +84,43 @@ TEST_F(Pulling, A410SaysWhyTheLeaseIsOver) {
   EXPECT_EQ(result_of(answer("finish", cancelled)), "removed");
 }
 
+TEST_F(Pulling, ARequeueGetsItsDelayOrIsToldTheShorterOne) {
+  constexpr std::int64_t kHourMs = 3'600'000;
+  h.config().queue.topics_file = "topics.toml";
+  h.disk().put("topics.toml", "[[topics]]\nname = \"t\"\nmax_defer_seconds = 10800\n");
+  start();
+  publish_many(3);
+  const auto requeue = [&](std::int64_t hours, const std::string& more) {
+    const HttpReply reply = answer_all("requeue", receive_batch(1), "&defer=" + std::to_string(hours * kHourMs) + more);
+    EXPECT_EQ(reply.body, R"({"results":[{"status":200}]})");
+    return reply.header("x-rustqueue-defer-shortened");
+  };
+  EXPECT_EQ(requeue(2, ""), "");
+  EXPECT_EQ(requeue(3, "&attempt=false"), "");
+  EXPECT_EQ(requeue(24, ""), "10800000");
+  ASSERT_TRUE(h.restart());
+  for (const std::size_t due : {0, 1, 2}) {
+    h.run_for(kHourMs + 1'000);
+    const boost::json::array jobs = receive_batch(3);
+    EXPECT_EQ(jobs.size(), due);
+    answer_all("finish", jobs);
+  }
+}
+
+TEST_F(Pulling, WaitingReceivesAndAnNsqConsumerTakeTurns) {
+  start();
+  Client& consumer = h.consumer("t", "c", 100);
+  std::deque<Client*> waiting;
+  for (int round = 0; round < 12; ++round) {
+    while (waiting.size() < 3) waiting.push_back(&begin("POST", "/v1/receive?topic=t&channel=c"));
+    h.publish("t", "job");
+    h.run_for(20);
+    if (reply_of(*waiting.front()).status == 200) waiting.pop_front();
+    for (const Client* later : waiting) EXPECT_EQ(reply_of(*later).status, 0) << "the oldest receive comes first";
+  }
+  EXPECT_EQ(consumer.messages().size(), 3u);
+}
+
 TEST_F(Pulling, AJobThatIsGivenBackKeepsItsOnlyAttempt) {
   h.config().queue.max_delivery_attempts = 2;  // one delivery
   start();
@@ -129,7 +167,7 @@ TEST_F(Pulling, BadArgumentsNameTheirCauseAndTakeNoMessage) {
       {"&wait=1.5", "wait must be"},
       {"&lease=30", "at least 1000"},
       {"&lease=99999999999999999999", "queue.max_message_timeout_ms"},
-      {"&count=10", "takes only"},
+      {"&count=10", "does not take the parameter count; it takes only topic"},
       {"&wait=0&wait=0", "at most once"},
       {"%23ephemeral", "NSQ connection"},
   };

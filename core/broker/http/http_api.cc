@@ -214,7 +214,8 @@ std::optional<http::Response> HttpApi::refusal(Exchange& exchange) {
     log_refusal(env_.host, "queue.http_consumers");
     return pull::switched_off();
   }
-  return check_credential(exchange);
+  if (auto refused = check_credential(exchange)) return refused;
+  return refuse_parameters(*exchange.routed);
 }
 
 // --- the body

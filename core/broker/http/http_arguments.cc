@@ -49,7 +49,6 @@ class Arguments {
   }
 
   std::vector<storage::MessageId> ids(std::string_view missing) {
-    lists_ids_ = true;
     const std::string* text = query_.find("id");
     auto list = text != nullptr && !text->empty() ? wire::parse_ids(*text) : tl::unexpected(std::string(missing));
     if (!list) refuse("E_BAD_ARGUMENT", list.error());
@@ -77,20 +76,6 @@ class Arguments {
     return std::nullopt;
   }
 
-  // For a destructive route. Any other argument, or a second value of one, may be meant to spare some messages.
-  void take_only(std::initializer_list<std::string_view> keys) {
-    if (const auto narrowing = narrowing_argument(query_, keys)) refuse("E_BAD_ARGUMENT", wire::narrowing_refusal(*narrowing));
-    std::size_t known = 0;
-    std::string names;
-    for (const std::string_view key : keys) {
-      if (query_.find(key) != nullptr) ++known;
-      names.append(names.empty() ? "" : ", ").append(key);
-    }
-    if (known < query_.size())
-      refuse("E_BAD_ARGUMENT", fmt::format("this route takes only {}, each at most once{}", names,
-                                           lists_ids_ ? "; separate several ids by commas" : ""));
-  }
-
   void refuse(std::string_view code, std::string_view detail = {}) {
     if (!refusal_) refusal_ = http::error_response(400, code, detail);
   }
@@ -109,7 +94,6 @@ class Arguments {
   }
 
   http::Query query_;
-  bool lists_ids_ = false;
   std::optional<http::Response> refusal_;
 };
 
@@ -187,13 +171,8 @@ tl::expected<queue::TransferRequest, http::Response> parse_transfer(Route route,
     }
   }
   if (route == Route::letters_redrive) request.limit = arguments.number("limit", 1, kRedriveMessagesMax, request.limit);
-  if (route == Route::letters_redrive) arguments.take_only({"topic", "channel", "via", "tail", "limit"});
-  if (route == Route::letters_redrive_ids) arguments.take_only({"topic", "channel", "via", "id"});
-  if (request.kind == Kind::purge) {
+  if (request.kind == Kind::purge)
     request.with_refused = arguments.choice<bool>("with_refused", {{"true", true}, {"false", false}}).value_or(false);
-    arguments.take_only({"topic", "channel", "via", route == Route::letters_purge ? "tail" : "id", "with_refused"});
-  }
-  if (request.kind == Kind::move) arguments.take_only({"topic", "channel", "id"});
   return arguments.result(std::move(request));
 }
 
@@ -214,20 +193,13 @@ tl::expected<queue::PeekRequest, http::Response> parse_console_list(std::string_
   const std::uint64_t after_ms = arguments.number("after_ms", 0, kMostMs, 0) + (node_id < after_node ? 1 : 0);
   request.since_ms = static_cast<std::int64_t>(std::max(after_ms, arguments.number("since_ms", 0, kMostMs, 0)));
   if (node_id == after_node) request.from = std::max(request.from, after_position + 1);
-  arguments.take_only(
-      {"topic", "channel", "id", "limit", "errors", "from", "since_ms", "after_ms", "after_node", "after_position"});
   return arguments.result(std::move(request));
 }
 
-// `via` would act on another consumer's messages, and `with_refused` on jobs that no list shows.
 tl::expected<queue::TransferRequest, http::Response> parse_console_transfer(Route route, std::string_view query) {
   tl::expected<queue::TransferRequest, http::Response> request = parse_transfer(route, query);
-  if (!request) return request;
-  request->strict = true;
-  Arguments arguments(query);
-  if (!request->via.empty() || request->with_refused)
-    arguments.refuse("E_BAD_ARGUMENT", "the Console's routes take neither via nor with_refused");
-  return arguments.result(std::move(*request));
+  if (request) request->strict = true;
+  return request;
 }
 
 tl::expected<queue::CancelRequest, http::Response> parse_cancel(std::string_view query) {
@@ -236,7 +208,6 @@ tl::expected<queue::CancelRequest, http::Response> parse_cancel(std::string_view
   request.topic = arguments.topic();
   request.channel = arguments.optional_channel("channel");
   request.ids = arguments.ids("id must name the message to cancel");
-  arguments.take_only({"topic", "channel", "id"});
   return arguments.result(std::move(request));
 }
 
@@ -253,7 +224,6 @@ tl::expected<RewindArguments, http::Response> parse_rewind(std::string_view quer
   parsed.request.since_ms = static_cast<std::int64_t>(since_ms);
   parsed.request.create = arguments.choice<bool>("create", {{"true", true}, {"false", false}}).value_or(false);
   parsed.request.dry_run = arguments.choice<bool>("dry_run", {{"true", true}, {"false", false}}).value_or(false);
-  arguments.take_only({"topic", "channel", "since_ms", "create", "dry_run"});
   return arguments.result(std::move(parsed));
 }
 
@@ -269,7 +239,6 @@ tl::expected<PolicyRequest, http::Response> parse_policy(std::string_view query)
     arguments.refuse("E_BAD_TOPIC_POLICY",
                      policy_message("message_ttl_seconds must be 1 to {max} for {discard}, and absent for {reliable}"));
   request.create = arguments.choice<bool>("create", {{"true", true}, {"false", false}}).value_or(false);
-  arguments.take_only({"topic", "delivery_mode", "message_ttl_seconds", "create"});
   return arguments.result(std::move(request));
 }
 

@@ -13,9 +13,15 @@ struct Entry {
   std::string_view path;
   std::string_view method;
   Route route;
+  const char* parameters = nullptr;  // as in Routed
   bool for_console = false;
 };
 
+// A route lists its parameters, and refuses any other. Those without a list are:
+//  - nsqd's and nsqlookupd's, which must ignore unknown ones as those programs do;
+//  - probes and live feeds, to which balancers, scrapers and gateways add their own;
+//  - those of our own programs, which meet older Brokers during an upgrade;
+//  - those of workers, whose lists are in core/pull, because the proxy needs them too.
 constexpr Entry kRoutes[] = {
     {"/ping", "GET", Route::ping},
     {"/info", "GET", Route::info},
@@ -31,42 +37,44 @@ constexpr Entry kRoutes[] = {
     {"/topic/empty", "POST", Route::topic_empty},
     {"/topic/pause", "POST", Route::topic_pause},
     {"/topic/unpause", "POST", Route::topic_unpause},
-    {"/topic/cancel", "POST", Route::topic_cancel},
+    {"/topic/cancel", "POST", Route::topic_cancel, "topic, channel, id"},
     {"/channel/create", "POST", Route::channel_create},
     {"/channel/delete", "POST", Route::channel_delete},
     {"/channel/empty", "POST", Route::channel_empty},
     {"/channel/pause", "POST", Route::channel_pause},
     {"/channel/unpause", "POST", Route::channel_unpause},
     {"/v1/health", "GET", Route::health},
-    {"/v1/stats", "GET", Route::native_stats},
-    {"/v1/storage/scrub", "POST", Route::storage_scrub},
+    {"/v1/stats", "GET", Route::native_stats, "topic, channel"},
+    {"/v1/storage/scrub", "POST", Route::storage_scrub, ""},
     {"/metrics", "GET", Route::metrics},
     {"/v1/registry", "GET", Route::registry},
     {"/v1/registry/head", "GET", Route::registry_head},
     {"/v1/capabilities", "GET", Route::capabilities},
     {"/v1/observe", "GET", Route::observe},
     {"/v1/observe/head", "GET", Route::observe_head},
-    {"/v1/drain", "GET", Route::drain_get},
-    {"/v1/drain", "POST", Route::drain_post},
+    {"/v1/drain", "GET", Route::drain_get, ""},
+    {"/v1/drain", "POST", Route::drain_post, ""},
     {"/v1/manage/fences/sync", "POST", Route::fences_sync},
-    {"/v1/find", "GET", Route::find},
-    {"/v1/peek", "GET", Route::peek},
-    {"/v1/dead-letters", "GET", Route::dead_letters},
-    {"/v1/dead-letters/redrive", "POST", Route::letters_redrive},
-    {"/v1/dead-letters/purge", "POST", Route::letters_purge},
+    {"/v1/find", "GET", Route::find, "topic, id"},
+    {"/v1/peek", "GET", Route::peek, "topic, channel, scope, state, id, since_ms, from, limit, body_bytes"},
+    {"/v1/dead-letters", "GET", Route::dead_letters, "topic, channel, via, state, id, since_ms, from, limit, body_bytes"},
+    {"/v1/dead-letters/redrive", "POST", Route::letters_redrive, "topic, channel, via, tail, limit"},
+    {"/v1/dead-letters/purge", "POST", Route::letters_purge, "topic, channel, via, tail, with_refused"},
     // Ids have routes of their own, so that a request that has lost its ids cannot redrive or purge everything.
-    {"/v1/dead-letters/redrive-ids", "POST", Route::letters_redrive_ids},
-    {"/v1/dead-letters/redrive-one", "POST", Route::letters_redrive_ids},
-    {"/v1/dead-letters/purge-ids", "POST", Route::letters_purge_ids},
-    {"/v1/dead-letters/move", "POST", Route::letters_move},
-    {"/v1/manage/dead-letters", "GET", Route::dead_letters, true},
-    {"/v1/manage/dead-letters/redrive", "POST", Route::letters_redrive, true},
-    {"/v1/manage/dead-letters/purge", "POST", Route::letters_purge, true},
-    {"/v1/manage/dead-letters/redrive-ids", "POST", Route::letters_redrive_ids, true},
-    {"/v1/manage/dead-letters/purge-ids", "POST", Route::letters_purge_ids, true},
-    {"/v1/topics/policy", "POST", Route::topic_policy},
-    {"/v1/channels/rewind", "POST", Route::channel_rewind},
-    {"/v1/users", "GET", Route::users},
+    {"/v1/dead-letters/redrive-ids", "POST", Route::letters_redrive_ids, "topic, channel, via, id"},
+    {"/v1/dead-letters/redrive-one", "POST", Route::letters_redrive_ids, "topic, channel, via, id"},
+    {"/v1/dead-letters/purge-ids", "POST", Route::letters_purge_ids, "topic, channel, via, id, with_refused"},
+    {"/v1/dead-letters/move", "POST", Route::letters_move, "topic, channel, id"},
+    // For the Console, `via` would act on another consumer's messages, and `with_refused` on jobs that no list shows.
+    {"/v1/manage/dead-letters", "GET", Route::dead_letters,
+     "topic, channel, id, limit, errors, from, since_ms, after_ms, after_node, after_position", true},
+    {"/v1/manage/dead-letters/redrive", "POST", Route::letters_redrive, "topic, channel, tail, limit", true},
+    {"/v1/manage/dead-letters/purge", "POST", Route::letters_purge, "topic, channel, tail", true},
+    {"/v1/manage/dead-letters/redrive-ids", "POST", Route::letters_redrive_ids, "topic, channel, id", true},
+    {"/v1/manage/dead-letters/purge-ids", "POST", Route::letters_purge_ids, "topic, channel, id", true},
+    {"/v1/topics/policy", "POST", Route::topic_policy, "topic, delivery_mode, message_ttl_seconds, create"},
+    {"/v1/channels/rewind", "POST", Route::channel_rewind, "topic, channel, since_ms, create, dry_run"},
+    {"/v1/users", "GET", Route::users, ""},
     {"/v1/receive", "POST", Route::receive},
     {"/v1/waiting", "GET", Route::watch},
     {"/v1/finish", "POST", Route::finish},
@@ -205,7 +213,8 @@ RouteResult find_route(const http::Request& request) {
   auto target = http::parse_target(request.target);
   if (!target) return {std::nullopt, http::error_response(400, "INVALID_REQUEST")};
   if (const Entry* entry = find_entry(target->path, request.method)) {
-    if (request.method == entry->method) return {Routed{entry->route, std::move(*target), "", entry->for_console}, {}};
+    if (request.method == entry->method)
+      return {Routed{entry->route, std::move(*target), "", entry->for_console, entry->parameters}, {}};
     return {std::nullopt, other_method(request, allowed_methods(*entry))};
   }
   const std::string_view path = target->path;
@@ -230,6 +239,14 @@ RouteResult find_route(const http::Request& request) {
   }
   if (auto response = redirect(request, *target)) return {std::nullopt, std::move(*response)};
   return {std::nullopt, http::error_response(404, "NOT_FOUND")};
+}
+
+std::optional<http::Response> refuse_parameters(const Routed& routed) {
+  if (routed.parameters == nullptr) return std::nullopt;
+  const std::optional<http::Query> query = http::Query::parse(routed.target.query);
+  if (!query) return http::error_response(400, "INVALID_REQUEST");
+  const std::optional<std::string> defect = query->defect(routed.parameters);
+  return defect ? std::optional(http::error_response(400, "E_BAD_ARGUMENT", *defect)) : std::nullopt;
 }
 
 bool is_publish(Route route) { return route == Route::pub || route == Route::mpub; }

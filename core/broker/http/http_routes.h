@@ -76,8 +76,9 @@ enum class Route : std::uint8_t {
 struct Routed {
   Route route = Route::ping;
   http::Target target;
-  std::string argument;      // <opt> of /config/<opt>, or the action of /v1/manage/...
-  bool for_console = false;  // the Console's narrower form of a route for dead letters
+  std::string argument;              // <opt> of /config/<opt>, or the action of /v1/manage/...
+  bool for_console = false;          // the Console's narrower form of a route for dead letters
+  const char* parameters = nullptr;  // all that its query may have, as Query::defect() takes them; null for any
 };
 
 // The route, or the answer: 400 for an unusable target, 404, 405, the redirect of a misspelt path, OPTIONS.
@@ -86,6 +87,8 @@ struct RouteResult {
   http::Response answer;
 };
 RouteResult find_route(const http::Request& request);
+// For a parameter that the route would ignore.
+std::optional<http::Response> refuse_parameters(const Routed& routed);
 
 // The route takes a body; its bytes are kept.
 bool takes_body(Route route);

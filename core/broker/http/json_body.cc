@@ -67,6 +67,15 @@ void add_members(JsonObject& object, ChannelFence& out) {
   object.add("until_ms", out.until_ms);
 }
 
+// Both members have defaults that start a drain, so a misspelt one would do the opposite of what was meant.
+class DrainObject final : public JsonObject {
+ public:
+  const char* on_key(std::string_view key, JsonTarget*& target) override {
+    if (key != "enabled" && key != "freeze_deliveries") return "a drain takes only enabled and freeze_deliveries";
+    return JsonObject::on_key(key, target);
+  }
+};
+
 // Finds a member that would narrow a destructive action and that the action does not implement. Null and "" name nothing.
 class NarrowingMember final : public JsonTarget {
  public:
@@ -105,7 +114,7 @@ http::Response json_body_too_long() { return bad_body(413, "at most 2 MiB"); }
 JsonBody<DrainRequest> parse_drain(std::string_view content_type, ConstBuf body) {
   JsonBody<DrainRequest> out;
   std::optional<bool> enabled, freeze;
-  JsonObject document;
+  DrainObject document;
   document.add("enabled", enabled, Need::optional);
   document.add("freeze_deliveries", freeze, Need::optional);
   out.refusal = read_body(content_type, body, document);
