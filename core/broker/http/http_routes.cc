@@ -55,7 +55,7 @@ constexpr Entry kRoutes[] = {
     {"/v1/drain", "GET", Route::drain_get, ""},
     {"/v1/drain", "POST", Route::drain_post, ""},
     {"/v1/manage/fences/sync", "POST", Route::fences_sync},
-    {"/v1/find", "GET", Route::find, "topic, id"},
+    {"/v1/find", "GET", Route::find, "topic, channel, id"},
     {"/v1/peek", "GET", Route::peek, "topic, channel, scope, state, id, since_ms, from, limit, body_bytes"},
     {"/v1/dead-letters", "GET", Route::dead_letters, "topic, channel, via, state, id, since_ms, from, limit, body_bytes"},
     {"/v1/dead-letters/redrive", "POST", Route::letters_redrive, "topic, channel, via, tail, limit"},
