@@ -94,7 +94,7 @@ class StalledBatch : public Pulling {
     ASSERT_EQ(h.http("POST", target + std::to_string(seconds)).status, 200);
   }
 
-  const std::string large_ = std::string(300'000, 'x');
+  const std::string large_ = std::string(80'000, 'x');
   Client* worker_ = nullptr;
 };
 
