@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "core/storage/format/cancelled_set.h"
 #include "core/storage/format/journal_format.h"
 #include "core/storage/format/management_files.h"
 #include "core/storage/format/manifest.h"
@@ -76,7 +77,9 @@ struct TopicImage : Manifest {
   std::vector<Range> absent;            // ascending, disjoint; positions 1..next_position-1 that no message covers, except holes
   std::vector<ChannelImage> channels;   // by name
   std::optional<std::string> redriven;  // the content of that file; empty if it cannot be read
-  std::vector<std::string> without_checkpoint;  // names of Channels that do not exist, although they have a WAL
+  std::vector<std::string> without_checkpoint;    // names of Channels that do not exist, although they have a WAL
+  Cancellations cancellations;                    // of stored messages
+  std::optional<std::uint64_t> cancel_log_bytes;  // if there is such a file
 };
 
 struct BrokerImage {

@@ -280,6 +280,9 @@ void Opener::Impl::make_tails() {
       if (!clean_) tail.rewrite_from = plan.tail_synced_bytes;
       tails_.push_back(std::move(tail));
     }
+    if (const std::optional<std::uint64_t> bytes = plan.image.cancel_log_bytes; bytes && (plan.cut_cancel_log || !clean_))
+      tails_.push_back({plan.dir + "/channels/" + cancel_log_name(), *bytes, plan.cut_cancel_log,
+                        clean_ ? *bytes : *bytes - std::min(*bytes, kTailBytes)});
     for (const TopicPlan::ChannelRepair& channel : plan.channels) {
       if (channel.remove || channel.create_wal) continue;
       if (!channel.cut_wal && (channel.wal_bytes == 0 ? !syncs_empty_wals : clean_)) continue;

@@ -31,6 +31,10 @@ void add_topic(std::string& out, const TopicImage& topic) {
   if (topic.policy.ttl_discard)
     fmt::format_to(std::back_inserter(out), ", TTL {} s, expired through {}", topic.policy.ttl_seconds, topic.expired_through);
   if (topic.holes_through != 0) fmt::format_to(std::back_inserter(out), ", compacted through {}", topic.holes_through);
+  for (const auto& [channel, sets] : topic.cancellations)
+    if (!sets.cancelled.empty())
+      fmt::format_to(std::back_inserter(out), ", {} cancelled for {}", sets.cancelled.size(),
+                     channel.empty() ? "all Channels" : channel);
   for (const Range& range : topic.absent) fmt::format_to(std::back_inserter(out), ", absent {} to {}", range.first, range.last);
   out += '\n';
   for (const ChannelImage& channel : topic.channels)

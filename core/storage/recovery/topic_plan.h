@@ -43,6 +43,8 @@ struct TopicPlan {
   };
   std::vector<ChannelRepair> channels;  // one for every checkpoint, in the order of image.channels but for removed ones
 
+  bool cut_cancel_log = false;  // to image.cancel_log_bytes
+
   std::vector<LogRewrite::Job> copies;  // of unwritten ends that have intact entries, before they are cut
   std::vector<std::string> leftovers;   // temporaries and orphan sidecars to unlink
   std::vector<std::string> missing_dirs;

@@ -68,6 +68,11 @@ bool TopicRecovery::poll(io::DiskCall call) {
     case State::list_channels:
       error_ = call.op.error;
       if (take_channel_list()) return true;
+      state_ = State::cancellations;
+      [[fallthrough]];
+    case State::cancellations:
+      if (cancellations_ && !cancellations_->poll(call)) return false;
+      if (cancellations_ && take_cancellations()) return true;
       if (stems_.empty()) return next_segment(call);
       state_ = State::channel;
       load_.begin(channels_dir_, stems_[0], circumstances_.unclean);
@@ -172,8 +177,10 @@ bool TopicRecovery::take_channel_list() {
       stems_.push_back(entry.name.substr(0, entry.name.size() - kCheckpointSuffix.size()));
     else if (entry.name.find(".salvage") != std::string::npos)
       saved_.insert(channels_dir_ + "/" + entry.name);
-    else if (entry.name.ends_with(".checkpoint.tmp"))
+    else if (entry.name.ends_with(".checkpoint.tmp") || entry.name == temporary_of(cancel_log_name()))
       plan_.leftovers.push_back(channels_dir_ + "/" + entry.name);
+    else if (entry.name == cancel_log_name())
+      cancellations_.emplace().begin(channels_dir_);
   }
   const auto [orphans, being_created] = wals_without_checkpoint(entries_);
   for (const std::string& stem : being_created)
@@ -187,6 +194,15 @@ bool TopicRecovery::take_channel_list() {
     plan_.damage.push_back("channels/" + stem + ".checkpoint: missing beside its WAL, so a start creates Channel " + name +
                            " again, and it repeats the finished messages that are still stored. Delete it if it is not wanted");
   }
+  return false;
+}
+
+bool TopicRecovery::take_cancellations() {
+  const CancelLoad& load = *cancellations_;
+  if (load.fault()) return fail(*load.fault());
+  plan_.image.cancel_log_bytes = load.good_bytes();
+  plan_.cut_cancel_log = load.good_bytes() < load.file_bytes();
+  if (load.end_may_have_frames()) save_end(load.path(), load.good_bytes(), load.file_bytes());
   return false;
 }
 
@@ -396,6 +412,7 @@ bool TopicRecovery::join() {
     plan_.damage.push_back("segments: " + *line);
   fault_ = check_gaps();
   if (!fault_) fault_ = settle_topic(plan_, circumstances_.compacts);
+  if (!fault_ && cancellations_) plan_.image.cancellations = cancellations_->take(plan_.image.absent, plan_.image.next_position);
   if (!fault_ && circumstances_.unclean != nullptr && circumstances_.unclean->has_journal) let_manifest_lag(plan_);
   return true;
 }
@@ -438,6 +455,7 @@ void TopicRecovery::on_message(const MessageMeta& message) {
   if (file_at_ + 1 == files_.size()) active_.messages.push_back(message);
   if (const Position before = std::exchange(last_position_, message.position); before != 0 && before + 1 < message.position)
     files_[file_at_].holes.push_back({before + 1, message.position - 1});
+  if (cancellations_) cancellations_->on_message(message);
   if (candidates_.empty()) return;
   if (candidate_ == SIZE_MAX) {
     const auto below = [](const Candidate& candidate, Position position) { return candidate.position < position; };

@@ -1,6 +1,6 @@
 // Recovers one Topic directory without changing it: manifest, Channels, segments, then the rules of
 // core/storage/recovery/recovery.h. Channels come before segments, so that one pass over the metadata also answers which of their
-// requeue targets are residue of an old release.
+// requeue targets are residue of an old release, and which cancellations still have their messages.
 #pragma once
 
 #include <map>
@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "core/storage/recovery/cancel_load.h"
 #include "core/storage/recovery/channel_load.h"
 #include "core/storage/recovery/sidecar_load.h"
 #include "core/storage/recovery/topic_plan.h"
@@ -40,6 +41,7 @@ class TopicRecovery final : private SegmentVisitor {
     redriven,
     list_segments,
     list_channels,
+    cancellations,
     channel,
     sidecar,
     scan,
@@ -68,6 +70,7 @@ class TopicRecovery final : private SegmentVisitor {
   bool take_manifest();
   bool take_segment_list();
   bool take_channel_list();
+  bool take_cancellations();
   bool take_channel();
   void add_candidates();
   bool next_segment(io::DiskCall call);
@@ -99,6 +102,7 @@ class TopicRecovery final : private SegmentVisitor {
   std::vector<std::string> stems_;
   std::size_t channel_ = 0;
   ChannelLoad load_;
+  std::optional<CancelLoad> cancellations_;  // if there is such a file
   std::vector<Candidate> candidates_;
   std::size_t candidate_ = SIZE_MAX;
   Position last_position_ = 0;  // in the file that is being read

@@ -4,6 +4,7 @@
 
 #include "core/storage/format/checkpoint.h"
 #include "core/storage/format/paths.h"
+#include "core/storage/recovery/cancel_load.h"
 #include "core/storage/recovery/recovery.h"
 
 namespace rq::storage {
@@ -49,6 +50,8 @@ std::vector<RepairLine> repair_lines(const TopicPlan& plan) {
     if (channel.evict) lines.push_back({path + ".wal", "append: expired prefix"});
     if (channel.checkpoint) lines.push_back({path + ".checkpoint", "rewrite: expired prefix"});
   }
+  if (plan.cut_cancel_log)
+    lines.push_back({"channels/" + cancel_log_name(), "truncate to " + std::to_string(plan.image.cancel_log_bytes.value())});
   for (const std::string& path : plan.leftovers) lines.push_back({below(path), "remove: leftover"});
   return lines;
 }

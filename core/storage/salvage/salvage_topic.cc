@@ -62,6 +62,11 @@ Progress TopicSalvage::poll(io::DiskCall call) {
       return list(call, State::list_channels, dir_ + "/channels");
     case State::list_channels:
       take_channels();
+      state_ = State::cancellations;
+      [[fallthrough]];
+    case State::cancellations:
+      if (cancellations_ && !cancellations_->poll(call)) return Progress::wait;
+      if (cancellations_) take_cancellations();
       state_ = State::channel;
       if (!stems_.empty()) load_.begin(dir_ + "/channels", stems_[0]);
       [[fallthrough]];
@@ -137,6 +142,8 @@ void TopicSalvage::take_channels() {
   for (const io::DirEntry& entry : entries_)
     if (entry.name.ends_with(kCheckpointSuffix))
       stems_.push_back(entry.name.substr(0, entry.name.size() - kCheckpointSuffix.size()));
+  if (std::ranges::count(entries_, cancel_log_name(), &io::DirEntry::name) > 0)
+    cancellations_.emplace().begin(dir_ + "/channels");
   for (const std::string& stem : wals_without_checkpoint(entries_).lost) restore_channel(stem, "missing, written again");
 }
 
@@ -149,6 +156,18 @@ void TopicSalvage::restore_channel(const std::string& stem, const std::string& w
       fmt::format("{}: {}; Channel {} gets every stored message again but for what its WAL says; lost: pause, "
                   "requeue targets, attempts, counters",
                   name, why, fresh.name));
+}
+
+void TopicSalvage::take_cancellations() {
+  const std::optional<Fault>& fault = cancellations_->fault();
+  if (!fault) return;
+  if (!fault->offset || fault->errc != io::Errc::ok) return complaints_.push_back(unreadable(*fault));
+  wal_cuts_.push_back({fault->file, *fault->offset});
+  copies_.push_back({fault->file, *fault->offset, salvage_name(fault->file, *fault->offset, taken_)});
+  lines_.push_back(fmt::format(
+      "channels/{}: cut at offset {}: {}; a rewind or a new Channel delivers what was cancelled behind it; what was cut "
+      "is in {}",
+      cancel_log_name(), *fault->offset, fault->what, last_part(copies_.back().to)));
 }
 
 void TopicSalvage::take_channel() {

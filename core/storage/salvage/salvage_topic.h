@@ -10,6 +10,7 @@
 
 #include "core/storage/format/manifest.h"
 #include "core/storage/opener/progress.h"
+#include "core/storage/recovery/cancel_load.h"
 #include "core/storage/recovery/channel_load.h"
 #include "core/storage/recovery/segment_scan.h"
 #include "core/storage/recovery/sidecar_load.h"
@@ -47,6 +48,7 @@ class TopicSalvage final : private SegmentVisitor {
     channels_without_manifest,
     manifest,
     list_channels,
+    cancellations,
     channel,
     list_segments,
     scan,
@@ -60,6 +62,7 @@ class TopicSalvage final : private SegmentVisitor {
   Progress take_manifest();
   void restore_channel(const std::string& stem, const std::string& why);
   void take_channels();
+  void take_cancellations();
   void take_channel();
   void take_segments();
   Progress next_segment(io::DiskCall call);
@@ -81,6 +84,7 @@ class TopicSalvage final : private SegmentVisitor {
   std::vector<std::string> stems_;
   std::size_t channel_ = 0;
   ChannelLoad load_;
+  std::optional<CancelLoad> cancellations_;
   std::vector<ChannelImage> channels_;
   struct WalCut {
     std::string path;
