@@ -24,7 +24,7 @@ void add_backlog_of(Topic& topic, wire::BacklogTotals& totals, Now now) {
     add(channel.depth(log), channel.in_flight_count(), channel.requeued_future_count(now), channel.ack_floor());
   }
   for (const auto& [name, entry] : topic.provisional.entries()) {
-    const Backlog backlog = Backlog::of_provisional(topic, entry.start);
+    const Backlog backlog = Backlog::of_provisional(topic, entry.start, name);
     add(backlog.count_through(log.deliverable()), 0, 0, backlog.floor());
   }
   const bool routes = !topic.provisional.entries().empty() || (topic.paused() && !topic.lanes().empty());

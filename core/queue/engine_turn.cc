@@ -226,7 +226,7 @@ void Engine::Impl::take_advances(Now now) {
   std::vector<storage::Committer::Advance>& advances = shared.committer.advances();  // Only completions add to it.
   std::uint32_t answered = 0;
   for (const storage::Committer::Advance& advance : advances) {
-    if (advance.role == storage::Committer::Role::wal) {
+    if (advance.role == storage::Committer::Role::wal && advance.sub != 0) {
       const auto lane = shared.lanes.find(advance.sub);
       if (lane == shared.lanes.end()) continue;
       lane->second->prefetch();
@@ -237,6 +237,7 @@ void Engine::Impl::take_advances(Now now) {
     Topic* topic = topics.find(TopicId{advance.owner});
     if (topic == nullptr) continue;
     topic->prefetch();
+    if (advance.role == storage::Committer::Role::wal) topic->mark();  // its log of cancellations
     if (topic->disk() != nullptr && topic->disk()->active_log() == advance.log) answered += topic->publisher.on_advance(now);
   }
   advances.clear();

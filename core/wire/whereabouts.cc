@@ -15,6 +15,7 @@ constexpr Field<Fate> kFateFields[] = {
     field<&Fate::redriven_id>("redriven_id", kIfSet),
     field<&Fate::redriven_state>("redriven_state", kIfSet),
     field<&Fate::letter_ids>("letter_ids", kIfSet),
+    field<&Fate::cancelled>("cancelled"),
 };
 Fields<Fate> fields_of(const Fate&) { return kFateFields; }
 

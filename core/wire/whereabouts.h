@@ -13,13 +13,15 @@ namespace rq::wire {
 struct Fate {
   std::string channel{};  // empty while the Topic has none
   // waiting, in_flight, deferred, finished, skipped (it was never meant for this Channel), dead_letter, redriven, letter_removed,
-  // or finished_or_letter (the Channel has dead letters whose original ids are unknown)
+  // or finished_or_letter (the Channel has dead letters or redriven copies whose original ids are unknown)
   std::string state{};
   std::uint64_t attempts = 0;
   std::optional<std::int64_t> due_at_ms{};  // In flight, it times out then.
   std::string holder{}, cause{}, letter_id{}, redriven_id{};
   std::string redriven_state{};           // of that copy
   std::vector<std::string> letter_ids{};  // all dead letters that remain of it; `letter_id` is the newest
+  // A cancel has ended the job in this Channel. It is absent while the job is not over, and once it is no longer stored.
+  std::optional<bool> cancelled{};
 };
 
 struct Whereabouts {

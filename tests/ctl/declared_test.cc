@@ -69,8 +69,7 @@ TEST_F(Declared, ARewindShowsItsCountAsksAndDeliversExactlyItsRangeToOneChannel)
   const Result unattended = run("channel rewind orders billing --to 30m");
   EXPECT_TRUE(unattended.err.starts_with("This delivers 6 messages since ") &&
               has(unattended.err,
-                  " to the Channel orders/billing on 3 Brokers, 6 of them again, and disconnects 3 consumers. "
-                  "Cancelled messages of that time come back too.\n"
+                  " to the Channel orders/billing on 3 Brokers, 6 of them again, and disconnects 3 consumers.\n"
                   "Error: nothing was changed"))
       << unattended.err;
   EXPECT_EQ(depth("orders billing"), 0);

@@ -85,12 +85,11 @@ TEST(Redrive, TheListOfCopiesIsWrittenAgainAfterAFailure) {
   EngineWorld w(1);
   w.admin(Admin::create_channel, "t", "c");
   w.publish_and_wait("t.c.DLQ", {"letter"});
+  w.disk.put("data/topics/74/redriven.json.tmp/in-the-way", "x");
   w.engine().transfer({.topic = "t", .channel = "c", .tail = w.engine().tail(), .limit = 1}, kOnCall);
-  ASSERT_TRUE(w.wait([&] { return w.engine().metrics().published_messages == 2; }));
-  w.disk.faults.no_handles = 1'024;
-  w.world.run_for(kSecond);
-  w.disk.faults.no_handles = 0;
-  w.world.run_for(kSecond);
+  ASSERT_TRUE(w.wait([&] { return w.engine().metrics().redriven_messages == 1; }));
+  w.disk.remove("data/topics/74/redriven.json.tmp/in-the-way");
+  w.disk.remove("data/topics/74/redriven.json.tmp");
   ASSERT_EQ(std::ranges::count(w.disk.files(), "data/topics/74/redriven.json"), 0);
   w.world.run_for(40 * kSecond);
   w.restart(true);

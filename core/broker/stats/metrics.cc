@@ -78,7 +78,9 @@ void put_runtime(MetricsText& out, const MetricsInput& input) {
               "Deliveries whose message timeout ran out, or whose consumer left a durable Channel.", engine.timed_out_messages);
   out.counter("rustqueue_cancelled_messages_total", "Messages that a cancel has finished, once for each Channel.",
               engine.cancelled_messages);
-  out.counter("rustqueue_cancels_refused_total", "Cancels refused near the limit on gaps.", engine.cancels_refused);
+  out.counter("rustqueue_cancels_refused_total", "Cancels refused near a limit on gaps or on remembered cancellations.",
+              engine.cancels_refused);
+  out.gauge("rustqueue_cancellation_bytes", "Memory for the cancellations of stored messages.", engine.cancellation_bytes);
   out.counter("rustqueue_requeued_messages_total", "Durable REQ.", engine.requeued_messages);
   out.counter("rustqueue_dead_letter_messages_total", "Messages moved to dead letters.", engine.dead_letter_messages);
   out.counter("rustqueue_dead_letter_refusals_total", "Moves to dead letters that were refused, retries included.",

@@ -181,7 +181,8 @@ void Cancel::finish() {
   if (letters_stay_) left.emplace_back("a dead letter stays until `dead-letters purge TOPIC CHANNEL --id ID`");
   if (has(CancelResult::kFinishedOrLetter))
     left.emplace_back(
-        "a message may be one of the letters whose original IDs are unknown, so look for it with `find --contains`");
+        "a message may be one of the letters or redriven jobs whose original IDs are unknown, so look for it with `find "
+        "--contains`");
   if (brokers_lack_)
     left.emplace_back("an id of another Broker is not cancelled, so name all Brokers of the cluster");
   else if (has(CancelResult::kUnknown))

@@ -67,10 +67,9 @@ std::string rewind_impact(const Command& command, std::int64_t since_ms, std::sp
                                        target_text(command), count_of(brokers, "Broker"));
   const std::string older =
       depth > messages ? fmt::format(" It also gets {}.", count_of(depth - messages, "older unfinished message")) : "";
-  constexpr const char* kCancelled = " Cancelled messages of that time come back too.";
-  if (command.action == Action::create) return what + "." + older + kCancelled + warnings;
-  return fmt::format("{}, {} of them again, and disconnects {}.{}{}{}", what, grouped(finished), count_of(consumers, "consumer"),
-                     older, finished > 0 ? kCancelled : "", warnings);
+  if (command.action == Action::create) return what + "." + older + warnings;
+  return fmt::format("{}, {} of them again, and disconnects {}.{}{}", what, grouped(finished), count_of(consumers, "consumer"),
+                     older, warnings);
 }
 
 std::string rewind_objection(const Command& command, std::span<const Holding> holdings) {

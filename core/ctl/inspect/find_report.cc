@@ -22,20 +22,26 @@ std::string progress_of(const std::string& state, const wire::Fate& fate) {
   if (state == "in_flight") return fate.holder.empty() ? "the Broker is moving it" : "held by " + escaped_controls(fate.holder);
   if (state == "deferred") return "until " + moment_text(fate.due_at_ms);
   if (state == "skipped") return "it was not meant for this Channel";
-  if (state == "finished_or_letter") return "the Channel has dead letters whose original IDs are unknown; try --contains";
+  if (state == "finished_or_letter")
+    return "the Channel has dead letters or redriven jobs whose original IDs are unknown; try --contains";
   return {};
 }
 
+// The Broker calls a cancelled job finished, as older clients expect.
+std::string shown_state(const std::string& state, const wire::Fate& fate) {
+  return fate.cancelled == true && state.starts_with("finished") ? "cancelled" : state;
+}
+
 std::string detail_of(const wire::Fate& fate) {
-  std::vector<std::string> parts{progress_of(fate.state, fate)};
+  std::vector<std::string> parts{progress_of(shown_state(fate.state, fate), fate)};
   if (!fate.letter_id.empty()) {
     parts.push_back("cause: " + (fate.cause.empty() ? "unknown" : fate.cause));
     parts.push_back(fate.letter_ids.size() > 1 ? fmt::format("letters {}", fmt::join(fate.letter_ids, ", "))
                                                : "letter " + fate.letter_id);
   }
   if (!fate.redriven_id.empty()) parts.push_back("now message " + fate.redriven_id);
-  parts.push_back(escaped_controls(fate.redriven_state));
-  parts.push_back(progress_of(fate.redriven_state, fate));
+  parts.push_back(escaped_controls(shown_state(fate.redriven_state, fate)));
+  parts.push_back(progress_of(shown_state(fate.redriven_state, fate), fate));
   std::erase(parts, "");
   return fmt::format("{}", fmt::join(parts, "; "));
 }
@@ -61,8 +67,12 @@ std::string Find::table() const {
     const std::vector<wire::Fate> none{{.state = message.status}};
     std::string body = escaped_controls(found.body.value_or(""));
     for (const wire::Fate& fate : message.channels.empty() ? none : message.channels) {
-      std::vector<std::string> cells{message.id,     found.broker, moment_text(message.published_at_ms),
-                                     fate.channel,   fate.state,   fate.attempts > 0 ? table.number(fate.attempts) : "",
+      std::vector<std::string> cells{message.id,
+                                     found.broker,
+                                     moment_text(message.published_at_ms),
+                                     fate.channel,
+                                     shown_state(fate.state, fate),
+                                     fate.attempts > 0 ? table.number(fate.attempts) : "",
                                      detail_of(fate)};
       if (!by_id()) cells.push_back(escaped_controls(found.excerpt.value_or("")));
       if (shows_bodies()) cells.push_back(body);
@@ -144,8 +154,8 @@ void Find::finish() {
   if (!by_id()) return session_.end(1, "no stored message of that span contains this text");
   if (result == "no_longer_stored")
     return session_.end(
-        1,
-        fmt::format("message {} is no longer stored: it was finished or discarded, unless it is of another Topic", command_.id));
+        1, fmt::format("message {} is no longer stored: it was finished, cancelled or discarded, unless it is of another Topic",
+                       command_.id));
   const bool known =
       std::ranges::any_of(sources_, [](const Source& source) { return source.first && source.first->status == "absent"; });
   session_.end(1, known ? fmt::format("Topic {} has no message {}", command_.argument, command_.id)

@@ -46,7 +46,8 @@ struct EngineMetrics {
   std::uint64_t dead_letter_messages = 0, retention_expired_messages = 0;  // moves; those for their age
   std::uint64_t dead_letter_refusals = 0;                                  // retries included
   std::uint64_t redriven_messages = 0, revived_messages = 0, history_released_bytes = 0, window_released_bytes = 0;
-  std::uint64_t cancelled_messages = 0, cancels_refused = 0;  // once for each Channel; requests near the limit on gaps
+  std::uint64_t cancelled_messages = 0, cancels_refused = 0;  // once for each Channel; requests near a limit
+  std::uint64_t cancellation_bytes = 0;                       // of memory, for the cancellations of stored messages
   std::uint64_t ephemeral_dropped_messages = 0;               // once for each Channel that misses the message
   std::uint64_t finished_messages = 0, requeued_messages = 0, timed_out_messages = 0;
   std::uint64_t barriers = 0, appends = 0, appended_bytes = 0;

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <limits>
 
+#include "core/queue/topic/withheld.h"
+
 namespace rq::queue {
 namespace {
 
@@ -24,12 +26,12 @@ Waiting waiting_in(Topic& topic, const ChannelStats& row, Now now) {
   if (lane != nullptr)
     return {lane->channel().lowest_waiting(log, now).value_or(waiting.lowest),
             std::min(waiting.since, lane->channel().waiting_since(log, now))};
-  const storage::PositionSet& redriven = topic.redriven.positions();
+  const Withheld withheld(topic, row.name);
   Position first = waiting.lowest = row.ack_cursor + 1;
   for (std::size_t runs = 0; runs < Channel::kWaitingRunsMax && first <= log.deliverable(); ++runs) {
-    const Position end = redriven.next_set(first).value_or(log.deliverable() + 1);
+    const Position end = withheld.next_set(first).value_or(log.deliverable() + 1);
     waiting.since = std::min(waiting.since, log.first_due({first, end - 1}));
-    first = redriven.next_clear(end);
+    first = withheld.next_clear(end);
   }
   return waiting;
 }

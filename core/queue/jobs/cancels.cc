@@ -23,6 +23,7 @@ bool concerns(const CancelRequest& request, std::string_view channel) {
 wire::Fate cancelled_fate(const std::string& channel, const Trace& trace) {
   const JobState state = trace.state == JobState::letter_removed ? JobState::finished : trace.state;
   wire::Fate fate{.channel = channel, .state = std::string(name_of(state))};
+  fate.cancelled = trace.cancelled;
   if (const LetterOrigins::Origin* letter = trace.shown_letter()) fate.attempts = letter->deliveries;
   for (const MessageId letter : trace.letters) fate.letter_ids.push_back(hex16(letter));
   if (!trace.letters.empty()) {
@@ -34,6 +35,11 @@ wire::Fate cancelled_fate(const std::string& channel, const Trace& trace) {
   const bool copy_runs = std::ranges::count(trace.unfinished, trace.copy, &MessageMeta::id) > 0;
   if (copy_runs || (trace.copy != 0 && trace.state == JobState::finished)) fate.redriven_id = hex16(trace.copy);
   return fate;
+}
+
+void sort_unique(std::vector<MessageMeta>& messages) {
+  std::ranges::sort(messages, {}, &MessageMeta::position);
+  messages.erase(std::ranges::unique(messages, {}, &MessageMeta::position).begin(), messages.end());
 }
 
 // What may still be delivered comes first.
@@ -95,7 +101,8 @@ bool Cancels::step(Task& task, Now now) {
     if (!task.looked_up || !prepare(task, *topic, now)) return false;
     if (!task.finished) return true;
   }
-  return task.awaited == 0;
+  const Topic* topic = topics_.find(task.topic);  // Its deletion waits for that log.
+  return task.awaited == 0 && (topic == nullptr || topic->cancelled.durable() >= task.recorded);
 }
 
 // True when the messages are finished, or the request is refused.
@@ -117,18 +124,28 @@ bool Cancels::prepare(Task& task, Topic& topic, Now now) {
     topic.operations.add({.action = Admin::create_channel, .channel = name, .reply = &task, .if_provisional = true});
   }
   if (task.awaited > 0) return false;
-  if (Outcome refused = refusal(task, topic, shares); !refused.ok()) return refuse(task, std::move(refused));
+  if (Outcome mistaken = refusal(task, topic, shares); !mistaken.ok()) return refuse(task, std::move(mistaken));
   if (!trace(task, shares, now)) return false;
-  if (shared_.frozen && !std::ranges::all_of(shares, &std::vector<MessageMeta>::empty, &Share::messages)) return frozen();
+  const std::vector<MessageMeta> cancelled = to_record(task, topic, shares);
+  std::uint64_t records = cancelled.size();
+  for (const Share& share : shares) records += share.too_late.size();
+  if (shared_.frozen && records > 0) return frozen();
   if (std::ranges::any_of(shares, [this](const Share& share) { return is_moving(share); })) return false;
   std::uint64_t gaps = 0;
   for (const Share& share : shares) gaps = std::max(gaps, share.lane->gaps_opened_by(share.messages));
-  if (!topic.delays.admit_gaps(gaps, now)) {
+  Outcome refused = records > 0 ? topic.cancelled.refusal(records) : Outcome{};
+  if (refused.ok() && records > 0 && !topic.cancelled.open()) return false;
+  if (refused.ok() && !topic.delays.admit_gaps(gaps, now)) refused = {Code::busy, DelayLimit::kNoRoomForGaps};
+  if (!refused.ok()) {
     ++shared_.metrics.cancels_refused;
-    return refuse(task, {Code::busy, DelayLimit::kNoRoomForGaps});
+    return refuse(task, std::move(refused));
   }
 
   describe(task, shares);
+  // In this order, a crash between the records calls no job cancelled that has run.
+  for (const Share& share : shares) topic.cancelled.record(share.lane->channel().name(), true, share.too_late);
+  topic.cancelled.record(request.channel, false, cancelled);
+  task.recorded = topic.cancelled.recorded();
   for (const Share& share : shares) {
     ++task.awaited;
     share.lane->finish_messages(share.messages, &task, now);
@@ -165,11 +182,25 @@ bool Cancels::trace(Task& task, Shares& shares, Now now) {
   for (Share& share : shares) {
     for (const Trace& traced : share.traces)
       share.messages.insert(share.messages.end(), traced.unfinished.begin(), traced.unfinished.end());
-    std::ranges::sort(share.messages, {}, &MessageMeta::position);
-    const auto is_same = [](const MessageMeta& left, const MessageMeta& right) { return left.position == right.position; };
-    share.messages.erase(std::unique(share.messages.begin(), share.messages.end(), is_same), share.messages.end());
+    sort_unique(share.messages);
   }
   return true;
+}
+
+// The messages that are not yet cancelled for all of the request's Channels. It also fills in which of them came too late.
+std::vector<MessageMeta> Cancels::to_record(const Task& task, const Topic& topic, Shares& shares) {
+  std::vector<MessageMeta> messages = task.lookup.found();
+  for (Share& share : shares) {
+    for (const Trace& each : share.traces) {
+      messages.insert(messages.end(), each.copies.begin(), each.copies.end());
+      for (const MessageMeta& message : each.finished)
+        if (!topic.cancelled.contains(share.lane->channel().name(), message.position)) share.too_late.push_back(message);
+    }
+    sort_unique(share.too_late);
+  }
+  if (messages.size() > task.lookup.found().size()) sort_unique(messages);
+  std::erase_if(messages, [&](const MessageMeta& each) { return topic.cancelled.contains(task.request.channel, each.position); });
+  return messages;
 }
 
 bool Cancels::is_moving(const Share& share) const {

@@ -1,16 +1,17 @@
 // Cancels: the Broker finishes messages that a caller has named by their ids, in one Channel or in all. Requests run side by
 // side, and their commands share the group commit of FIN.
 //
-//   looking up the ids -> [waiting for the Channels] -> tracing -> finishing -> waiting for the WALs -> answered
+//   looking up the ids -> [waiting for the Channels] -> tracing -> recording and finishing -> waiting for the WALs -> answered
 //
 //  I1 A request finishes its messages in every Channel within one step, so the states that it reports are those of one moment.
 //     A request that is refused has finished none.
-//  I2 It is answered only when every Channel's WAL covers all commands up to that moment. So no crash undoes a cancel, and none
-//     brings back a message that the answer has called finished.
+//  I2 It is answered only when every Channel's WAL and the Topic's log of cancellations cover all up to that moment. So no crash
+//     undoes a cancel, and none brings back a message that the answer has called finished.
 //  I3 A message that is reported as cancelled does not become a dead letter. If its move has begun, the request waits for it.
 //  I4 A turn looks at about kWorkPerTurn ids, and at most kReadersMax requests wait for a metadata page.
 //  I5 Redriven copies are finished with their message. While a redrive or a purge has one of its dead letters the request waits,
 //     and after every wait it traces all its ids again.
+//  I6 Every stored message of a job is recorded as cancelled, whatever its state, so that no rewind or new Channel delivers it.
 #pragma once
 
 #include <list>
@@ -51,13 +52,15 @@ class Cancels final : public Job {
     Tracer tracer;
     TopicId topic = TopicId::none;  // once it was found
     bool looked_up = false, finished = false;
-    std::size_t waits_at = 0;   // the index of the trace that has had to wait
-    std::uint32_t awaited = 0;  // answers to its own requests
+    std::size_t waits_at = 0;    // the index of the trace that has had to wait
+    std::uint64_t recorded = 0;  // It waits until the log of cancellations is durable up to here.
+    std::uint32_t awaited = 0;   // answers to its own requests
   };
   // What a request comes to in one Channel.
   struct Share {
     ChannelLane* lane;
     std::vector<MessageMeta> messages{};  // that it finishes, ascending
+    std::vector<MessageMeta> too_late{};  // that it had finished itself, and that are recorded now; ascending
     std::vector<Trace> traces{};          // for each id; none if the answer leaves the Channel out
   };
   using Shares = std::vector<Share>;
@@ -67,6 +70,7 @@ class Cancels final : public Job {
   bool prepare(Task& task, Topic& topic, Now now);
   bool trace(Task& task, Shares& shares, Now now);
 
+  static std::vector<MessageMeta> to_record(const Task& task, const Topic& topic, Shares& shares);
   static bool refuse(Task& task, Outcome outcome);
   bool is_moving(const Share& share) const;
   Outcome refusal(const Task& task, const Topic& topic, const Shares& shares) const;

@@ -174,6 +174,7 @@ void Compaction::on_written() {
   if (std::exchange(task.step, Step::copying) == Step::recording) return;
   task.topic->disk()->finish_replacement();
   task.topic->compaction.measured.erase(task.segment.base);
+  task.topic->cancelled.forget_holes({task.segment.first_position, task.segment.last_position}, task.live);
   task.topic->limit.on_changed({task.segment.first_position, task.segment.last_position});
   task.topic->expiry.schedule();
   task.topic->dispatcher.mark_all();

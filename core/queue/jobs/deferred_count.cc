@@ -91,20 +91,26 @@ void DeferredCount::begin(Topic& topic, Now now, std::size_t& looks) {
   for (const auto& [name, entry] : topic.provisional.entries()) {
     const Position floor = topic.retention.view_floor(entry.start);
     Row& row = rows_[name];
-    row.deferred = sum_after(nullptr, floor);
-    if (topic.paused() && !topic.manifest->unrouted_from) row.held = sum_after(nullptr, std::max(floor, topic.routed_through()));
+    const auto own_sum_after = [&, &channel = name](Position after) {
+      if (!topic.cancelled.any_behind(channel, after)) return sum_after(nullptr, after);
+      sums_.push_back({channel, 0, {after + 1, topic.log()->written()}, true});
+      return sums_.size() - 1;
+    };
+    row.deferred = own_sum_after(floor);
+    if (topic.paused() && !topic.manifest->unrouted_from) row.held = own_sum_after(std::max(floor, topic.routed_through()));
   }
 }
 
 bool DeferredCount::look_at_rest(Sum& sum, Topic& topic, Now now, std::size_t& looks, std::size_t looks_max) {
   const ChannelLane* lane = sum.channel.empty() ? nullptr : topic.lane(sum.channel);
-  if (lane == nullptr && !sum.channel.empty()) return true;  // it was deleted meanwhile
+  if (lane == nullptr && !sum.channel.empty() && !sum.provisional) return true;  // it was deleted meanwhile
   storage::MessageLog& log = *topic.log();
   for (Position& position = sum.rest.first;; ++position, ++looks) {
     if (lane != nullptr) position = lane->channel().next_unfinished(position);
     if (position > sum.rest.last) return true;
     if (looks >= looks_max) return false;
     if (lane != nullptr && !lane->channel().is_fresh(position)) continue;
+    if (sum.provisional && topic.cancelled.contains(sum.channel, position)) continue;
     MessageMeta meta;
     const Lookup lookup = log.find(position, meta);
     if (lookup == Lookup::loading) return false;

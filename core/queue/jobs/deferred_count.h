@@ -1,11 +1,13 @@
 // Counts, for one statistics snapshot, the messages of each Channel of a Topic that were published with a delay and are not due.
 // No Channel hands such a message out, so a durable Channel has all of those above its floor, except for those that were
 // cancelled or moved. The Topic's tally and the Channel's own know their numbers. Messages are looked at one by one, over several
-// turns, in three cases only:
+// turns, in four cases only:
 //
-//  - once after a start, to put what was stored before into the tallies, and again if a rewind brings cancelled ones back;
+//  - once after a start, to put what was stored before into the tallies, and again for a new or rewound Channel that has
+//    finished some;
 //  - for at most one block of the tally, when a floor or a pause lies among messages that are not due;
-//  - for a Channel in memory, which may have dropped some, and whose depth is bounded.
+//  - for a Channel in memory, which may have dropped some, and whose depth is bounded;
+//  - for a provisional Channel whose window has cancelled messages.
 #pragma once
 
 #include <cstdint>
@@ -34,6 +36,7 @@ class DeferredCount {
     std::string channel;  // empty for the sums that Channels share
     std::uint64_t messages = 0;
     storage::Range rest{1, 0};  // to look at
+    bool provisional = false;
   };
   struct Row {
     std::size_t deferred = 0, held = 0;  // indexes into sums_

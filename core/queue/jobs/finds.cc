@@ -28,6 +28,7 @@ wire::Fate found_fate(const std::string& channel, MessageId id, const Trace& tra
     fate.cause = kLetterCauses[letter->cause];
     fate.letter_id = hex16(letter->letter_id);
   }
+  fate.cancelled = trace.cancelled;
   for (const MessageId letter : trace.letters) fate.letter_ids.push_back(hex16(letter));
   if (trace.running && (runs_itself || trace.letters.empty())) {
     fate.attempts = trace.running->attempts;

@@ -43,7 +43,10 @@ void LetterOrigins::keep(const Origin& origin) {
   }
   if (origin.redriven_id != 0) add_copy(*at, origin.redriven_id);  // Nothing else of a letter changes.
   if (origins_.size() > kLettersMax) forget_oldest();
-  if (earlier_copies_.size() > kEarlierCopiesMax) forget_first_earlier_copy();
+  if (earlier_copies_.size() > kEarlierCopiesMax) {
+    forgotten_copy_ = std::max(forgotten_copy_, earlier_copies_.begin()->second);
+    forget_first_earlier_copy();
+  }
   RQ_CHECK(links_.size() >= origins_.size() && links_.size() <= 2 * origins_.size() + earlier_copies_.size());
 }
 
@@ -123,6 +126,17 @@ std::uint64_t LetterOrigins::count_from(MessageId letter_id, std::uint32_t targe
   const auto ids = ids_by_target_.find(target);
   if (ids == ids_by_target_.end()) return 0;
   return static_cast<std::uint64_t>(ids->second.end() - std::ranges::lower_bound(ids->second, letter_id));
+}
+
+bool LetterOrigins::knows_copy(MessageId id) const {
+  const auto link = links_.lower_bound({id, 0});
+  return link != links_.end() && link->first == id && link->second < id;
+}
+
+// The file does not say what was forgotten, so after a start only a full list shows that.
+bool LetterOrigins::may_have_forgotten_after(MessageId id) const {
+  return (origins_.size() == kLettersMax && id < origins_.front().letter_id) || id < forgotten_copy_ ||
+         earlier_copies_.size() == kEarlierCopiesMax;
 }
 
 // --- the file

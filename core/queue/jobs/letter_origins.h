@@ -2,7 +2,8 @@
 //
 //  I1 It keeps kLettersMax letters, each with its newest copy, and kEarlierCopiesMax other copies. Its file has at most twice as
 //     many records as kLettersMax, because older releases read no more.
-//  I2 A change is recorded once the copy is durable.
+//  I2 A move is recorded once its letter is durable, and a redrive before its copy is appended. So a copy may never have
+//     been stored.
 //  I3 No query looks at the letters of other messages, so a past storm of dead letters costs later requests nothing.
 #pragma once
 
@@ -42,6 +43,8 @@ class LetterOrigins final : public RecordFile {
   std::vector<MessageId> letter_ids(MessageId id, std::string_view target) const;  // `id` itself too, which may be a letter's
   MessageId original_id(const Origin& letter) const;                               // from before any redrive
   std::uint64_t count_from(MessageId letter_id, std::uint32_t target) const;
+  bool knows_copy(MessageId id) const;
+  bool may_have_forgotten_after(MessageId id) const;     // a letter or a copy that is newer than this message
   static std::uint32_t key_of(std::string_view target);  // what an Origin has as its `target`
 
  private:
@@ -55,7 +58,8 @@ class LetterOrigins final : public RecordFile {
   std::vector<MessageId> copies_of(const Origin& letter) const;  // ascending
   void record(const Origin& origin);
 
-  std::deque<Origin> origins_;  // by the letter's id
+  MessageId forgotten_copy_ = 0;  // the newest of the earlier copies that were too many
+  std::deque<Origin> origins_;    // by the letter's id
   // Pairs of a letter and a copy that is not its newest. A letter is redriven again if several Channels hold it, or if a redrive
   // has ended between the copy and the removal.
   std::set<std::pair<MessageId, MessageId>> earlier_copies_;

@@ -129,7 +129,7 @@ void OtherOwners::add_stats(Topic& topic, std::string_view channel, TopicStats& 
     ChannelStats row;
     row.name = name;
     row.provisional = true;
-    const Backlog backlog = Backlog::of_provisional(topic, entry.start);
+    const Backlog backlog = Backlog::of_provisional(topic, entry.start, name);
     row.ack_cursor = std::max(backlog.floor(), backlog.next(1) - 1);
     row.depth = backlog.count_through(messages.deliverable());
     row.message_count = messages.durable_position() - std::min(messages.durable_position(), backlog.floor());

@@ -8,26 +8,38 @@
 namespace rq::queue {
 namespace {
 
-bool has_finished(ChannelLane* lane, const MessageMeta& message) {
-  return lane != nullptr && lane->channel().is_finished(message.position);
+bool is_copy_of_another(const RedrivenCopies& redriven, const std::string& channel, Position position) {
+  if (!redriven.positions().contains(position)) return false;
+  const auto run =
+      std::ranges::partition_point(redriven.runs(), [&](const auto& each) { return each.positions.last < position; });
+  return run == redriven.runs().end() || run->positions.first > position || run->channel != channel;
 }
 
-// Adds a stored message to the trace if it is unfinished, and returns its own state.
+// Adds a stored message to the trace if the Channel has had it, and returns its own state.
 JobState note_message(const Tracer::Place& place, const MessageMeta& message, Trace& trace, Now now) {
   const Backlog& backlog = place.backlog;
   const Position position = message.position;
   const Channel* channel = backlog.lane() != nullptr ? &backlog.lane()->channel() : nullptr;
-  const RedrivenCopies& redriven = backlog.topic().redriven;
-  const bool of_another = redriven.positions().contains(position) && redriven.of_others(place.channel).contains(position);
+  const bool of_another = is_copy_of_another(backlog.topic().redriven, place.channel, position);
   const bool finished = channel != nullptr ? channel->is_finished(position) : position <= backlog.floor() || of_another;
-  if (finished) {
+  if (finished || (channel == nullptr && backlog.topic().cancelled.contains(place.channel, position))) {
     const Position start = channel != nullptr ? channel->barrier() : backlog.provisional() ? backlog.floor() : 0;
-    return of_another || position <= start ? JobState::skipped : JobState::finished;
+    if (of_another || position <= start) return JobState::skipped;
+    trace.finished.push_back(message);
+    return JobState::finished;
   }
   const PeekedMessage row = describe_message(backlog, message, now);
   if (!trace.running || row.state == MessageState::in_flight) trace.running = row;
   trace.unfinished.push_back(message);
   return job_state(row.state);
+}
+
+// A copy that was redriven after the cancel has run, whatever became of the messages before it.
+std::optional<bool> was_cancelled(const Tracer::Place& place, const Trace& trace, MessageId newest) {
+  if (trace.finished.empty() || trace.finished.back().id < newest) return std::nullopt;
+  const CancelledMessages& cancelled = place.backlog.topic().cancelled;
+  const auto in_time = [&](const MessageMeta& message) { return cancelled.in_time(place.channel, message.position); };
+  return cancelled.contains(place.channel, trace.finished.back().position) && std::ranges::any_of(trace.finished, in_time);
 }
 
 MessageId newest_copy_of(const std::vector<LetterOrigins::Origin>& letters) {
@@ -62,14 +74,11 @@ Tracer::Place Tracer::place_of(const Shared& shared, const TopicTable& topics, c
 std::optional<Trace> Tracer::trace(const Place& place, const Subject& subject, Now now) {
   const LetterOrigins::Lineage lineage = origins_.lineage_of(subject.id);
   Trace trace{.known = lineage.letters_in(place.key)};
-  trace.copy = newest_copy_of(trace.known);
   if (subject.stored != nullptr) trace.state = note_message(place, *subject.stored, trace, now);
   // A Channel also has the copies of other Channels if the record of whom they were for is lost.
-  for (const MessageId id : lineage.copies) {
-    const MessageMeta* copy = at_or_before(place.backlog.topic(), id);
-    if (copy == nullptr) return std::nullopt;
-    if (copy->id == id && !has_finished(place.backlog.lane(), *copy)) note_message(place, *copy, trace, now);
-  }
+  for (const MessageId id : lineage.copies)
+    if (!note_copy(place, id, trace, now)) return std::nullopt;
+  trace.copy = newest_copy_of(trace.known);
   for (auto letter = trace.known.begin(); letter != trace.known.end() && place.letters != nullptr; ++letter) {
     const std::optional<JobState> state = state_of_letter(*place.letters, letter->letter_id);
     if (!state) return std::nullopt;
@@ -88,11 +97,48 @@ std::optional<Trace> Tracer::trace(const Place& place, const Subject& subject, N
     trace.state = newest == trace.copy ? JobState::finished : JobState::letter_removed;
   }
   const bool seems_over = trace.letters.empty() && !trace.running && trace.state != JobState::skipped;
-  if (!seems_over || place.letters == nullptr || (trace.known.empty() && !subject.may_have_been_stored)) return trace;
-  const std::optional<bool> in_doubt = has_unknown_letters_after(place, newest);
-  if (!in_doubt) return std::nullopt;
-  if (*in_doubt) trace.state = JobState::finished_or_letter;
+  if (!seems_over || (trace.known.empty() && !subject.may_have_been_stored)) return trace;
+  const std::optional<bool> unknown_letters = place.letters != nullptr ? has_unknown_letters_after(place, newest) : false;
+  if (!unknown_letters) return std::nullopt;
+  trace.cancelled = was_cancelled(place, trace, std::max(subject.id, trace.copy));
+  if (*unknown_letters || (trace.cancelled != true && has_unknown_copies_after(place, newest))) {
+    trace.state = JobState::finished_or_letter;
+    if (trace.cancelled == false) trace.cancelled.reset();
+  }
   return trace;
+}
+
+// False while a page is being read. A redrive saves the id of a copy first, and may not have come to append it.
+bool Tracer::note_copy(const Place& place, MessageId id, Trace& trace, Now now) {
+  Topic& topic = place.backlog.topic();
+  const MessageId reserved = topic.publisher.reserved_id();
+  if (reserved == 0 || id < reserved) {
+    const MessageMeta* copy = at_or_before(topic, id);
+    if (copy == nullptr) return false;
+    const Position position = copy->position;
+    if (copy->id == id && position <= topic.log()->deliverable()) {
+      trace.copies.push_back(*copy);
+      note_message(place, *copy, trace, now);
+      return true;
+    }
+    const bool may_be_gone = position <= topic.manifest->holes_through || topic.log()->next_present(position + 1) > position + 1;
+    if (copy->id != id && may_be_gone) return true;
+  }
+  for (LetterOrigins::Origin& letter : trace.known)
+    if (letter.redriven_id == id) letter.redriven_id = 0;
+  return true;
+}
+
+// A run names only its last copy, which stands for the others if the file of the origins was lost.
+bool Tracer::has_unknown_copies_after(const Place& place, MessageId id) const {
+  if (place.backlog.lane() == nullptr) return false;
+  const Channel& channel = place.backlog.lane()->channel();
+  const std::vector<storage::RedrivenRun>& runs = place.backlog.topic().redriven.runs();
+  for (auto run = runs.rbegin(); run != runs.rend() && run->last_id > id && run->positions.last > channel.ack_floor(); ++run) {
+    if (run->channel != place.channel || channel.next_unfinished(run->positions.first) > run->positions.last) continue;
+    if (origins_.may_have_forgotten_after(id) || !origins_.knows_copy(run->last_id)) return true;
+  }
+  return false;
 }
 
 const MessageMeta* Tracer::at_or_before(Topic& topic, MessageId id) {

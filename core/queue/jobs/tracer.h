@@ -1,6 +1,7 @@
 // Follows a message through its dead letters and redriven copies in one Channel. Find and cancel both ask it, so they agree.
 //
 //  I1 A Trace shows one moment. Only the searches for ids are kept across a wait for a metadata page, and never their meaning.
+//     A copy is not searched before it is appended, so no wait outdates a search.
 //  I2 It changes nothing and reads no body. It costs a binary search for each letter of the Channel and each copy of the job,
 //     and one more for a finished job.
 #pragma once
@@ -23,7 +24,7 @@ enum class JobState : std::uint8_t {
   in_flight,
   waiting,
   deferred,
-  finished_or_letter,  // It may be one of the dead letters whose origins are unknown.
+  finished_or_letter,  // It may be one of the dead letters or redriven copies whose origins are unknown.
   letter_removed,      // Its newest dead letter was purged.
   finished,
   skipped,  // It was never meant for this Channel.
@@ -35,6 +36,9 @@ JobState job_state(MessageState state);
 struct Trace {
   JobState state = JobState::unknown;
   std::vector<MessageMeta> unfinished{};       // the message and its copies, ascending
+  std::vector<MessageMeta> finished{};         // those that the Channel had, and has finished; ascending
+  std::vector<MessageMeta> copies{};           // the stored ones, of all Channels
+  std::optional<bool> cancelled{};             // Only for a job that is over, and while its newest message is stored.
   std::optional<PeekedMessage> running{};      // the first of them, unless another one is in flight
   std::vector<LetterOrigins::Origin> known{};  // all its dead letters, also those that are gone; ascending
   std::vector<MessageId> letters{};            // those that remain
@@ -73,6 +77,8 @@ class Tracer {
     std::optional<MessageMeta> result{};
   };
 
+  bool note_copy(const Place& place, MessageId id, Trace& trace, Now now);
+  bool has_unknown_copies_after(const Place& place, MessageId id) const;
   std::optional<bool> has_unknown_letters_after(const Place& place, MessageId id);
 
   const LetterOrigins& origins_;

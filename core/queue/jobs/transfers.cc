@@ -27,6 +27,7 @@ void Transfers::advance(Now now) {
       begin(std::move(queue_.front()));
       queue_.pop_front();
     }
+    if (task_->origins == Origins::saving) release_copies();
     if (task_->awaited > 0 || !step(now)) return;
   }
 }
@@ -196,10 +197,27 @@ bool Transfers::copy(Now now) {
   task.copying_bytes = publish.bytes;
   shared_.copies.begin_copy(publish.bytes);
   task.copies.reset();
+  task.origins = Origins::unknown;
   task.step = Step::copying;
   ++task.awaited;
   target->publisher.add(std::move(publish));
   return true;
+}
+
+bool Transfers::may_append(Topic& topic, storage::Range positions, MessageId first_id) {
+  Task& task = *task_;
+  if (is(TransferRequest::Kind::move) || task.origins == Origins::saved) return true;
+  if (std::exchange(task.origins, Origins::saving) == Origins::saving) return false;
+  topic.redriven.announce({task.request.channel, positions, first_id + (positions.last - positions.first)});
+  for (const MessageMeta& letter : reader_.messages()) origins_.redriven(letter.id, first_id++);
+  return false;
+}
+
+void Transfers::release_copies() {
+  Topic* topic = topics_.live(task_->request.topic);
+  if (topic == nullptr || !origins_.idle() || !topic->redriven.settled()) return;
+  task_->origins = Origins::saved;
+  topic->mark();
 }
 
 void Transfers::on_appended(Topic& topic, storage::Range positions, MessageId first_id) {
@@ -247,21 +265,17 @@ bool Transfers::sync(Now now) {
   RQ_SOMETIMES(refused.code == Code::busy, "transfer: a copied batch waits for a rewind");
   if (refused.code == Code::busy || refused.code == Code::management_unavailable) return false;  // I8
   const storage::Range copies = task.copies->positions;
-  if (is(TransferRequest::Kind::redrive))
+  if (is(TransferRequest::Kind::redrive)) {
     target->redriven.save({task.request.channel, copies, task.copies->first_id + (copies.last - copies.first)});
-  record_origins(task.copies->first_id);
+  } else {
+    origins_.moved(task.request.ids.front(), task.done.dead_letter_topic, task.copies->first_id,
+                   {DeadLetterCause::administrator, task.deliveries});
+  }
   // If the Channel was deleted meanwhile, the letters stay.
   if (!refused.ok()) return end(std::move(refused));
   if (is(TransferRequest::Kind::move) && from->lane() != nullptr) ++from->lane()->outcomes.dead_letters;
   remove_from(*from, reader_.messages(), now);
   return true;
-}
-
-void Transfers::record_origins(MessageId first_copy) {
-  if (is(TransferRequest::Kind::move))
-    return origins_.moved(task_->request.ids.front(), task_->done.dead_letter_topic, first_copy,
-                          {DeadLetterCause::administrator, task_->deliveries});
-  for (const MessageMeta& letter : reader_.messages()) origins_.redriven(letter.id, first_copy++);
 }
 
 // --- removing

@@ -17,6 +17,8 @@
 //  I7 The requests of one redrive revive a message at most once, so a consumer that still fails cannot make it loop.
 //  I8 A batch that has been copied waits for a rewind or a managed operation on either Topic. If it gave up, the next redrive
 //     would copy its letters again.
+//  I9 The origins and the Channel of a redrive's copies are saved before the copies are appended, so no crash leaves a copy that
+//     a cancel cannot find. The Topic's other publishes wait meanwhile, because ids must rise.
 #pragma once
 
 #include <deque>
@@ -57,6 +59,7 @@ class Transfers final : public Job, private Requester {
       "the volume has failed to store which letters are gone; a restart may list them again";
 
   enum class Step : std::uint8_t { selecting, reading, copying, syncing, removing };
+  enum class Origins : std::uint8_t { unknown, saving, saved };
   struct Copies {
     TopicId topic = TopicId::none;
     storage::Range positions;
@@ -88,6 +91,7 @@ class Transfers final : public Job, private Requester {
     std::uint64_t removing = 0;    // messages that the running removal takes
     std::uint16_t deliveries = 0;  // of the message that is moved
     std::optional<Copies> copies;
+    Origins origins = Origins::unknown;  // of those
     std::uint64_t copying_bytes = 0;
     RefusedPass refused;
     std::uint32_t awaited = 0;  // answers to its own requests
@@ -100,6 +104,7 @@ class Transfers final : public Job, private Requester {
   bool by_id() const { return !task_->request.ids.empty(); }
 
   void on_answer(const Outcome& outcome, bool changed) override;
+  bool may_append(Topic& topic, storage::Range positions, MessageId first_id) override;
   void on_appended(Topic& topic, storage::Range positions, MessageId first_id) override;
   void begin(Queued queued);
   // Each returns false when it has to wait.
@@ -110,7 +115,7 @@ class Transfers final : public Job, private Requester {
   bool purge(const Backlog& from);
   bool end_removal();
   bool copy(Now now);
-  void record_origins(MessageId first_copy);
+  void release_copies();
   bool sync(Now now);
   bool end(Outcome outcome);
   void remove_from(const Backlog& from, std::span<const MessageMeta> messages, Now now);

@@ -13,6 +13,8 @@ namespace rq::queue {
 class Requester {
  public:
   virtual void on_answer(const Outcome& outcome, bool changed) = 0;
+  // Its publish will have these positions and ids. False: it waits, with all behind it, until the Topic is marked.
+  virtual bool may_append(Topic&, storage::Range /*positions*/, MessageId /*first_id*/) { return true; }
   // Its publish has these positions and the ids from `first_id` on. It is not durable yet.
   virtual void on_appended(Topic&, storage::Range /*positions*/, MessageId /*first_id*/) {}
 

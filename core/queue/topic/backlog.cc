@@ -13,7 +13,7 @@ tl::expected<Backlog, Outcome> Backlog::find(const Shared& shared, const TopicTa
   if (found == nullptr) return tl::unexpected(Outcome{Code::topic_not_found, {}});
   Topic& owner = *found;
   if (channel.empty()) return Backlog(owner, nullptr, owner.manifest->unrouted_from.value_or(owner.log()->next_position()) - 1);
-  if (const std::optional<Position> start = owner.provisional.start_of(channel)) return of_provisional(owner, *start);
+  if (const std::optional<Position> start = owner.provisional.start_of(channel)) return of_provisional(owner, *start, channel);
   ChannelLane* lane = owner.lane(channel);
   if (lane != nullptr && lane->rewinding) return tl::unexpected(Outcome{Code::busy, "the Channel is being rewound"});
   if (lane == nullptr || lane->removing) return tl::unexpected(Outcome{Code::channel_not_found, {}});
@@ -57,17 +57,17 @@ Outcome Backlog::check_letter_owner(const Shared& shared, const TopicTable& topi
   return owner ? letter_ambiguity(shared, topics, topic, channel) : owner.error();
 }
 
-Backlog Backlog::of_provisional(Topic& topic, Position start) {
+Backlog Backlog::of_provisional(Topic& topic, Position start, std::string_view channel) {
   Backlog backlog(topic, nullptr, topic.retention.view_floor(start));
   backlog.provisional_ = true;
+  backlog.withheld_.emplace(topic, channel);
   return backlog;
 }
 
 Position Backlog::next(Position from) const {
   Position position = log().next_present(std::max(from, floor_ + 1));
-  const storage::PositionSet& redriven = topic_->redriven.positions();
-  while (skips_redriven_ && position <= log().deliverable() && redriven.contains(position))
-    position = log().next_present(redriven.next_clear(position));
+  while (withheld_ && position <= log().deliverable() && withheld_->next_set(position) == position)
+    position = log().next_present(withheld_->next_clear(position));
   while (lane_ != nullptr && position <= log().deliverable() && lane_->channel().is_finished(position))
     position = log().next_present(lane_->channel().next_unfinished(position));
   return position;
@@ -77,8 +77,7 @@ std::uint64_t Backlog::count_through(Position last) const {
   last = std::min(last, log().deliverable());
   if (lane_ != nullptr) return lane_->channel().unfinished_through(log(), last);
   if (last <= floor_) return 0;
-  return log().stored_after(floor_) - log().stored_after(last) -
-         (skips_redriven_ ? topic_->redriven.count_between(floor_, last) : 0);
+  return log().stored_after(floor_) - log().stored_after(last) - (withheld_ ? withheld_->count_between(floor_, last) : 0);
 }
 
 }  // namespace rq::queue

@@ -7,6 +7,7 @@
 #include <tl/expected.hpp>
 
 #include "core/queue/topic/topic_table.h"
+#include "core/queue/topic/withheld.h"
 
 namespace rq::queue {
 
@@ -25,11 +26,11 @@ class Backlog {
   static Outcome check_letter_owner(const Shared& shared, const TopicTable& topics, std::string_view topic,
                                     std::string_view channel, Now now);
   static Backlog of_lane(ChannelLane& lane) { return {lane.topic(), &lane, lane.channel().ack_floor()}; }
-  static Backlog of_provisional(Topic& topic, Position start);
+  static Backlog of_provisional(Topic& topic, Position start, std::string_view channel);
   // Every stored message, finished or not.
   static Backlog whole_log(Topic& topic) {
     Backlog backlog(topic, nullptr, topic.manifest->expired_through);
-    backlog.skips_redriven_ = false;
+    backlog.withheld_.reset();
     return backlog;
   }
 
@@ -46,13 +47,15 @@ class Backlog {
   std::uint64_t count_through(Position last) const;
 
  private:
-  Backlog(Topic& topic, ChannelLane* lane, Position floor) : topic_(&topic), lane_(lane), floor_(floor) {}
+  Backlog(Topic& topic, ChannelLane* lane, Position floor) : topic_(&topic), lane_(lane), floor_(floor) {
+    if (lane == nullptr) withheld_.emplace(topic, std::string_view());
+  }
 
   Topic* topic_;
   ChannelLane* lane_;
   Position floor_;  // it begins behind this position
   bool provisional_ = false;
-  bool skips_redriven_ = lane_ == nullptr;  // An ordinary Channel has finished them itself.
+  std::optional<Withheld> withheld_;  // An ordinary Channel has finished them itself.
 };
 
 }  // namespace rq::queue

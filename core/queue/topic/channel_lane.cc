@@ -108,6 +108,15 @@ void ChannelLane::finish_messages(std::span<const MessageMeta> messages, Request
   mark();
 }
 
+void ChannelLane::finish_run(storage::Range positions, MessageId first_id, Now now) {
+  for (Position at = channel_.next_unfinished(positions.first); at <= positions.last;) {
+    std::vector<MessageMeta> messages;
+    for (; at <= positions.last && messages.size() < kGroupMax; at = channel_.next_unfinished(at + 1))
+      messages.push_back({.position = at, .id = first_id + (at - positions.first)});
+    finish_messages(messages, nullptr, now);
+  }
+}
+
 // A message opens a gap unless a neighbour is finished. A Channel in memory is bounded by its depth instead.
 std::uint64_t ChannelLane::gaps_opened_by(std::span<const MessageMeta> messages) const {
   std::uint64_t opened = 0, closed = 0;

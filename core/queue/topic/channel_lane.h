@@ -76,6 +76,7 @@ class ChannelLane {
   void commit(const std::optional<storage::WalCommand>& command, const Done& done, Now now);
   // Finishes them for the Broker. A consumer that holds one of them loses it, as when its Channel is emptied.
   void finish_messages(std::span<const MessageMeta> messages, Requester* requester, Now now);
+  void finish_run(storage::Range positions, MessageId first_id, Now now);     // the same for those that are unfinished
   std::uint64_t gaps_opened_by(std::span<const MessageMeta> messages) const;  // if those were finished; they ascend
   void on_durable(Now now);                                                   // the WAL's durable offset moved
   void on_delivery(const Consumer& consumer);                                 // Its held commands may stand in its way now.

@@ -44,6 +44,7 @@ void EphemeralReaders::hand_on(ChannelLane& heir, Position boundary) {
   const std::uint64_t before = channel.depth_to(*topic_.log(), topic_.log()->written());
   storage::PositionSet skipped = finished_;
   topic_.redriven.positions().for_each_range([&](const storage::Range& range) { skipped.insert(range); });
+  topic_.cancelled.add_positions(channel.name(), boundary - 1, skipped);
   channel.reach_back(boundary - 1, skipped);
   heir.inherited = {joined, std::max(before, channel.depth_to(*topic_.log(), topic_.log()->written())) - before};
   heir.mark();

@@ -21,6 +21,7 @@ Operations::Progress Operations::begin_create_channel(const Operation& operation
   ChannelLane& lane = topic_.add_lane(new_channel(name, start), true);
   lane.watches = operation.options.live_feed || nsq::is_tail_channel(name);
   topic_.memory.hold_for(lane);
+  if (topic_.memory.in_use()) topic_.cancelled.finish_in(lane, now);  // It lets go of what it has just been given.
   shared_.meta->bump_revision();
   return enter_channel(operation, lane);
 }
@@ -110,6 +111,7 @@ storage::ChannelImage Operations::new_channel(const std::string& name, Position 
   }
   image.ack_floor = image.message_count_origin = image.barrier;
   topic_.redriven.finish_in(image);
+  if (topic_.cancelled.finish_in(image)) topic_.recount_delays();
   return image;
 }
 

@@ -24,6 +24,8 @@ Operations::Progress Operations::begin_rewind(Operation& operation, Now now) {
   if (rewind.result.overfills && !rewind.request.dry_run) return answer(operation, rewind.refusal());
   if (!rewind.locate(shared_, topic_, now)) return Progress::waits;  // Messages may have gone during any wait.
   if (lane == nullptr) return create_rewound(operation, now);
+  if (!lane->rewinding)
+    if (const Outcome refused = rewind.gap_refusal(topic_, lane->channel()); !refused.ok()) return answer(operation, refused);
   if (!rewind.request.dry_run) {
     lane->removing = lane->rewinding = true;
     topic_.dispatcher.close_consumers(*lane);
@@ -32,7 +34,7 @@ Operations::Progress Operations::begin_rewind(Operation& operation, Now now) {
     // Messages whose letters are being stored are finished first, or the new lane would move them again.
     if (lane->letters.copying_through != 0) return Progress::waits;
   }
-  rewind.count(topic_, lane, rewind.after.value_or(0));
+  rewind.count(topic_, operation.channel, lane, rewind.after.value_or(0));
   if (rewind.request.dry_run) return answer_rewind(operation);
   rewind.set_image(topic_, lane->channel());
   storage::Script& script = topic_.work.new_script(Work::operation);
@@ -51,7 +53,7 @@ Operations::Progress Operations::create_rewound(Operation& operation, Now now) {
   if (topic_.manifest->unrouted_from) start = std::min(start, topic_.retention.channel_start(false, now));
   if (const std::optional<Position> held = topic_.provisional.start_of(operation.channel))
     start = std::min(start, topic_.retention.view_floor(*held));
-  rewind.count(topic_, nullptr, start);
+  rewind.count(topic_, operation.channel, nullptr, start);
   rewind.result.created = true;
   return rewind.request.dry_run ? answer_rewind(operation) : write_channels({new_channel(operation.channel, start)});
 }

@@ -109,7 +109,13 @@ bool Publisher::publish_one(Publish& request, Now now) {
   }
   early_.consider(now);
   if (!has_place(request) || !shared_.metadata.admit(topic_.metadata, request.bodies.size())) return false;
-  if (!take_ids(request, first_id)) return !out_of_ids_;
+  if (request.first_id == 0 && !take_ids(request, request.first_id)) return !out_of_ids_;
+  first_id = request.first_id;
+  if (Requester* requester = request.reply.requester()) {
+    const Position first = topic_.log()->next_position();
+    out_of_ids_ = !requester->may_append(topic_, {first, first + request.bodies.size() - 1}, first_id);
+    if (out_of_ids_) return false;
+  }
   account(request, append(request, first_id, now), first_id, now);
   if (request.delay_ms > 0) note_delay(request, now);
   return true;

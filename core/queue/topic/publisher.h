@@ -22,6 +22,7 @@ struct Publish {
   bool always_sync = false;     // It is answered after its fsync in every ack mode, and may use the reserve of space.
   bool more_may_follow = true;  // Its sender may publish again at once, so the next barrier may be held for that.
   bool returns = false;         // Its messages are old ones, so it makes no size limit drop any.
+  MessageId first_id = 0;       // once it has its ids
 };
 
 class Publisher {
@@ -41,6 +42,8 @@ class Publisher {
   void fail_all(const Outcome& outcome);
 
   std::size_t queued() const { return queue_.size(); }
+  // The ids from this one on are given out, and their messages are not appended yet. 0 if there are none.
+  MessageId reserved_id() const { return queue_.empty() ? 0 : queue_.front().first_id; }
   bool owes_answers() const { return !unanswered_.empty(); }  // to publishes that are appended
   void end_turn();                                            // of a Topic in Shared::held_back
   std::uint64_t published_bytes() const { return published_bytes_; }
@@ -104,7 +107,7 @@ class Publisher {
   TopicRanking::Entry sync_;                                 // in Shared::syncs, not later than sync_deadline()
   WorkList<Topic>::Link held_back_{topic_}, waits_for_ids_{topic_};
   bool rotation_due_ = false;  // it waits for the script that runs
-  bool out_of_ids_ = false;    // the first request waits for an id block
+  bool out_of_ids_ = false;    // the first request waits for an id block, or until its requester has saved its ids
   bool more_ = false;          // publishes are held back
 };
 

@@ -18,7 +18,7 @@ void RedrivenCopies::load(const std::string& file) {
 }
 
 // A run whose last message is gone lies below every start, and no longer matters.
-bool RedrivenCopies::check_loaded() {
+bool RedrivenCopies::check_loaded(Now now) {
   for (; !unchecked_.empty(); unchecked_.pop_back()) {
     const storage::RedrivenRun& run = unchecked_.back();
     MessageMeta last;
@@ -26,11 +26,21 @@ bool RedrivenCopies::check_loaded() {
     if (lookup == Lookup::loading) return false;
     if (lookup == Lookup::found && last.id == run.last_id) {
       add(runs_.emplace_back(run).positions);
+      const MessageId first_id = run.last_id - (run.positions.last - run.positions.first);  // true of the last batch
+      for (const auto& [name, lane] : topic_.lanes())
+        if (unchecked_.size() == 1 && name != run.channel && !is_chosen(run) && !lane->removing)
+          lane->finish_run(run.positions, first_id, now);
     } else {
       unsaved_ = true;
     }
   }
   return true;
+}
+
+void RedrivenCopies::announce(storage::RedrivenRun run) {
+  announced_ = std::move(run);
+  unsaved_ = true;
+  topic_.mark();
 }
 
 void RedrivenCopies::add(storage::Range positions) {
@@ -64,7 +74,9 @@ void RedrivenCopies::forget_runs(auto is_forgotten) {
 }
 
 void RedrivenCopies::save(storage::RedrivenRun run) {
+  const bool in_file = std::exchange(announced_, std::nullopt) == run && !unsaved_ && !failed_;
   insert(std::move(run));
+  unsaved_ = !in_file;
   if (runs_.size() - static_cast<std::size_t>(std::ranges::count_if(runs_, is_chosen)) <= storage::kRedrivenRunsMax) return;
   const Position oldest = std::ranges::find_if_not(runs_, is_chosen)->positions.first;
   forget_runs([oldest](const storage::RedrivenRun& each) { return each.positions.first == oldest; });
@@ -95,11 +107,13 @@ void RedrivenCopies::forget_through(Position through) {
   std::erase_if(runs_, [through](const storage::RedrivenRun& run) { return run.positions.last <= through; });
 }
 
-void RedrivenCopies::pump() {
-  if (!topic_.live() || !check_loaded() || !unsaved_ || !topic_.work.may_start(Work::redriven)) return;
+void RedrivenCopies::pump(Now now) {
+  if (!topic_.live() || !check_loaded(now) || !unsaved_ || !topic_.work.may_start(Work::redriven)) return;
   writing_ = std::exchange(unsaved_, false);
   storage::Script& script = topic_.work.new_script(Work::redriven);
-  script.replace_file(shared_.paths.redriven(topic_.name()), storage::encode_redriven(runs_));
+  std::vector<storage::RedrivenRun> runs = runs_;
+  if (announced_ && (runs.empty() || runs.back().positions.last < announced_->positions.first)) runs.push_back(*announced_);
+  script.replace_file(shared_.paths.redriven(topic_.name()), storage::encode_redriven(runs));
   script.start();
 }
 
@@ -133,15 +147,6 @@ storage::PositionSet RedrivenCopies::of_others(std::string_view channel) const {
     }
   });
   return others;
-}
-
-std::uint64_t RedrivenCopies::count_between(Position after, Position last) const {
-  std::uint64_t count = 0;
-  positions_.for_each_range([&](const storage::Range& range) {
-    if (range.last > after && range.first <= last && after < last)
-      count += std::min(range.last, last) - std::max(range.first - 1, after);
-  });
-  return count;
 }
 
 // It reads no index, so the messages of a sealed segment count as equally large.

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/queue/topic/topic.h"
+#include "core/queue/topic/withheld.h"
 
 namespace rq::queue {
 namespace {
@@ -97,11 +98,16 @@ bool Retention::may_replace(const storage::SegmentInfo& segment) const {
 Position Retention::backlog_from() const { return std::min(held_from(Question::backlog), topic_.log()->next_position()); }
 
 storage::Range Retention::next_backlog_run(Position from) const {
-  storage::Range run{std::min(unrouted(Question::backlog), provisional(Question::backlog)), kNothingHeld};
-  if (run.first != kNothingHeld) {
-    run.first = topic_.redriven.positions().next_clear(std::max(run.first, from));
-    run.last = topic_.redriven.positions().next_set(run.first).value_or(kNothingHeld) - 1;
-  }
+  storage::Range run{kNothingHeld, kNothingHeld};
+  const auto add_stateless = [&](std::string_view channel, Position start) {
+    const Withheld withheld(topic_, channel);
+    const Position first = withheld.next_clear(std::max(start, from));
+    if (first <= run.first)
+      run = {first, std::max(withheld.next_set(first).value_or(kNothingHeld) - 1, first == run.first ? run.last : 0)};
+  };
+  if (topic_.manifest->unrouted_from) add_stateless({}, unrouted(Question::backlog));
+  for (const auto& [name, entry] : topic_.provisional.entries())
+    if (entry.fitted) add_stateless(name, view_floor(entry.start) + 1);
   for (const auto& [name, lane] : topic_.lanes()) {
     if (lane->ephemeral()) continue;
     const Position first = lane->channel().next_unfinished(from);

@@ -4,14 +4,18 @@
 
 #include <algorithm>
 
+#include "core/base/probe.h"
 #include "core/queue/topic/topic.h"
+#include "core/queue/topic/withheld.h"
 
 namespace rq::queue {
 namespace {
 
-// The copies of redriven letters that were meant for other Channels stay finished.
-storage::PositionSet finished_copies_behind(const Topic& topic, const Channel& channel, Position after) {
+// Cancelled messages stay finished, and so do the copies of redriven letters that were meant for other Channels.
+storage::PositionSet still_finished_behind(const Topic& topic, const Channel& channel, Position after) {
   storage::PositionSet finished;
+  topic.cancelled.add_positions(channel.name(), after, finished);
+  RQ_SOMETIMES(!finished.empty(), "cancel: a rewind leaves a message out");
   topic.redriven.of_others(channel.name()).for_each_range([&](const storage::Range& copies) {
     for (Position first = channel.next_finished(std::max(copies.first, after + 1)); first <= copies.last;) {
       const Position end = std::min(channel.next_unfinished(first), copies.last + 1);
@@ -65,7 +69,7 @@ bool Rewind::locate(const Shared& shared, Topic& topic, Now now) {
   return true;
 }
 
-void Rewind::count(Topic& topic, const ChannelLane* lane, Position start) {
+void Rewind::count(Topic& topic, std::string_view name, const ChannelLane* lane, Position start) {
   const storage::TopicLog& log = *topic.disk();
   const Position last = log.deliverable();
   const auto stored_behind = [&](Position position) {
@@ -73,12 +77,13 @@ void Rewind::count(Topic& topic, const ChannelLane* lane, Position start) {
   };
   const Position from = after.value_or(0);
   if (lane == nullptr) {
-    result.messages = result.finished = stored_behind(from) - topic.redriven.count_between(from, last);
-    result.depth = stored_behind(start) - topic.redriven.count_between(start, last);
+    const Withheld withheld(topic, name);
+    result.messages = result.finished = stored_behind(from) - std::min(stored_behind(from), withheld.count_between(from, last));
+    result.depth = stored_behind(start) - std::min(stored_behind(start), withheld.count_between(start, last));
   } else {
     const Channel& channel = lane->channel();
     const std::uint64_t older = channel.unfinished_through(log, std::min(from, last));
-    result.messages = stored_behind(from) - std::min(stored_behind(from), finished_copies_behind(topic, channel, from).size());
+    result.messages = stored_behind(from) - std::min(stored_behind(from), still_finished_behind(topic, channel, from).size());
     result.depth = older + result.messages;
     result.finished = result.depth - std::min(result.depth, channel.unfinished_through(log, last));
   }
@@ -121,10 +126,20 @@ Outcome Rewind::refusal() const {
   return {Code::would_overflow, std::move(detail)};
 }
 
+Outcome Rewind::gap_refusal(const Topic& topic, const Channel& channel) const {
+  if (!topic.cancelled.any_behind(channel.name(), after.value_or(0))) return {};
+  const GapLoad load = channel.gap_load();
+  const std::uint64_t ranges = load.ranges + still_finished_behind(topic, channel, after.value_or(0)).range_count();
+  const std::uint64_t range_bytes = 2 * (fmt::formatted_size("{}", topic.log()->written()) + 1);
+  if (ranges * range_bytes + (load.returned + load.in_flight) * storage::kCheckpointMessageBytes <= GapLimit::kCheckpointBytes)
+    return {};
+  return {Code::too_many_gaps, "the cancelled messages since then would leave the Channel too many gaps; choose a later time"};
+}
+
 void Rewind::set_image(Topic& topic, const Channel& channel) {
   const Position through = after.value_or(0);
   image = channel.image();
-  storage::PositionSet finished = finished_copies_behind(topic, channel, through);
+  storage::PositionSet finished = still_finished_behind(topic, channel, through);
   image.acknowledged.for_each_range([&](const storage::Range& range) {
     if (range.first <= through) finished.insert(storage::Range{range.first, std::min(range.last, through)});
   });

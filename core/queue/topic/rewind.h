@@ -3,7 +3,7 @@
 //
 //  I1 It never goes below what has expired or was collected, or may have holes.
 //  I2 Older unfinished messages stay unfinished, and no counter falls.
-//  I3 A message in the range starts again, without attempts or the delay of a requeue.
+//  I3 A message in the range starts again, without attempts or the delay of a requeue. A cancelled one stays finished.
 #pragma once
 
 #include <optional>
@@ -26,8 +26,9 @@ struct Rewind {
   // Likewise sets what the result says about the size limit, once `after` is known.
   bool weigh(Topic& topic);
   Outcome refusal() const;
+  Outcome gap_refusal(const Topic& topic, const Channel& channel) const;  // if its checkpoint could not hold the gaps
   // Sets the figures of the result. A Channel that does not exist yet has `lane` null, and starts behind `start`.
-  void count(Topic& topic, const ChannelLane* lane, Position start);
+  void count(Topic& topic, std::string_view name, const ChannelLane* lane, Position start);
   void set_image(Topic& topic, const Channel& channel);
 };
 

@@ -4,6 +4,7 @@
 
 #include "core/queue/topic/prefix_removal.h"
 #include "core/queue/topic/topic.h"
+#include "core/queue/topic/withheld.h"
 
 namespace rq::queue {
 
@@ -138,7 +139,7 @@ std::optional<Position> SizeLimit::search_start(Position wanted) {
 void SizeLimit::note_shortened(Position wanted, Position start, Now now) {
   if (start <= wanted) return;
   const std::uint64_t stored = topic_.log()->stored_after(wanted) - topic_.log()->stored_after(start);
-  dropped_messages_ += stored - std::min(stored, topic_.redriven.count_between(wanted, start));
+  dropped_messages_ += stored - std::min(stored, Withheld(topic_, {}).count_between(wanted, start));
   shortened_through_ = start;
   dropped_at_ = now.wall;
   log_drops(now);

@@ -21,6 +21,7 @@ Topic::Topic(Shared& shared, const Listeners& listeners, storage::TopicImage ima
   use_disk(image);
   for (storage::ChannelImage& channel : channels) add_lane(std::exchange(channel, {}), false);
   if (image.redriven) redriven.load(*image.redriven);
+  cancelled.load(image);
   declared.without_checkpoint = std::move(image.without_checkpoint);
   deferred.unread = {1, log_->written()};
   publisher.note_tail();
@@ -113,7 +114,8 @@ void Topic::advance(Now now) {
   operations.pump(now);
   if (phase_ == Phase::gone) return;
   expiry.pump(now);  // an operation may have wanted a pass, or kept one waiting
-  redriven.pump();
+  redriven.pump(now);
+  cancelled.pump(now);
   readers.pump(now);
   collection.pump(now);
   limit.pump(now);
@@ -141,13 +143,7 @@ ChannelLane& Topic::replace_lane(const storage::ChannelImage& image) {
   dispatcher.unmark(old);
   const Outcomes outcomes = old.outcomes;
   LibraryDiscards discards = std::move(old.discards);
-  // Only the log says which of the delays that the Channel had finished early are back.
-  if (!old.finished_early.empty()) {
-    deferred = {};
-    deferred.unread = {1, log_->written()};
-    delays.forget_all();
-    for (const auto& [name, lane] : lanes_) lane->finished_early = {};
-  }
+  if (!old.finished_early.empty() || cancelled.any_behind(image.name, image.ack_floor)) recount_delays();
   lanes_.erase(image.name);
   ChannelLane& replacement = add_lane(image, false);
   replacement.outcomes = outcomes;
@@ -189,6 +185,13 @@ void Topic::note_deferred(storage::Range positions, Now now) {
   delays.on_published(positions, due.wall, now);
 }
 
+void Topic::recount_delays() {
+  deferred = {};
+  deferred.unread = {1, log_->written()};
+  delays.forget_all();
+  for (const auto& [name, lane] : lanes_) lane->finished_early = {};
+}
+
 void Topic::forget_due(Now now) {
   deferred.forget_due(now);
   for (const auto& [name, lane] : lanes_) lane->finished_early.forget_due(now);
@@ -212,6 +215,7 @@ void Topic::end_deletion() {
   for (const auto& [name, lane] : lanes_) dispatcher.unmark(*lane);
   lanes_.clear();
   ephemeral_lanes_ = 0;
+  cancelled.close();
   log_.reset();
   disk_ = nullptr;
   memory.forget_log();
@@ -225,7 +229,7 @@ void Topic::fail_all(const Outcome& outcome) {
 }
 
 bool Topic::idle_on_disk() const {
-  if (work.writing() || removes_prefix() || dispatcher.fetching() || !retention.reads.empty()) return false;
+  if (work.writing() || removes_prefix() || dispatcher.fetching() || !retention.reads.empty() || !cancelled.idle()) return false;
   if (disk_ != nullptr && (disk_->pages_loading() || !shared_.committer.idle(disk_->active_log()))) return false;
   return std::all_of(lanes_.begin(), lanes_.end(), [](const auto& entry) { return entry.second->idle(); });
 }
@@ -266,6 +270,7 @@ void Topic::check_invariants() const {
     RQ_CHECK(entry.start < manifest->unrouted_from.value_or(log_->next_position()));
   }
   for (const auto& [name, lane] : lanes_) lane->channel().check_invariants(*log_);
+  cancelled.check_invariants();
 }
 
 }  // namespace rq::queue

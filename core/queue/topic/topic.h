@@ -13,6 +13,7 @@
 
 #include "core/queue/channel/deferred_tally.h"
 #include "core/queue/channel/due_sample.h"
+#include "core/queue/topic/cancelled_messages.h"
 #include "core/queue/topic/channel_lane.h"
 #include "core/queue/topic/collection.h"
 #include "core/queue/topic/compaction_notes.h"
@@ -89,6 +90,7 @@ class Topic {
   void note_pause() { paused_at_ = log_->written(); }
   void note_deferred(storage::Range positions, Now now);  // they have just been appended, and share their due time
   void forget_due(Now now);                               // in its own tally of deferred messages, and in those of its Channels
+  void recount_delays();  // Only the log says which delayed messages a new or rewound Channel has finished.
 
   // --- the turn
   void mark() { shared_.dirty.add(dirty_); }  // has something to do
@@ -133,6 +135,7 @@ class Topic {
   DueSample due_sample;
   CompactionNotes compaction;
   RedrivenCopies redriven{shared_, *this};
+  CancelledMessages cancelled{shared_, *this};
   History history{shared_, *this};
   LetterCauses letter_causes;
   ProvisionalChannels provisional;

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "core/queue/topic/topic.h"
+#include "core/queue/topic/withheld.h"
 
 namespace rq::queue {
 
@@ -29,7 +30,7 @@ std::uint64_t Topic::unrouted_depth() const {
   const Position deliverable = log_->deliverable(), after = routed_through();
   if (after >= deliverable) return 0;
   const std::uint64_t stored = deliverable - after - log_->absent_count(after + 1, deliverable);
-  return stored - (manifest->unrouted_from ? std::min(stored, redriven.count_between(after, deliverable)) : 0);
+  return stored - (manifest->unrouted_from ? std::min(stored, Withheld(*this, {}).count_between(after, deliverable)) : 0);
 }
 
 }  // namespace rq::queue

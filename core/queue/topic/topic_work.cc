@@ -17,6 +17,7 @@ bool TopicWork::may_start(Work work) const {
     case Work::expiry:
     case Work::drop:
     case Work::compaction:
+    case Work::cancellations:
     case Work::redriven:
       return topic.live() && !topic.removes_prefix() && !topic.operations.running();
     case Work::operation:  // A stream of operations must not starve expiry or publishes.
@@ -60,6 +61,8 @@ void TopicWork::on_done(void* self, storage::Script& script) {
       return work.topic_.collection.on_written();
     case Work::compaction:
       return work.topic_.listeners().segments->on_written();
+    case Work::cancellations:
+      return work.topic_.cancelled.on_written();
     case Work::redriven:
       return work.topic_.redriven.on_written(script);
   }

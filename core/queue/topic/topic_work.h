@@ -21,6 +21,7 @@ enum class Work : std::uint8_t {
   drop,
   collection,
   compaction,
+  cancellations,
   redriven
 };
 
