@@ -35,7 +35,7 @@ std::uint64_t Ledger::missing() const {
       if (publish.answer != Answer::ok || !owed(channel, publish)) continue;
       for (MessageRef ref = publish.first; ref < publish.first + publish.count; ++ref) {
         const auto copy = channel.copies.find(ref);
-        if (copy == channel.copies.end() || !copy->second.settled()) ++count;
+        if ((copy == channel.copies.end() || !copy->second.settled()) && !may_be_cancelled(channel, ref)) ++count;
       }
     }
   }
@@ -51,7 +51,8 @@ std::vector<Ledger::Promise> Ledger::promises(Now now) const {
       for (MessageRef ref = publish.first; ref < publish.first + publish.count; ++ref) {
         const auto copy = channel.copies.find(ref);
         const bool known = copy != channel.copies.end(), finished = known && (copy->second.finished || copy->second.cancelled);
-        const bool kept = settings_.relaxed_ns == 0 && !(known && copy->second.settled()) && untouched(channel, ref);
+        const bool kept = settings_.relaxed_ns == 0 && !(known && copy->second.settled()) && untouched(channel, ref) &&
+                          !may_be_cancelled(channel, ref);
         if (finished || kept)
           all.push_back({topics_[channel.topic].name, channel.name, messages_[ref].label, messages_[ref].hash, finished});
       }
@@ -67,7 +68,7 @@ void Ledger::audit(Now now) {
       for (MessageRef ref = publish.first; ref < publish.first + publish.count; ++ref) {
         ++totals_.audited;
         const auto copy = channel.copies.find(ref);
-        if (copy != channel.copies.end() && copy->second.settled()) continue;
+        if ((copy != channel.copies.end() && copy->second.settled()) || may_be_cancelled(channel, ref)) continue;
         if (copy != channel.copies.end() && copy->second.settled_at < copy->second.rewound_at) {
           find("L16", describe(channel, ref) + " is in the range of a rewind, and is not delivered again", now);
           continue;

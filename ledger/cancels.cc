@@ -13,14 +13,24 @@ CancelRef Ledger::cancel_sent(MessageRef message, std::string_view channel, Now 
   if (!channel.empty()) channel_ref(topics_[topic].name, channel);
   CancelRecord& cancel = cancels_.emplace_back(CancelRecord{message, std::string(channel), now.mono});
   for (const ChannelRef ref : topics_[topic].channels) doubt_cancelled(cancel, ref);
-  return static_cast<CancelRef>(cancels_.size() - 1);
+  return messages_[message].cancels.emplace_back(static_cast<CancelRef>(cancels_.size() - 1));
+}
+
+bool Ledger::concerns(const CancelRecord& cancel, const Channel& channel) const {
+  return publishes_[messages_[cancel.message].publish].topic == channel.topic &&
+         (cancel.channel.empty() || cancel.channel == channel.name);
+}
+
+// Unlike what is known of a copy, this outlives rewinds and removals.
+bool Ledger::may_be_cancelled(const Channel& channel, MessageRef message) const {
+  return std::ranges::any_of(messages_[message].cancels,
+                             [&](CancelRef ref) { return !cancels_[ref].refused && concerns(cancels_[ref], channel); });
 }
 
 // The Broker may have a Channel before the ledger hears of it, so this is also called for each new one.
 void Ledger::doubt_cancelled(CancelRecord& cancel, ChannelRef ref) {
   Channel& channel = channels_[ref];
-  if (!cancel.in_doubt || publishes_[messages_[cancel.message].publish].topic != channel.topic) return;
-  if (!cancel.channel.empty() && cancel.channel != channel.name) return;
+  if (!cancel.in_doubt || !concerns(cancel, channel)) return;
   Copy& copy = channel.copies[cancel.message];
   ++copy.fins_open;
   copy.settled_at = std::max(copy.settled_at, cancel.until == Instant::never() ? cancel.sent : cancel.until);
@@ -31,6 +41,7 @@ void Ledger::doubt_cancelled(CancelRecord& cancel, ChannelRef ref) {
 void Ledger::cancel_refused(CancelRef ref) {
   CancelRecord& cancel = cancels_[ref];
   cancel.in_doubt = false;
+  cancel.refused = true;
   for (const ChannelRef each : std::exchange(cancel.doubted, {})) {
     Channel& channel = channels_[each];
     Copy& copy = channel.copies[cancel.message];
@@ -54,7 +65,8 @@ void Ledger::cancel_answered(CancelRef ref, const std::map<std::string, std::str
   const Topic& topic = topics_[publish.topic];
   for (const auto& [name, state] : states) channel_ref(topic.name, name);
   cancel_refused(ref);
-  const CancelRecord& cancel = cancels_[ref];
+  CancelRecord& cancel = cancels_[ref];
+  cancel.refused = !known;
   for (const ChannelRef each : topic.channels) {
     Channel& channel = channels_[each];
     const auto state = states.find(channel.name);
@@ -67,10 +79,11 @@ void Ledger::cancel_answered(CancelRef ref, const std::map<std::string, std::str
     Copy& copy = channel.copies[message];
     // A letter may have lost its origin, and its message may then be gone without anybody having seen that.
     if (!known && existed && publish.answer == Answer::ok && owed(channel, publish) && untouched(channel, message) &&
-        !copy.settled() && settings_.dead_letter_suffix.empty())
+        !copy.settled() && !may_be_cancelled(channel, message) && settings_.dead_letter_suffix.empty())
       find("L18", describe(channel, message) + " is owed, and a cancel calls it unknown", now);
     if (taken) {
       ++totals_.cancelled;
+      cancel.taken = now;
       ++copy.fins_open;
       copy.settled_at = std::max(copy.settled_at, now.mono);
     }
@@ -83,7 +96,9 @@ void Ledger::cancel_answered(CancelRef ref, const std::map<std::string, std::str
 // A delivery that the Broker has handed over before the cancel may arrive after its answer.
 void Ledger::check_cancelled(const Consumer& consumer, MessageRef message, Now now) {
   Channel& channel = channels_[consumer.channel];
-  const std::optional<Now>& cancelled = channel.copies[message].cancelled;
+  std::optional<Now> cancelled = channel.copies[message].cancelled;
+  for (const CancelRef ref : messages_[message].cancels)
+    if (!cancelled && concerns(cancels_[ref], channel)) cancelled = cancels_[ref].taken;
   if (!cancelled) return;
   if (consumer.opened.mono > cancelled->mono + settings_.transit_ns ||
       now.mono > std::max(cancelled->mono, consumer.cut_until) + settings_.transit_ns)

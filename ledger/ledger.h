@@ -24,7 +24,8 @@
 //  L16 a rewind owes its range again, and brings nothing older back
 //  L17 a search by id calls a message settled only after a FIN, unfinished only before a final one, and in flight while it is
 //      held
-//  L18 what a cancel has answered for is neither delivered nor moved afterwards, and a message that is owed is not called unknown
+//  L18 what a cancel has answered for is neither delivered nor moved afterwards, also not after a rewind or, if it was for all,
+//      in a new Channel; it stays owed to other Channels; and a message that is owed is not called unknown
 //  L19 a receipt that is spent, forged, of another Channel or from before a crash is refused, and changes nothing
 //  L20 a receipt is taken for as long as its lease lasts, also after clean stops with a healthy disk
 //
@@ -234,6 +235,7 @@ class Ledger {
     std::int64_t timestamp_ns = 0;
     bool coarse = false;                  // Only batches have shown its timestamp.
     std::optional<MessageRef> letter_of;  // the message whose dead letter this is
+    std::vector<CancelRef> cancels;
   };
   // What is known about one message in one Channel.
   struct Copy {
@@ -374,8 +376,10 @@ class Ledger {
     MessageRef message;
     std::string channel;
     Instant sent;
-    Instant until = Instant::never();      // It may take effect until then.
-    bool in_doubt = true;                  // It has neither an answer nor a refusal.
+    Instant until = Instant::never();  // It may take effect until then.
+    bool in_doubt = true;              // It has neither an answer nor a refusal.
+    bool refused = false;
+    std::optional<Now> taken = {};         // Its answer has shown that the message was stored.
     std::vector<ChannelRef> doubted = {};  // It counts as one of their open FINs.
   };
 
@@ -392,6 +396,8 @@ class Ledger {
   void note_droppable(std::uint32_t topic);
   void doubt_unsynced(Now now);
   void doubt_cancelled(CancelRecord& cancel, ChannelRef channel);
+  bool concerns(const CancelRecord& cancel, const Channel& channel) const;
+  bool may_be_cancelled(const Channel& channel, MessageRef message) const;
   void check_cancelled(const Consumer& consumer, MessageRef message, Now now);
   std::uint64_t hidden_deliveries(std::int64_t age_ns, std::int64_t lease_ns) const;
   Instant expires(const Publish& publish, std::int64_t ttl_ns) const;

@@ -72,7 +72,7 @@ bool Ledger::only_letters_are_missing(std::uint64_t window, Now now) const {
       const Copy copy = channel.copies.contains(ref) ? channel.copies.at(ref) : Copy{};
       if (!copy.finished && has_cause(channel, ref, now)) {
         ++dead;
-      } else if (publish.answer == Answer::ok && owed(channel, publish) && !copy.settled()) {
+      } else if (publish.answer == Answer::ok && owed(channel, publish) && !copy.settled() && !may_be_cancelled(channel, ref)) {
         ++others;
       }
     }

@@ -27,7 +27,8 @@ std::size_t Ledger::searched(MessageRef message, const std::map<std::string, std
       return fmt::format("{} is found as {}, but {}", describe(channel, message), state, truth);
     };
     const bool due = state == "waiting" || state == "in_flight", unfinished = due || state == "deferred";
-    if (!unfinished && state != "dead_letter" && !copy.settled()) find("L17", text("nobody has finished it"), now);
+    if (!unfinished && state != "dead_letter" && !copy.settled() && !may_be_cancelled(channel, message))
+      find("L17", text("nobody has finished it"), now);
     if ((unfinished || state == "dead_letter") && copy.finished && copy.finished_at < asked)
       find("L17", text("it was finished"), now);
     if (due && now.mono - publish.sent.mono + (jumps_ns_ - publish.jumps_ns) + settings_.delay_slack_ns < publish.defer_ns)

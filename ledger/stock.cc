@@ -71,7 +71,8 @@ void Stock::redriven(const std::vector<Item>& copies, const Item* left_behind) {
 std::vector<Stock::Ref> Stock::newest_first(const std::string& channel, std::int64_t since_ms) const {
   std::vector<Ref> refs;
   for (Ref ref = items_.size(); ref-- > 0 && items_[ref].sent_ms >= since_ms;)
-    if (items_[ref].only_for.empty() || (items_[ref].only_for == channel && channels.contains(channel))) refs.push_back(ref);
+    if (const Item& item = items_[ref]; !item.is_cancelled(channel))
+      if (item.only_for.empty() || (item.only_for == channel && channels.contains(channel))) refs.push_back(ref);
   return refs;
 }
 
@@ -93,8 +94,8 @@ void Stock::channel_created(const std::string& name, std::uint64_t depth, std::u
   };
   if (cut > 0) {
     Bytes whole = bytes_with(depth + cut);
-    for (const Item& item : items_)  // As in a rewind, the redriven copies of other Channels count.
-      if (!item.only_for.empty()) whole.add(item);
+    for (const Item& item : items_)  // As in a rewind, cancelled messages and the redriven copies of other Channels count.
+      if (!item.only_for.empty() || item.is_cancelled(name)) whole.add(item);
     expect(drops() && whole.most > limit, "S3: a window is shortened although it fits");
   }
   const std::uint64_t after = bytes_with(depth).least;
@@ -121,8 +122,8 @@ void Stock::replayed(const Replay& replay, bool refused) {
   Bytes bytes = backlog_bytes();
   const std::uint64_t room = terms_.limit_bytes / 4 * 3;
   if (!refused) return expect(!drops() || bytes.least <= room, "S4: a rewind overfills a Topic that drops");
-  for (const Item& item : items_)  // The manual says that the copies of other Channels count here.
-    if (!item.only_for.empty() && item.sent_ms >= replay.since_ms) bytes.add(item);
+  for (const Item& item : items_)  // The manual says that cancelled messages and the copies of other Channels count here.
+    if ((!item.only_for.empty() || item.is_cancelled(replay.channel)) && item.sent_ms >= replay.since_ms) bytes.add(item);
   expect(drops() && bytes.most > room, "S4: a rewind is refused although it fits");
   channels = before;
 }

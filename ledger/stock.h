@@ -7,7 +7,7 @@
 //  S4 Under drop_oldest, a rewind or a redrive fills three quarters of the limit at most, and is refused for nothing else.
 //  S5 History is owed unless space was short or a TTL took it. A shortened history is owed for another hour.
 //  S6 Every count that a command announces is what then happens.
-//  S7 A redriven copy belongs to its Channel, and a rewound message starts again.
+//  S7 A redriven copy belongs to its Channel, and a rewound message starts again. A cancelled one does not come back.
 //  S8 A ready ephemeral consumer gets every new message. Where such consumers consume, a message stays until one has finished it.
 //  S9 The order of delivery, the counters and the files are as the manual says.
 #pragma once
@@ -26,7 +26,10 @@ class Stock {
   struct Item {
     std::string body;
     std::int64_t sent_ms = 0, due_ms = 0;
-    std::string only_for = {};  // the Channel of a redriven copy
+    std::string only_for = {};                 // the Channel of a redriven copy
+    std::set<std::string> cancelled_for = {};  // The empty name stands for all Channels.
+
+    bool is_cancelled(const std::string& channel) const { return cancelled_for.contains("") || cancelled_for.contains(channel); }
   };
   struct Unfinished {
     std::int64_t due_ms = 0;
@@ -60,6 +63,7 @@ class Stock {
   void publish_refused();
   void redriven(const std::vector<Item>& copies, const Item* left_behind);
   void channel_created(const std::string& name, std::uint64_t depth, std::uint64_t cut = 0);  // `cut` from its window
+  void cancelled(Ref ref, const std::string& channel) { items_[ref].cancelled_for.insert(channel); }
   void channel_deleted(const std::string& name);
   void replayed(const Replay& replay, bool refused);
   void expired_before(std::int64_t cutoff_ms);

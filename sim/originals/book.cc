@@ -17,9 +17,14 @@ std::string text_of(const Book::Key& job, const Book::Places& places) {
 
 }  // namespace
 
-void Book::cancelled(const wire::CancelResult& result) {
-  for (const wire::Fate& fate : result.channels)
+void Book::cancel_sent(const Key& job) { named_.insert(job); }
+
+void Book::cancelled(const wire::CancelResult& result, bool for_all) {
+  if (for_all) over_for_all_.insert(result.id);
+  for (const wire::Fate& fate : result.channels) {
+    if (is_unfinished(fate.state)) taken_.insert({fate.channel, result.id});
     if (is_unfinished(fate.state) || fate.state == "finished") over_.insert({fate.channel, result.id});
+  }
 }
 
 void Book::took_letters(const Key& job) {
@@ -29,7 +34,7 @@ void Book::took_letters(const Key& job) {
 }
 
 std::string Book::end_round(Listing listing) {
-  std::erase_if(over_, [this](const Key& job) { return rewound_.contains(job.first) || untraceable_.contains(job); });
+  std::erase_if(over_, [this](const Key& job) { return untraceable_.contains(job); });
   for (const auto& [job, places] : listing) {
     if (over_.contains(job)) return "OR1: a job was called cancelled or finished, and is back: " + text_of(job, places);
     if (std::ranges::any_of(places.letters, [this](const std::string& id) { return taken_letters_.contains(id); }))
@@ -37,6 +42,10 @@ std::string Book::end_round(Listing listing) {
   }
   for (const auto& [job, places] : listing_)
     if (!listing.contains(job) && !removable_.contains(job)) return "OR4: a job is lost: " + text_of(job, places);
+  for (const std::string& channel : rewound_)
+    for (const std::string& id : jobs_)
+      if (const Key job{channel, id}; !listing.contains(job) && !removable_.contains(job) && !may_be_cancelled(job))
+        return "OR5: a rewind leaves out a job that nobody has cancelled there: " + text_of(job, {});
   listing_ = std::move(listing);
   removable_.clear();
   taken_letters_.clear();
@@ -44,9 +53,23 @@ std::string Book::end_round(Listing listing) {
   return {};
 }
 
+std::string Book::judge_new_channel(const std::string& channel, const Listing& listing) const {
+  for (const std::string& id : jobs_) {
+    const Key job{channel, id};
+    const Places places = listing.contains(job) ? listing.at(job) : Places{};
+    if (places.messages.empty() ? may_be_cancelled(job) : places.messages == std::set{id} && !over_for_all_.contains(id))
+      continue;
+    return fmt::format("OR6: a new Channel is wrong about a job that is {}cancelled for all: {}",
+                       over_for_all_.contains(id) ? "" : "not ", text_of(job, places));
+  }
+  return {};
+}
+
 std::string Book::judge_find(const Key& job, const wire::Fate& fate) const {
   if (untraceable_.contains(job)) return {};
   const Places places = listing_.contains(job) ? listing_.at(job) : Places{};
+  if (fate.cancelled && (*fate.cancelled ? !may_be_cancelled(job) : taken_.contains(job)))
+    return fmt::format("OR2: find says cancelled={} of {} in {}", *fate.cancelled, job.second, job.first);
   const bool runs = is_unfinished(fate.state) || is_unfinished(fate.redriven_state);
   if (runs != places.messages.empty() && std::ranges::equal(fate.letter_ids, places.letters)) return {};
   return fmt::format("OR2: find says something else: {} {} with the letters [{}], but {}", fate.state, fate.redriven_state,

@@ -7,6 +7,7 @@
 #include <boost/json.hpp>
 #include <deque>
 #include <functional>
+#include <optional>
 
 #include "core/base/base64.h"
 #include "sim/broker/harness.h"
@@ -20,6 +21,8 @@ namespace rq::sim::originals {
 namespace {
 
 constexpr const char* kChannels[] = {"c", "d"};
+constexpr const char* kNewChannel = "new";
+constexpr const char* kCreation = "/channel/create?topic=t&channel=new";
 constexpr std::size_t kLabelBytes = 8;  // A body begins with the number of its job.
 
 class Application {
@@ -31,7 +34,7 @@ class Application {
     if (!h_.start()) return fail("OR4: the Broker does not start");
     h_.http("POST", "/topic/create?topic=t");
     for (const char* channel : kChannels) h_.http("POST", fmt::format("/channel/create?topic=t&channel={}", channel));
-    for (std::int64_t i = 0; i < plan_.requests; ++i)
+    for (std::int64_t i = 0; i <= plan_.requests; ++i)  // One more creates Channels.
       callers_.emplace_back(h_.world(), h_.world().make_disk(fmt::format("caller-{}", i)), fmt::format("caller-{}", i));
     for (std::int64_t i = 0; i < plan_.jobs; ++i) publish();
     for (std::int64_t i = 0; i < plan_.rounds && result_.failure.empty(); ++i) {
@@ -46,9 +49,7 @@ class Application {
   struct Request {
     std::string target;
     std::function<void(const HttpReply&)> then = [](const HttpReply&) {};
-    std::vector<Book::Key> copies{};  // the jobs of which it may write a letter or a copy
-
-    bool redrives() const { return target.find("/redrive") != std::string::npos; }
+    std::optional<Book::Key> moves{};  // the job of which it may write a letter
   };
 
   void fail(std::string why) {
@@ -64,7 +65,7 @@ class Application {
     body.resize(std::max(kLabelBytes, static_cast<std::size_t>(plan_.body_bytes)), '.');
     const HttpReply reply = h_.http("POST", "/pub?topic=t", body);
     if (reply.status != 200) return fail("OR4: a publish gets " + reply.body);
-    ids_.emplace_back(reply.header("x-rustqueue-message-id"));
+    book_.published(ids_.emplace_back(reply.header("x-rustqueue-message-id")));
     ++result_.sends;
   }
 
@@ -85,10 +86,11 @@ class Application {
     for (const char* each : kChannels)
       for (const std::string& id : ids)
         if (everywhere || each == channel) book_.may_remove({each, id});
+    for (const std::string& id : ids) book_.cancel_sent({everywhere ? "" : channel, id});
     return {fmt::format("/topic/cancel?topic=t&id={}{}", fmt::join(ids, ","), everywhere ? "" : "&channel=" + channel),
-            [this](const HttpReply& reply) {
+            [this, everywhere](const HttpReply& reply) {
               const wire::Cancellation said = wire::read_cancellation(reply.body).value_or(wire::Cancellation{});
-              for (const wire::CancelResult& each : said.results) book_.cancelled(each);
+              for (const wire::CancelResult& each : said.results) book_.cancelled(each, everywhere);
             }};
   }
 
@@ -100,15 +102,12 @@ class Application {
       const bool complete = reply.status == 404 || (reply.status == 200 && reply.body.find("stopped") == std::string::npos);
       for (const std::string& id : complete ? ids : std::vector<std::string>{}) book_.took_letters({channel, id});
     };
-    for (const std::string& id : ids) redrives ? request.copies.push_back({channel, id}) : book_.may_remove({channel, id});
+    for (const std::string& id : ids)
+      if (!redrives) book_.may_remove({channel, id});
     return request;
   }
 
-  Request redrive_all(const std::string& channel) const {
-    Request request{"/v1/dead-letters/redrive?topic=t&channel=" + channel};
-    for (const std::string& id : ids_) request.copies.push_back({channel, id});
-    return request;
-  }
+  static Request redrive_all(const std::string& channel) { return {"/v1/dead-letters/redrive?topic=t&channel=" + channel}; }
 
   Request move(const std::string& channel) {
     std::vector<std::pair<Book::Key, std::string>> messages;
@@ -117,7 +116,7 @@ class Application {
         if (job.first == channel) messages.emplace_back(job, id);
     if (messages.empty()) return redrive_all(channel);
     const auto& [job, id] = messages[random_.below(messages.size())];
-    return {.target = fmt::format("/v1/dead-letters/move?topic=t&channel={}&id={}", channel, id), .copies = {job}};
+    return {.target = fmt::format("/v1/dead-letters/move?topic=t&channel={}&id={}", channel, id), .moves = job};
   }
 
   Request reject(const std::string& channel) {
@@ -125,15 +124,15 @@ class Application {
     if (job.status != 200) return redrive_all(channel);
     ++result_.deliveries;
     return {.target = fmt::format("/v1/reject?topic=t&channel={}&receipt={}", channel, job.header("x-rustqueue-receipt")),
-            .copies = {{channel, id_in(job.body)}}};
+            .moves = Book::Key{channel, id_in(job.body)}};
   }
 
   Request draw_request() {
     const std::string channel = kChannels[random_.chance(200) ? 1 : 0];
-    if (one_in(plan_.rewinds)) {
-      book_.rewound(channel);
-      return {fmt::format("/v1/channels/rewind?topic=t&channel={}&since_ms=0", channel)};
-    }
+    if (one_in(plan_.rewinds))
+      return {fmt::format("/v1/channels/rewind?topic=t&channel={}&since_ms=0", channel), [this, channel](const HttpReply& reply) {
+                if (reply.status == 200) book_.rewound(channel);
+              }};
     const std::uint64_t kind = random_.below(12);
     if (kind < 2) return cancel(channel);
     if (kind < 5) return take_letters(channel, kind > 2);
@@ -142,8 +141,10 @@ class Application {
   }
 
   void play_round() {
-    std::vector<Request> requests(1 + random_.below(callers_.size()));
+    std::vector<Request> requests(1 + random_.below(callers_.size() - 1));
     for (Request& request : requests) request = draw_request();
+    has_new_channel_ = one_in(plan_.channels);
+    if (has_new_channel_) requests.push_back({kCreation});
     std::size_t open = requests.size();
     for (std::size_t i = 0; i < requests.size(); ++i) {
       h_.world().at(moment(), [&, i] {
@@ -157,31 +158,15 @@ class Application {
     }
     const bool crashes = one_in(plan_.crashes);
     if (crashes) {
-      h_.world().run_for(moment() + static_cast<std::int64_t>(random_.below(3'000)) * kMicrosecond);
+      h_.world().run_for(moment() + static_cast<std::int64_t>(random_.below(6'000)) * kMicrosecond);
       random_.chance(512) ? (++result_.kills, h_.kill()) : (++result_.power_losses, h_.power_loss());
     }
     h_.run_until([&] { return open == 0; }, 60'000);
     RQ_CHECK(open == 0);
     if (!crashes) return;
-    excuse_crash(requests);
-    if (!h_.start()) fail("OR4: the Broker does not start");
-  }
-
-  // Only a job that was a dead letter, or was becoming one, can have had a record on its way to the disk.
-  void excuse_crash(const std::vector<Request>& requests) {
-    std::set<Book::Key> moving;
     for (const Request& request : requests)
-      if (!request.redrives()) moving.insert(request.copies.begin(), request.copies.end());
-    for (const Book::Key& job : moving) book_.origin_may_be_lost(job);
-    for (const Request& request : requests) {
-      for (const Book::Key& job : request.copies) {
-        const auto places = book_.listing().find(job);
-        const bool is_letter = places != book_.listing().end() && !places->second.letters.empty();
-        if (!request.redrives() || !(is_letter || moving.contains(job))) continue;
-        // A copy that nobody knows as one is an ordinary message of the Topic.
-        for (const char* channel : kChannels) book_.origin_may_be_lost({channel, job.second});
-      }
-    }
+      if (request.moves) book_.origin_may_be_lost(*request.moves);
+    if (!h_.start()) fail("OR4: the Broker does not start");
   }
 
   void list(const std::string& route, const char* channel, std::set<std::string> Book::Places::*place, Book::Listing& listing) {
@@ -194,6 +179,15 @@ class Application {
           .emplace(row.at("id").as_string());
   }
 
+  // A crash may have kept the round from creating it.
+  void audit_new_channel() {
+    h_.http("POST", kCreation);
+    Book::Listing listing;
+    list("/v1/peek", kNewChannel, &Book::Places::messages, listing);
+    fail(book_.judge_new_channel(kNewChannel, listing));
+    h_.http("POST", fmt::format("/channel/delete?topic=t&channel={}", kNewChannel));
+  }
+
   void audit() {
     h_.run_for(1'500);
     Book::Listing listing;
@@ -202,6 +196,7 @@ class Application {
       list("/v1/dead-letters", channel, &Book::Places::letters, listing);
     }
     fail(book_.end_round(std::move(listing)));
+    if (std::exchange(has_new_channel_, false)) audit_new_channel();
     const std::string id = some_ids(0).front();
     const wire::Whereabouts found = wire::read_whereabouts(h_.http("GET", "/v1/find?topic=t&id=" + id).body).value();
     for (const char* channel : kChannels) {
@@ -219,6 +214,7 @@ class Application {
   Book book_;
   std::deque<Caller> callers_;
   std::vector<std::string> ids_;  // by the job's number
+  bool has_new_channel_ = false;
 };
 
 void configure(const Plan& plan, broker::Config& config) {
@@ -227,7 +223,7 @@ void configure(const Plan& plan, broker::Config& config) {
   config.storage.max_segment_bytes = 66'000;
   config.limits.max_body_bytes = config.queue.max_message_bytes = 65'000;
   config.queue.http_consumers = config.security.open_bodies = true;
-  config.queue.bootstrap_retention_seconds = plan.rewinds > 0 ? 3'600 : 1;
+  config.queue.bootstrap_retention_seconds = plan.rewinds + plan.channels > 0 ? 3'600 : 1;
   if (plan.relaxed > 0) config.queue.publish_ack_mode = queue::AckMode::write_ack;
 }
 

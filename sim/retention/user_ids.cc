@@ -49,6 +49,7 @@ void User::take_cancel(const Chosen& chosen, const HttpReply& reply) {
       if (fate.at("state") == "waiting" || fate.at("state") == "deferred") said.emplace(fate.at("channel").as_string());
     for (auto& [name, channel] : stock_.channels)
       if ((chosen.channel.empty() || chosen.channel == name) && channel.erase(chosen.messages[i]) > 0) had.insert(name);
+    stock_.cancelled(chosen.messages[i], chosen.channel);
     stock_.expect(said == had, "S6: a cancel names other Channels than those that had the message: " + reply.body);
   }
 }

@@ -47,6 +47,26 @@ TEST_F(Cancels, OneWithoutAChannelCountsInThoseThatItsAnswerLeavesOut) {
   EXPECT_EQ(rule(), "L18");
 }
 
+TEST_F(Cancels, OneForAllHoldsThroughARewind) {
+  cancel("", {{"c", "waiting"}, {"d", "waiting"}});
+  ledger.rewind_sent("t", "c", 0, at(5));
+  ledger.rewind_ended("t", "c", 0, at(6));
+  EXPECT_EQ(ledger.missing(), 0u);
+  deliver("c");
+  EXPECT_EQ(rule(), "L18");
+}
+
+TEST_F(Cancels, OnlyOneForAllHoldsInANewChannel) {
+  cancel("c", {{"c", "waiting"}});
+  ledger.ready(consumers["new"] = ledger.subscribed("t", "new", 60 * kSecond, at(5)), 10);
+  EXPECT_EQ(ledger.missing(), 2u);
+  ledger.cancel_answered(ledger.cancel_sent(message, "", at(6)), {{"d", "waiting"}, {"new", "waiting"}}, true, at(7));
+  ledger.ready(consumers["newer"] = ledger.subscribed("t", "newer", 60 * kSecond, at(8)), 10);
+  EXPECT_EQ(ledger.missing(), 0u);
+  deliver("newer");
+  EXPECT_EQ(rule(), "L18");
+}
+
 TEST_F(Cancels, AMessageThatIsOwedIsNotUnknown) {
   cancel("", {});
   EXPECT_EQ(rule(), "L18");
