@@ -1,4 +1,4 @@
-#include "core/queue/channel/start_limit.h"
+#include "core/queue/topic/start_limit.h"
 
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>

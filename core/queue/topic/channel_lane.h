@@ -29,8 +29,8 @@
 #include "core/queue/channel/checkpoint_encoder.h"
 #include "core/queue/channel/deferred_tally.h"
 #include "core/queue/channel/latency_window.h"
-#include "core/queue/channel/start_limit.h"
 #include "core/queue/node/reply_to.h"
+#include "core/queue/topic/start_limit.h"
 #include "core/storage/write/script.h"
 
 namespace rq::queue {
