@@ -180,7 +180,7 @@ void Broker::set_drain(bool enabled, bool freeze) {
   impl_->gates.draining = enabled;
   impl_->gates.frozen = enabled && freeze;
   impl_->engine.set_frozen(frozen());
-  impl_->engine.set_draining(enabled, frozen());
+  impl_->engine.set_draining(enabled);
   if (!enabled) impl_->gates.handed_over = false;
   impl_->gates_changed();
 }

@@ -56,7 +56,6 @@ void Ctl::settle(Now now) {
       calls_.take(*event, now);
     }
   }
-  if (!ended() && unconfirmed_) settle_confirmation(now);
   if (ended()) return;
   if (now.mono >= look_at_) {
     look_at_ = Instant::never();
@@ -101,7 +100,7 @@ void Ctl::take(kube::Event event, Now now) {
     case Step::secret:
       return on_secret(event.object, now);
     case Step::pods:
-      return unconfirmed_ ? count_history(event.items, now) : on_pods(event.items, now);
+      return on_pods(event.items, now);
     case Step::proxies:
       return on_proxies(event.items, now);
     case Step::patch:
@@ -119,7 +118,6 @@ void Ctl::take(kube::Event event, Now now) {
 
 void Ctl::take_failure(const kube::Failure& failure, Now now) {
   using Kind = kube::Failure::Kind;
-  if (unconfirmed_) return ask_to_continue({});
   const bool missing = failure.kind == Kind::not_found;
   // A server that is new every now and then does not end what is waited for.
   const bool passing = failure.kind == Kind::unreachable || failure.kind == Kind::unavailable || failure.kind == Kind::throttled;
@@ -174,17 +172,11 @@ void Ctl::on_queue(Now now) {
   if (!change) return end(1, change.error());
   told_ = change->done;
   for (const std::string& note : change->notes) terminal_.complain(note);
-  if (!change->asks || command_.yes || !command_.can_ask) return send_patch(std::move(change->patch), now);
-  unconfirmed_ = std::move(change->patch);
-  find_brokers(now);
-}
-
-void Ctl::send_patch(Json patch, Now now) {
   ask(Step::patch,
       {.verb = Verb::merge,
        .resource = api::kRustQueues,
        .name = command_.name,
-       .body = std::move(patch),
+       .body = std::move(change->patch),
        .manager = "rustqueuectl"},
       now);
 }

@@ -64,7 +64,6 @@ class Ctl final : public io::Program {
   std::string queue_text() const;
   void on_queue(Now now);
   void on_others(const std::vector<kube::Json>& queues);
-  void send_patch(kube::Json patch, Now now);
   void on_patched(Now now);
   void on_status(Now now);
   void compare_next_secret(Now now);
@@ -73,11 +72,6 @@ class Ctl final : public io::Program {
   void on_operators(const std::vector<kube::Json>& deployments, Now now);
   void tell_progress(const Progress& progress, Now now);
   void look_again(Now now);
-
-  // The question before a maintenance gives up a history (ctl_confirm.cc).
-  void count_history(const std::vector<kube::Json>& pods, Now now);
-  void ask_to_continue(std::string_view history);
-  void settle_confirmation(Now now);
 
   // The Brokers (ctl_brokers.cc).
   void find_token(Now now);
@@ -103,8 +97,6 @@ class Ctl final : public io::Program {
   Step step_ = Step::queue;
   kube::RequestId request_ = kube::RequestId::none;
   kube::Json queue_;                       // the RustQueue object as it was last
-  std::optional<kube::Json> unconfirmed_;  // a patch that somebody at the terminal has yet to confirm
-  bool asks_terminal_ = false;
 
   // Of what is waited for.
   std::int64_t generation_ = 0;

@@ -43,12 +43,15 @@ std::int64_t Engine::lease_ms_max(std::string_view topic) const {
   return impl_->shared.longest_lease(impl_->shared.entry_of(topic)).ms;
 }
 
-void Engine::set_draining(bool draining, bool frozen) {
-  Shared& shared = impl_->shared;
-  if (std::exchange(shared.draining, draining) && !draining) impl_->sweep.restart();
-  const Instant ends_at = impl_->host.clock.now() + kDrainHistoryNs;
-  const bool ends = draining && !frozen;
-  shared.history_ends_at = ends ? std::min(shared.history_ends_at, ends_at) : Instant::never();
+void Engine::set_draining(bool draining) {
+  if (std::exchange(impl_->shared.draining, draining) && !draining) impl_->sweep.restart();
+}
+
+bool Engine::is_empty(Now now) const {
+  return impl_->shared.serving() && std::ranges::all_of(impl_->topics, [now](const auto& entry) {
+           const Topic& topic = *entry.second;
+           return !topic.live() || topic.log()->stored_after(topic.manifest->expired_through) == topic.history.replay_only_count(now);
+         });
 }
 
 void Engine::release_space(std::uint64_t bytes, Now now) {

@@ -31,7 +31,7 @@ struct Backlog {
 };
 
 Backlog backlog_of(const Holding& item) {
-  if (item.channels > 0u) return {" (consumed, and kept until the bootstrap window or a history ends)", false};
+  if (item.channels > 0u) return {" (consumed, and kept until the bootstrap window ends)", false};
   if (item.channels && item.messages == 0) return {" (emptied or redriven; its files go within a few minutes)", false};
   if (item.channels) return {" (no Channel)", true};
   if (item.paused.value_or(false)) return {" (paused)", true};

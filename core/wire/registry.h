@@ -31,7 +31,7 @@ struct RegistryHead {
   std::string start_id{};  // revisions compare only within one start
   bool stalled = false;    // as in Vitals
   bool new_data = false;   // This start has created its data directory.
-  bool drained = false;    // It accepts no publishes and stores no message.
+  bool drained = false;    // It accepts no publishes, and stores no message outside its replay windows.
 
   bool consumes() const { return consume_ready || ready; }
   bool operator==(const RegistryHead&) const = default;
@@ -52,7 +52,8 @@ struct Registry {
   RegistryHead head;
   std::string broadcast_address;
   std::uint16_t tcp_port = 0, http_port = 0;
-  std::uint64_t stored_messages = 0, depth = 0, in_flight = 0;
+  std::uint64_t stored_messages = 0;  // During a drain, it leaves out those that only a replay window holds.
+  std::uint64_t depth = 0, in_flight = 0;
   std::optional<std::string> tail = {};  // its newest message id, 16 hexadecimal digits
   std::vector<RegistryTopic> topics;
   bool channel_pauses = true;  // Without it, the discovery of 0.16.0 ignores the pauses of Channels.

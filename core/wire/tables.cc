@@ -290,6 +290,7 @@ constexpr Field<DrainState> kDrainStateFields[] = {
     field<&DrainState::in_flight_at>("in_flight_at"),
     field<&DrainState::last_due_at_ms>("last_due_at_ms"),
     field<&DrainState::stalled_seconds>("stalled_seconds", kIfSet),
+    field<&DrainState::replay_only_messages>("replay_only_messages", kIfSet),
 };
 Fields<DrainState> fields_of(const DrainState&) { return kDrainStateFields; }
 

@@ -19,7 +19,6 @@ namespace {
 
 constexpr Number kRoundMs = 20'000;       // between two looks of the person on call
 constexpr Number kCollectedMs = 110'000;  // the bootstrap window, and a few collections
-constexpr Number kDrainKeepsHistoryMs = 300'000;
 
 // One run, with the oracle of recovery: once the trouble is over, `doctor` falls silent, the space returns and a drain ends.
 class Day {
@@ -54,7 +53,7 @@ class Day {
       record.recovered = scene_.now();
       publish_ordinary(traffic_, plan_);
       traffic_.run_for(1'000);
-      drain(troubled && plan_.long_history());
+      drain();
       object(judge_losses(plan_, record));
       object(judge_repeats(plan_, record));
       object(judge_letters(plan_, record));
@@ -128,9 +127,9 @@ class Day {
       object(fmt::format("BY5: held space: {} bytes of segments that nobody needs are left at {} ms", held, scene_.now()));
   }
 
-  void drain(bool has_history) {
+  void drain() {
     scene_.post("/v1/drain", R"({"enabled":true})");
-    traffic_.run_for(kCollectedMs + (has_history ? kDrainKeepsHistoryMs : 0));
+    traffic_.run_for(kCollectedMs);
     const std::string state = scene_.must("broker", "GET", "/v1/drain");
     if (state.find(R"("drained":true)") == Text::npos) object("BY5: endless drain: " + state);
   }

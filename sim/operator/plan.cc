@@ -44,6 +44,7 @@ constexpr Plan::Key kOperatorKeys[] = {
     RQ_KEY(tune_ms),
     RQ_KEY(quiet_topic),
     RQ_KEY(shrink),
+    RQ_KEY(replay),
     RQ_KEY(linger),
     RQ_KEY(secure),
     RQ_KEY(external),
@@ -148,6 +149,7 @@ Plan Plan::draw(const Random& random) {
   plan.home = draws.maybe("home", 6, 1, 1);
   plan.quiet_topic = draws.maybe("quiet_topic", 3, 1, 3);
   plan.shrink = draws.maybe("shrink", 3, 1, 3);
+  plan.replay = draws.one_of("replay", {0, 1});
   plan.linger = draws.maybe("linger", 2, 2, 5);
   plan.secure = draws.one_of("secure", {0, 1, 2});
   plan.external = draws.maybe("external", 4, 1, 2);

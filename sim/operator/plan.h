@@ -33,6 +33,7 @@ struct Plan : WrittenPlan<Plan> {
 
   std::int64_t quiet_topic = 0;  // with `follow`. 1: a Topic falls silent while a consumer is away; 2, 3: its first owner too
   std::int64_t shrink = 0;       // with `follow`: the settled cluster gives up a Broker and gets it back (shrink_drill.cc)
+  std::int64_t replay = 0;       // with `shrink` and without `declared`: that Broker has a replay window of a day
   std::int64_t linger = 0;       // so many events meet a scale-down that cannot end (waiting_scale_down.cc)
   std::int64_t secure = 0;       // with `linger`: credentials are required beside a scale-down by 1 maxBrokers, 2 a label
   std::int64_t external = 0;  // with `follow`. 1: spec.externalAccess, and a consumer outside (cloud.cc); 2: with a hostTemplate

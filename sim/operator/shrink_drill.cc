@@ -5,6 +5,8 @@
 //  JH2 If that Channel is deleted then, the retained volume does not bring it back.
 //  JH3 A Broker whose removal was called off takes messages and delivers them again.
 //  JH4 A deletion of the hand-over that arrives after the Broker has taken a message is refused.
+//  JH5 A replay window of a day doesn't hold up the scale-down, whose status says that rewinds will miss it. When the Broker is
+//     back, no Channel gets those messages again, and a rewind reaches all of them.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -32,7 +34,9 @@ class ShrinkDrill final : public Part {
     as_before_ = fmt::format(R"({{"minBrokers":{},"maxBrokers":{}}})", kube::number_at(*queue, {"spec", "minBrokers"}).value(),
                              kube::number_at(*queue, {"spec", "maxBrokers"}).value());
     errands_.emplace(site_).run([] {});
-    const bool done = furnish() && (plan.shrink != 2 || call_off()) && (plan.shrink != 3 || freeze()) && shrink() && grow();
+    const bool replays = plan.replay != 0 && plan.declared == 0;
+    const bool done = (!replays || fill_window()) && furnish() && (plan.shrink != 2 || call_off()) &&
+                      (plan.shrink != 3 || freeze()) && shrink() && grow() && (!replays || judge_window());
     site_.count("shrink drills", done ? 1 : 0);
     errands_->stop();
   }
@@ -46,6 +50,7 @@ class ShrinkDrill final : public Part {
  private:
   static constexpr std::int64_t kStepNs = 600 * kSecond;   // longer than any delay of a message and its bootstrap window
   static constexpr std::int64_t kDeferringPublishes = 24;  // of which one in eight is deferred
+  static constexpr std::int64_t kWindowMessages = 3;
 
   bool holds(bool condition, std::string_view otherwise) {
     if (!condition) site_.fail(fmt::format("shrink drill of {}: {}", last_, otherwise));
@@ -57,9 +62,9 @@ class ShrinkDrill final : public Part {
   bool drains() { return site_.broker(last_) != nullptr && site_.broker(last_)->draining(); }
   void ask_for_fewer() { site_.patch(fmt::format(R"({{"minBrokers":1,"maxBrokers":{}}})", brokers_ - 1)); }
 
-  HttpReply ask(const std::string& pod, const char* method, const std::string& target) {
+  HttpReply ask(const std::string& pod, const char* method, const std::string& target, const std::string& body = {}) {
     HttpReply answer;
-    errands_->add({pod, method, target, [&answer](const HttpReply& reply) { answer = reply; }});
+    errands_->add({pod, method, target, [&answer](const HttpReply& reply) { answer = reply; }, body});
     await([this] { return errands_->idle(); }, fmt::format("JX1: {} does not answer {}", pod, target));
     errands_->abandon();
     return answer;
@@ -78,6 +83,34 @@ class ShrinkDrill final : public Part {
     const auto done = [this](const char* target) { return holds(ask(last_, "POST", target).status == 200, target); };
     return done("/v1/topics/policy?topic=heirloom&create=true&delivery_mode=TTL_DISCARD&message_ttl_seconds=9") &&
            done("/channel/create?topic=heirloom&channel=c") && done("/topic/pause?topic=heirloom");
+  }
+
+  // The declared Channel is back first after the scale-up, so the other one returns as a later Channel.
+  bool fill_window() {
+    site_.patch(R"({"topics":[{"name":"audit","keepFinishedSeconds":86400,"channels":[{"name":"declared"}]}]})");
+    const auto applied = [this] { return serves() && has_condition(*site_.queue(), "TopicsApplied"); };
+    if (!holds(site_.wait(applied, kStepNs), "JX1: spec.topics is not applied")) return false;
+    const auto done = [this](const char* target, const char* body = "") {
+      return holds(ask(last_, "POST", target, body).status == 200, target);
+    };
+    return done("/topic/create?topic=audit") && done("/channel/create?topic=audit&channel=other") &&
+           done("/mpub?topic=audit", "a\nb\nc") && done("/channel/empty?topic=audit&channel=declared") &&
+           done("/channel/empty?topic=audit&channel=other");
+  }
+
+  bool judge_window() {
+    if (!holds(told_of_rewinds_, "JH5: the status does not say that rewinds will miss its replay window")) return false;
+    boost::system::error_code none;
+    for (const std::string channel : {"declared", "other"}) {
+      const std::string names = "?topic=audit&channel=" + channel;
+      ask(last_, "POST", "/channel/create" + names);
+      const std::string preview = ask(last_, "POST", "/v1/channels/rewind" + names + "&since_ms=0&dry_run=true").body;
+      const kube::Json rewound = boost::json::parse(preview, none);
+      if (!holds(kube::number_at(rewound, {"messages"}) == kWindowMessages, "JH5: the replay window is gone: " + preview) ||
+          !holds(kube::number_at(rewound, {"finished"}) == kWindowMessages, "JH5: Channel " + channel + " repeats: " + preview))
+        return false;
+    }
+    return true;
   }
 
   bool publish(std::int64_t publishes) {
@@ -121,8 +154,12 @@ class ShrinkDrill final : public Part {
 
   bool shrink() {
     ask_for_fewer();
-    if (!await([this] { return site_.k8s().find("Pod", last_) == nullptr && site_.replicas() < brokers_; }, "JH1: it stays"))
-      return false;
+    const auto is_gone = [this] {
+      const Object queue = site_.queue();
+      told_of_rewinds_ |= kube::text_at(*queue, {"status", "currentOperation", "message"}).find("rewinds will miss") != std::string::npos;
+      return site_.k8s().find("Pod", last_) == nullptr && site_.replicas() < brokers_;
+    };
+    if (!await(is_gone, "JH1: it stays")) return false;
     bool inherited = false;
     for (const std::string& pod : site_.broker_pods()) {
       const kube::Json topic = listed_by(pod);
@@ -148,6 +185,7 @@ class ShrinkDrill final : public Part {
   std::int64_t brokers_ = 0;
   std::string last_, as_before_;
   std::string late_deletion_;  // the first one that the operator sent in the drill
+  bool told_of_rewinds_ = false;
 };
 
 }  // namespace

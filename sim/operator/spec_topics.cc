@@ -39,7 +39,6 @@ class SpecTopics final : public Part {
     begin_traffic();
     site_.timetable().every("edits of spec.topics", 30'000, [this](Random& draws) { edit(draws); });
     errands_.emplace(site_).run([this] { choose_rewind(); });
-    watch_drains();
   }
 
   void heal() override {
@@ -123,17 +122,8 @@ class SpecTopics final : public Part {
     for (const char* topic : {kReplayed, kCapped, kLossy}) traffic_.add_consumer({.topic = topic, .channel = "late"});
   }
 
-  // Only a full volume and a drain without a freeze may take history before its time.
-  void watch_drains() {
-    for (const std::string& pod : site_.broker_pods())
-      if (const broker::Broker* broker = site_.broker(pod); broker != nullptr && broker->draining() && !broker->frozen())
-        drained_.insert(pod);
-    if (!site_.calm) site_.world().at(kSecond, [this] { watch_drains(); });
-  }
-  bool has_all_history(const std::string& pod) const {
-    const Plan& plan = site_.plan();
-    return plan.disk_ms + plan.slip_ms + plan.blunder_ms == 0 && !drained_.contains(pod);
-  }
+  // Only a full volume may take history before its time.
+  bool has_all_history() const { return site_.plan().disk_ms + site_.plan().slip_ms + site_.plan().blunder_ms == 0; }
 
   void choose_rewind() {
     const std::vector<std::string> pods = site_.broker_pods();
@@ -158,7 +148,7 @@ class SpecTopics final : public Part {
     if (reply.status == 0) return;
     if (reply.status != 200 || !reached_ms) return site_.ledger().of(pod).rewind_ended(kReplayed, "prompt", std::nullopt, now);
     std::int64_t owed_ms = *reached_ms + 1;  // The oldest message may share its millisecond with one that is gone.
-    if (has_all_history(pod)) owed_ms = std::min(owed_ms, std::max(since_ms, now.wall.ms() + 1 - 1'000 * site_.plan().keep_s));
+    if (has_all_history()) owed_ms = std::min(owed_ms, std::max(since_ms, now.wall.ms() + 1 - 1'000 * site_.plan().keep_s));
     site_.ledger().of(pod).rewind_ended(kReplayed, "prompt", owed_ms * kMillisecond, now);
     site_.count("rewinds");
     if (site_.plan().declared == 2 && !site_.calm && site_.broker(pod) != nullptr && draws_.chance(256)) site_.crash(pod);
@@ -184,7 +174,6 @@ class SpecTopics final : public Part {
   std::optional<Errands> errands_;
   std::uint64_t limit_ = declared::kBacklogBytesMin;  // of the Topic that refuses; it only grows
   std::int64_t floods_ = 0;
-  std::set<std::string> drained_;
   bool late_have_come_ = false;
 };
 

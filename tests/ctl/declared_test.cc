@@ -137,9 +137,11 @@ TEST_F(Declared, ADrainSaysWhetherItsBrokerCanBeRemoved) {
   tokens.admin = "the admin";
   make_history();
   const std::string line = "drain " + address(1) + " enable" + by_address();
-  EXPECT_TRUE(has(run(line).err, "It cannot be removed yet, and stores 3 messages. It deletes any history after five minutes"));
-  EXPECT_TRUE(has(run(line).err, " It waits for "));
+  EXPECT_TRUE(has(run(line).err, "It cannot be removed yet, and stores 3 messages. It waits for "));
   world.run_for(600 * kSecond);
+  EXPECT_EQ(run(line).err, "It is drained, and can be removed. Rewinds will then miss 3 finished messages in its replay window.\n");
+  brokers[1]->process().wall_offset_ns += 86'400 * kSecond;
+  world.run_for(30 * kSecond);
   EXPECT_EQ(run(line).err, "It stores no messages, and can be removed.\n");
 }
 
@@ -345,15 +347,6 @@ TEST_F(Declared, OnlyATerminalIsAskedBeforeHistoryGoesOrLettersReturn) {
   EXPECT_EQ(depth("orders billing"), 4);
   must("channel empty orders billing --yes");
   must("topic configure orders --ttl 2s");
-}
-
-TEST_F(Declared, AMaintenanceCountsTheHistoryOfItsBroker) {
-  make_history();
-  const kube::Json topics = boost::json::parse(R"({"spec":{"topics":[{"name":"orders","keepFinishedSeconds":86400}]}})");
-  ASSERT_EQ(api.store().merge(place("rustqueues", "rustqueue"), topics, {}).status, 200);
-  typed = "n\n";
-  const Result asked = run("maintenance 1 enable");
-  EXPECT_TRUE(has(asked.err, "rustqueue-1 keeps a history of 3 messages") && has(asked.err, "cancelled")) << asked.err;
 }
 
 TEST_F(Declared, ARedriveThatMeetsTheLimitResumesWithTheRestOfItsCount) {

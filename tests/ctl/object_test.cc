@@ -80,28 +80,16 @@ TEST_F(Objects, MaintenanceIsOneRequestInTheSpec) {
   EXPECT_EQ(boost::json::serialize(*kube::find(queue(), {"spec", "maintenance"})), R"({"broker":"rustqueue-2","enabled":false})");
 }
 
-TEST_F(Objects, MaintenanceAsksBeforeItGivesUpAHistory) {
-  typed = "n\n";
-  EXPECT_EQ(run("maintenance 0 enable").status, 0);
-  EXPECT_EQ(typed, "n\n");
-  const kube::Json declared = boost::json::parse(
-      R"({"spec":{"topics":[{"name":"orders","keepFinishedSeconds":"24h"},{"name":"clicks","keepFinishedSeconds":"0s"}]}})");
+TEST_F(Objects, MaintenanceAsksNothingAndStillAcceptsYes) {
+  const kube::Json declared = boost::json::parse(R"({"spec":{"topics":[{"name":"orders","keepFinishedSeconds":"24h"}]}})");
   ASSERT_EQ(api.store().merge(place("rustqueues", "rustqueue"), declared, {}).status, 200);
-  const Result declined = run("maintenance 1 enable");
-  EXPECT_EQ(declined.status, 1);
-  EXPECT_NE(declined.err.find("deletes its history of orders, which"), std::string::npos) << declined.err;
   const auto maintained = [&] { return std::string(kube::text_at(queue(), {"spec", "maintenance", "broker"})); };
-  EXPECT_EQ(maintained(), "rustqueue-0");
-  typed = "y\n";
-  EXPECT_EQ(run("maintenance 1 enable").status, 0);
-  EXPECT_EQ(maintained(), "rustqueue-1");
   typed = "n\n";
+  EXPECT_EQ(run("maintenance 1 enable").status, 0);
+  EXPECT_EQ(typed, "n\n");
+  EXPECT_EQ(maintained(), "rustqueue-1");
   EXPECT_EQ(run("maintenance 2 enable --yes").status, 0);
   EXPECT_EQ(maintained(), "rustqueue-2");
-  typed.clear();
-  const Result script = run("maintenance 0 enable");
-  EXPECT_EQ(script.status, 0);
-  EXPECT_NE(script.err.find("history"), std::string::npos);
 }
 
 TEST_F(Objects, ABrokerThatIsLeavingIsNotInMaintenance) {

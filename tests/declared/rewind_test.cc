@@ -124,23 +124,62 @@ TEST_P(Rewinding, AClockThatWentBackDoesNotMakeItReachMessagesThatAreGone) {
   EXPECT_GE(result.reached_ms, static_cast<std::uint64_t>(b.middle_ms));
 }
 
-TEST_P(Rewinding, HistoryEndsWithItsTimeAndAfterFiveMinutesOfADrainWithoutAFreeze) {
+TEST_P(Rewinding, HistoryEndsWithItsTime) {
   History aged(GetParam());
   aged.h.process().wall_offset_ns += 3'600 * kSecond;
   aged.h.run_for(16'000);
   EXPECT_EQ(aged.topic("t").message_count, 0u);
-  for (const bool planted : {false, true}) {
-    History b(GetParam());
-    if (planted) b.plant("keep_history_in_a_drain");
-    EXPECT_EQ(b.post("/v1/drain", R"({"enabled":true,"freeze_deliveries":true})"), "200");
-    EXPECT_EQ(b.post(History::target(0)), "503 E_DRAINING");
-    b.h.run_for(400'000);
-    for (const int ms : {290'000, 30'000}) {  // The operator repeats its request.
-      EXPECT_EQ(b.topic("t").message_count, 40u);
-      EXPECT_EQ(b.post("/v1/drain", R"({"enabled":true})"), "200");
-      b.h.run_for(ms);
-    }
-    EXPECT_EQ(json_of(b.h.http("GET", "/v1/drain")).at("drained").as_bool(), !planted);
+}
+
+TEST_P(Rewinding, ADrainNeitherDeletesTheHistoryNorWaitsForIt) {
+  History b(GetParam());
+  b.publish("t", 41, 42);
+  EXPECT_EQ(b.consume("t", "c"), "41-42");
+  EXPECT_EQ(b.post("/v1/drain", R"({"enabled":true})"), "200");
+  EXPECT_EQ(b.post(History::target(0)), "503 E_DRAINING");
+  b.h.run_for(400'000);
+  const auto get = [&](const char* target) { return json_of(b.h.http("GET", target)).as_object(); };
+  EXPECT_EQ(get("/v1/drain").at("drained"), false);
+  EXPECT_EQ(get("/v1/drain").at("replay_only_messages"), 40);
+  EXPECT_FALSE(get("/v1/registry/head").contains("drained"));
+  EXPECT_EQ(get("/v1/registry").at("stored_messages"), 2);
+
+  EXPECT_EQ(b.consume("t", "other"), "41-42");
+  b.h.run_for(2'000);
+  const boost::json::object state = get("/v1/drain");
+  EXPECT_TRUE(state.at("drained").as_bool() && state.at("empty").as_bool() && state.at("holding").as_array().empty());
+  EXPECT_EQ(state.at("stored_messages"), 42);
+  EXPECT_EQ(get("/v1/registry/head").at("drained"), true);
+  EXPECT_EQ(get("/v1/registry").at("stored_messages"), 0) << "the operator's hand-over waits for this";
+
+  EXPECT_EQ(b.post("/v1/drain", R"({"enabled":false})"), "200");
+  EXPECT_EQ(b.rewind(0).messages, 42u);
+  EXPECT_EQ(b.consume("t", "c"), "1-42");
+}
+
+TEST_P(Rewinding, ADrainStillWaitsForTheBootstrapWindow) {
+  History b(GetParam(), [](broker::Config& config) { config.queue.bootstrap_retention_seconds = 90; });
+  EXPECT_EQ(b.post("/v1/drain", R"({"enabled":true})"), "200");
+  EXPECT_EQ(wire::read_drain(b.h.http("GET", "/v1/drain").body).value().holding,
+            "t: 40 (consumed, and kept until the bootstrap window ends)");
+  b.h.run_for(90'000);
+  EXPECT_TRUE(wire::read_drain(b.h.http("GET", "/v1/drain").body).value().drained);
+}
+
+// After a start without an answer of discovery, a new Channel reaches back an hour.
+TEST_P(Rewinding, AChannelThatWasHandedOverReturnsWithoutTheHistoryAfterAPowerLossAtAnyStep) {
+  for (int steps = 1, lost = 1; lost != 0; ++steps) {
+    History b(GetParam(), [](broker::Config& config) { config.node.discovery_urls = {"127.0.0.1:4161"}; });
+    EXPECT_EQ(b.post("/channel/create?topic=t&channel=undeclared"), "200");
+    EXPECT_EQ(b.consume("t", "undeclared"), "1-40");
+    b.h.run_for(2'000);
+    b.h.broker().engine().follow_owners({true, b.h.now(), {}}, {b.h.now(), b.h.process().host()->clock.wall()});
+    EXPECT_EQ(b.post("/v1/drain", R"({"enabled":true})"), "200");
+    const std::string tail(json_of(b.h.http("GET", "/v1/stats")).at("tail").as_string());
+    lost = b.lose_power_in("/channel/delete?topic=t&channel=undeclared&if_tail=" + tail, steps);
+    b.publish("t", 41, 41);
+    EXPECT_EQ(b.consume("t", "undeclared"), "41") << steps;
+    EXPECT_EQ(b.rewind(0, "&channel=undeclared").messages, 41u) << steps;
   }
 }
 

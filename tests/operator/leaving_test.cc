@@ -410,16 +410,25 @@ TEST_F(Leaving, dead_letters_are_called_so_and_name_the_redrive) {
     EXPECT_NE(condition("Stalled", "message").find(part), std::string::npos) << condition("Stalled", "message");
 }
 
-TEST_F(Incident, a_maintenance_names_the_history_that_it_gives_up) {
+TEST_F(Leaving, a_scale_down_says_that_rewinds_will_miss_the_replay_window) {
   install(R"(,"topics":[{"name":"orders","keepFinishedSeconds":86400}])");
-  publish("q-1", "orders");
-  change(R"({"maintenance":{"broker":"q-1"}})");
-  ASSERT_TRUE(says("History for rewinds stays for the first five minutes")) << story();
-  EXPECT_TRUE(says("consumed messages can outlast the bootstrap window", 1)) << story();
+  publish("q-2", "orders");
+  change(R"({"maxBrokers":2})");
+  ASSERT_TRUE(says("rewinds will miss the finished messages in its replay window")) << story();
   world.run_for(30 * kSecond);
   const auto told = warnings("HistoryGivenUp");
   ASSERT_EQ(told.size(), 1U);
-  EXPECT_TRUE(told[0].starts_with("q-1 is being emptied")) << told[0];
+  EXPECT_TRUE(told[0].starts_with("q-2 is being removed")) << told[0];
+}
+
+TEST_F(Incident, a_maintenance_gives_up_no_replay_window) {
+  install(R"(,"topics":[{"name":"orders","keepFinishedSeconds":86400}])");
+  publish("q-1", "orders");
+  change(R"({"maintenance":{"broker":"q-1"}})");
+  ASSERT_TRUE(says("q-1 is draining its backlog")) << story();
+  world.run_for(30 * kSecond);
+  EXPECT_FALSE(says("replay window", 1)) << story();
+  EXPECT_TRUE(warnings("HistoryGivenUp").empty());
 }
 
 }  // namespace

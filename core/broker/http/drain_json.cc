@@ -31,8 +31,9 @@ std::vector<Holding> holding_of(const std::vector<queue::TopicStats>& topics, st
       all.push_back({topic.name, one.name, one.depth, {}, deferred, one.client_count, one.paused || topic.paused});
       if (last_due_ms && one.last_due_ms == last_due_ms) last = all.back();
     }
-    if (all.size() == before && topic.message_count > 0)
-      all.push_back({topic.name, {}, topic.channels.empty() ? topic.unrouted_depth : topic.message_count, topic.channels.size()});
+    const std::uint64_t needed = topic.message_count - topic.replay_only_count;
+    if (all.size() == before && needed > 0)
+      all.push_back({topic.name, {}, topic.channels.empty() ? topic.unrouted_depth : needed, topic.channels.size()});
   }
   all = largest_of(std::move(all));
   const auto is_last = [&](const Holding& one) { return one.topic == last->topic && one.channel == last->channel; };
@@ -80,7 +81,8 @@ std::string drain_json(const NodeView& node, const std::vector<queue::TopicStats
       .in_flight = sums.in_flight,
       .publish_inflight_bytes = publish_bytes,
       .delivery_inflight_bytes = delivery_bytes,
-      .stalled_seconds = node.vitals.stalled_seconds};
+      .stalled_seconds = node.vitals.stalled_seconds,
+      .replay_only_messages = sums.replay_only};
   for (const queue::TopicStats& topic : topics)
     for (const queue::ChannelStats& channel : topic.channels)
       state.last_due_at_ms = std::max(state.last_due_at_ms, channel.last_due_ms);

@@ -152,8 +152,7 @@ void HttpApi::answer_native(Exchange& exchange, std::vector<queue::TopicStats> t
 http::Response HttpApi::native_head(Route route, std::uint64_t revision) const {
   if (route == Route::observe_head)
     return http::json_response(observe_head_json(node(), now_.wall, env_.engine.backlog_totals(now_)));
-  const auto left = env_.gates.accepting() ? std::nullopt : env_.engine.backlog_totals(now_);
-  return http::json_response(registry_head_json(node(), revision, left && left->stored == 0));
+  return http::json_response(registry_head_json(node(), revision, !env_.gates.accepting() && env_.engine.is_empty(now_)));
 }
 
 // --- what the documents are made from

@@ -65,7 +65,7 @@ class Registry final : public StatsWalk {
                  .broadcast_address = config.node.broadcast_address,
                  .tcp_port = static_cast<std::uint16_t>(config.network.advertised_tcp_port),
                  .http_port = static_cast<std::uint16_t>(config.network.advertised_http_port),
-                 .stored_messages = sums.messages,
+                 .stored_messages = sums.messages - (node_.gates.accepting() ? 0 : sums.replay_only),
                  .depth = sums.depth,
                  .in_flight = sums.in_flight,
                  .tail = hex16(tail_),

@@ -9,6 +9,7 @@ QueueTotals totals_of(const std::vector<queue::TopicStats>& topics) {
   sums.topics = topics.size();
   for (const queue::TopicStats& topic : topics) {
     sums.messages += topic.message_count;
+    sums.replay_only += topic.replay_only_count;
     sums.segments += topic.segment_count;
     sums.segment_bytes += topic.segment_bytes;
     sums.unsynced_messages += topic.unsynced_messages;

@@ -1,7 +1,6 @@
 #include "core/ctl/change/change.h"
 
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
 #include <boost/json/value.hpp>
 #include <utility>
@@ -10,7 +9,6 @@
 #include "core/api/scale_down.h"
 #include "core/base/text.h"
 #include "core/ctl/common/size.h"
-#include "core/ctl/common/table.h"
 
 namespace rq::ctl {
 namespace {
@@ -71,16 +69,6 @@ Change restart(const Json& queue, WallTime now) {
   return out;
 }
 
-// The entries of spec.topics that declare a history. A duration is a number or a text, and zero may have a unit.
-std::vector<std::string> topics_with_history(const Json& queue) {
-  std::vector<std::string> out;
-  for (const Json& entry : kube::list_at(queue, {"spec", "topics"}))
-    if (kube::number_at(entry, {"keepFinishedSeconds"}) > 0 ||
-        kube::text_at(entry, {"keepFinishedSeconds"}).find_first_of("123456789") != std::string_view::npos)
-      out.push_back(printable(kube::text_at(entry, {"name"})));
-  return out;
-}
-
 tl::expected<Change, std::string> maintenance(const Command& command, const Json& queue, bool begin) {
   std::string_view held = kube::text_at(queue, {"spec", "maintenance", "broker"});
   if (!kube::flag_at(queue, {"spec", "maintenance", "enabled"}, true)) held = {};
@@ -104,13 +92,6 @@ tl::expected<Change, std::string> maintenance(const Command& command, const Json
                    : fmt::format("ending maintenance of {}: it will accept publishes again", command.argument)};
   if (!held.empty() && held != command.argument)
     out.notes.push_back(fmt::format("this ends maintenance of {}: only one Broker can be in maintenance at a time", held));
-  const std::vector<std::string> topics = topics_with_history(queue);
-  out.asks = begin && held != command.argument && !topics.empty();
-  if (out.asks)
-    out.notes.push_back(
-        fmt::format("Maintenance empties {}: after five minutes it deletes its history of {}, which no rewind then reaches. "
-                    "To reboot its Node and keep the history, use `kubectl drain` alone.",
-                    command.argument, fmt::join(topics, ", ")));
   return out;
 }
 

@@ -16,7 +16,6 @@ struct Change {
   kube::Json patch;
   std::string done;                  // one line, once the API server has it
   std::vector<std::string> notes{};  // a line each, for people
-  bool asks = false;                 // It gives up data, so somebody at a terminal confirms the notes first.
 };
 
 // The failure says why this cannot be asked of the queue as it is now.

@@ -11,14 +11,6 @@ class Drain final : public Task {
 
   void start(Now now) override;
   void on_answer(Answer answer, Now now) override;
-  void settle(Now now) override;
-
- private:
-  enum class Step : std::uint8_t { reading, confirming, changing };
-  void take_statistics(const Answer& answer, Now now);
-  void change(Now now);
-
-  Step step_ = Step::reading;
 };
 
 }  // namespace rq::ctl

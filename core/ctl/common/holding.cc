@@ -15,10 +15,6 @@ std::uint64_t count_at(const kube::Json& from, std::string_view member) {
   return value && *value > 0 ? static_cast<std::uint64_t>(*value) : 0;
 }
 
-std::uint64_t history_of(const wire::TopicCounts& topic) {
-  return topic.history_shortens_at_ms || (topic.declared && topic.declared->keep_finished_seconds > 0) ? topic.message_count : 0;
-}
-
 Holding holding_of(const Command& command, std::string broker, const kube::Json& stats) {
   Holding out{.broker = std::move(broker),
               .tail = wire::tail_text(kube::text_at(stats, {"tail"}), kube::text_at(stats, {"start_id"})),
@@ -33,7 +29,8 @@ Holding holding_of(const Command& command, std::string broker, const kube::Json&
   out.policy_pending = topic->policy_pending;
   out.pause_pending = topic->pause_pending;
   out.policy = topic->policy;
-  out.history = history_of(*topic);
+  if (topic->history_shortens_at_ms || (topic->declared && topic->declared->keep_finished_seconds > 0))
+    out.history = topic->message_count;
   out.history_released = topic->history_released_through_ms.has_value();
   out.has_limit = topic->declared && topic->declared->max_backlog_bytes > 0;
   if (command.channel.empty()) out.messages = topic->unrouted();

@@ -37,7 +37,6 @@ struct Holding {
   std::optional<wire::Rewound> rewound{};         // what a rewind would do here, and later what it has done
 };
 
-std::uint64_t history_of(const wire::TopicCounts& topic);
 Holding holding_of(const Command& command, std::string broker, const kube::Json& stats);
 
 std::uint64_t count_at(const kube::Json& from, std::string_view member);  // 0 unless it is a positive number

@@ -106,7 +106,6 @@ void Pass::scale_down() {
     report_.message = choice_.message += ". The rollout waits too, because that Pod could take the Node of a replaced Broker";
   if (const Pod* displaced = placement_->displaced(); displaced != nullptr && choice_.outcome == Outcome::draining)
     report_.message = choice_.message += fmt::format(". {} has no Node until then, unless another one is added", displaced->name);
-  warn_of_history();
   // Brokers that are all waiting for the leaving one's Node can take nothing over, and would wait for ever.
   const bool has_heirs =
       std::ranges::any_of(seen_.brokers, [&](const Pod& pod) { return &pod != choice_.target && !pod.unschedulable; });
@@ -124,6 +123,7 @@ void Pass::scale_down() {
              "no other Broker runs to take over the Topics and Channels of {}; those that only it has stay on its retained PVC",
              choice_.target->name),
          true});
+  warn_of_history();
   if (choice_.act) disruption_ = scale_to(current_ - 1);
   report_.phase = Phase::draining;
   const std::string target = broker_name(blueprint_.queue, static_cast<std::uint32_t>(current_ - 1));
@@ -136,19 +136,14 @@ void Pass::scale_down() {
                                 .broker = choice_.target == nullptr ? std::string() : target};
 }
 
-// For a drain that empties a Broker.
 void Pass::warn_of_history() {
-  if (choice_.outcome != Outcome::draining || !topics_->keeps_history()) return;
-  report_.message = choice_.message +=
-      ". History for rewinds stays for the first five minutes of the drain, so consumed messages can outlast the bootstrap "
-      "window";
+  if (choice_.target == nullptr || choice_.target->unschedulable || !topics_->keeps_history()) return;
+  report_.message = choice_.message += ". Without it, rewinds will miss the finished messages in its replay window";
   if (choice_.drain)
-    plan_.events.push_back(
-        {"HistoryGivenUp",
-         fmt::format("{} is being emptied: after five minutes it deletes the history that spec.topics declares, "
-                     "and no rewind reaches those messages again",
-                     choice_.target->name),
-         true});
+    plan_.events.push_back({"HistoryGivenUp",
+                            fmt::format("{} is being removed, so rewinds will miss the finished messages in its replay window",
+                                        choice_.target->name),
+                            true});
 }
 
 // ---- maintenance
@@ -188,7 +183,6 @@ void Pass::maintain() {
   } else {
     take(choose_maintenance(seen_, current_, name, has_begun, leaver_.kept_drained()));
   }
-  warn_of_history();
   report_.phase = choice_.outcome == Outcome::blocked ? Phase::maintenance_blocked : Phase::maintenance;
   report_.operation = Operation{.id = operation_id("maintenance", name, "enabled"),
                                 .kind = "Maintenance",

@@ -104,7 +104,7 @@ class Engine {
   // --- administration; AdminDone follows always.
   void admin(Admin action, std::string_view topic, std::string_view channel, WaiterId waiter, Now now);
   // Deletes a Channel that other Brokers keep. It is provisional again with the next answer of discovery, so it misses nothing if
-  // this Broker returns to service.
+  // this Broker returns to service. What only the replay window holds now stays for rewinds, and no new Channel gets it.
   void hand_over(std::string_view topic, std::string_view channel, WaiterId waiter, Now now);
 
   // Makes every stored message since a time unfinished in one durable Channel, and closes its consumers.
@@ -117,9 +117,8 @@ class Engine {
   WallTime last_timestamp(std::string_view topic) const;
   bool is_a_home() const;                                 // An entry names this Broker as its home.
   bool has_home_elsewhere(std::string_view topic) const;  // The Topic need not exist.
-  // While the Broker drains, no declared name is created. History goes once deliveries have run for kDrainHistoryNs of it.
-  static constexpr std::int64_t kDrainHistoryNs = 300 * kSecond;
-  void set_draining(bool draining, bool frozen);
+  void set_draining(bool draining);  // While the Broker drains, no declared name is created.
+  bool is_empty(Now now) const;      // It stores no message, or only those that nothing but a replay window holds.
   // The volume lacks so many bytes. Nothing is released while deliveries are frozen.
   void release_space(std::uint64_t bytes, Now now);
 

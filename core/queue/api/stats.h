@@ -32,6 +32,7 @@ struct TopicStats : wire::TopicFigures {
   std::uint64_t published_bytes = 0;         // since start
   std::uint64_t delayed_retained_bytes = 0;  // what collection could remove if no message were delayed
   std::uint64_t visible_unsynced = 0;        // deliverable and not durable yet (nsq_relaxed); unrouted_depth holds them, too
+  std::uint64_t replay_only_count = 0;       // of message_count, what nothing but the replay window holds
   std::vector<ChannelStats> channels;        // by name
   LatencyFigures latency;                    // of all its Channels
 };

@@ -197,6 +197,7 @@ TopicStats Snapshots::topic_stats(Topic& topic, const Task& task, Now now) {
   stats.published_count = log.durable_position();
   stats.published_bytes = topic.publisher.published_bytes();
   stats.message_count = log.stored_after(topic.manifest->expired_through);
+  stats.replay_only_count = topic.history.replay_only_count(now);
   stats.unrouted_depth = topic.unrouted_depth();
   stats.segment_count = log.segment_count();
   stats.segment_bytes = log.segment_bytes();

@@ -132,7 +132,6 @@ struct Shared {
   declared::Declarations declarations;
   bool draining = false, frozen = false;
   bool histories_changed = false;              // since they were last saved
-  Instant history_ends_at = Instant::never();  // A drain that goes on for so long would wait for the history.
   EngineMetrics metrics;
   Token tokens = 0;                // last delivery token given out
   std::uint64_t slots_in_use = 0;  // messages that consumers hold

@@ -39,10 +39,19 @@ std::optional<std::uint64_t> History::released_through_ms() const {
 }
 
 Position History::first(Now now) const {
-  if (applied_.seconds == 0 || now.mono >= shared_.history_ends_at) return ~Position{0};
+  if (applied_.seconds == 0) return ~Position{0};
   const auto seconds = static_cast<std::int64_t>(std::min<std::uint64_t>(applied_.seconds, 1ull << 33));
   const WallTime cutoff{std::max<std::int64_t>(now.wall.ns, 0) - seconds * kSecond};
   return std::max(topic_.disk()->first_not_older(cutoff), given_up_through_ + 1);
+}
+
+std::uint64_t History::replay_only_count(Now now) const {
+  const storage::TopicLog* log = topic_.disk();
+  if (applied_.seconds == 0 || log == nullptr) return 0;
+  const Position expired = topic_.manifest->expired_through;
+  const std::uint64_t stored = log->stored_after(expired);
+  const Position needed = topic_.retention.needed_from(now);
+  return needed > log->written() ? stored : stored - std::min(stored, log->stored_after(std::max(expired, needed - 1)));
 }
 
 }  // namespace rq::queue

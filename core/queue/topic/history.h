@@ -2,7 +2,7 @@
 //
 //  I1 A history that the topics file shortens stays as it was for kGraceMs, because the change may be a slip. If it is shortened
 //     again meanwhile, that time starts anew.
-//  I2 A lack of space, a TTL and a drain take history at any time.
+//  I2 A lack of space and a TTL take history at any time. A drain neither takes it nor waits for it.
 #pragma once
 
 #include "core/queue/node/shared.h"
@@ -21,6 +21,7 @@ class History {
   const storage::AppliedHistory& applied() const { return applied_; }
 
   Position first(Now now) const;  // beyond every position if there is no history
+  std::uint64_t replay_only_count(Now now) const;  // of the stored messages that would be collected without a history
   void give_up_through(Position through) { given_up_through_ = std::max(given_up_through_, through); }
   void note_release(std::int64_t timestamp_ns) { released_ms_ = std::max(released_ms_, timestamp_ns / kMillisecond); }
   // The time of the newest message that a lack of space has taken, for as long as the history would still have had it.

@@ -60,6 +60,7 @@ storage::Manifest ManifestStore::edited(const ManifestEdit& edit) const {
   if (next.unrouted_from) next.unrouted_from = std::max(*next.unrouted_from, edit.removed_through + 1);
   if (edit.expired_messages > 0) next.expired_through = edit.removed_through;
   next.holes_through = std::max(next.holes_through, edit.holes_through);
+  next.handed_over_through = std::max(next.handed_over_through, edit.handed_over_through);
   next.ttl_discarded_messages += edit.expired_messages;
   RQ_CHECK(next.expired_through >= manifest_.expired_through);  // I2
   RQ_CHECK(!next.unrouted_from || *next.unrouted_from >= manifest_.unrouted_from.value_or(1));

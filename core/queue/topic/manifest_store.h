@@ -21,6 +21,7 @@ struct ManifestEdit {
   Position removed_through = 0;             // moves it behind this position, if there is one
   std::uint64_t expired_messages = 0;       // so many have expired, up to `removed_through`
   Position holes_through = 0;               // raises that bound
+  Position handed_over_through = 0;         // likewise
   bool deleted = false;
 };
 

@@ -137,6 +137,9 @@ Operations::Progress Operations::begin_delete_channel(const Operation& operation
   if (!lane->idle()) return Progress::waits;  // for its last commands, whose barrier marks the Topic
   storage::Script& script = topic_.work.new_script(Work::operation);
   lane->add_retirement(script);
+  // The Channel takes with it what it has finished. When it returns, an extended bootstrap window could reach into the history.
+  if (operation.handed_over && topic_.history.replay_only_count(now) > 0)
+    topic_.manifest.apply_and_write(script, {.handed_over_through = topic_.retention.needed_from(now) - 1});
   if (topic_.durable_lanes() == 1) {
     const Position boundary = new_boundary(now);
     topic_.provisional.start_at(boundary);

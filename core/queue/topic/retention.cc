@@ -63,6 +63,10 @@ bool Retention::may_lack_channels(Now now) const {
 
 Position Retention::kept_from(Now now) const { return std::min(window_from(now), topic_.history.first(now)); }
 
+Position Retention::needed_from(Now now) const {
+  return std::min({held_from(Question::drain), window_from(now), topic_.log()->next_position()});
+}
+
 // --- the bounds
 
 Position Retention::gone_through(Question question) const {
@@ -70,7 +74,8 @@ Position Retention::gone_through(Question question) const {
   if (question == Question::collection || question == Question::compaction) return gone;
   gone = std::max(gone, topic_.manifest->holes_through);
   if (question != Question::rewind) gone = std::max(gone, topic_.limit.dropped_through());
-  return question == Question::channel_start ? gone : std::max(gone, topic_.disk()->earliest_position() - 1);
+  if (question == Question::channel_start) return std::max(gone, topic_.manifest->handed_over_through);
+  return std::max(gone, topic_.disk()->earliest_position() - 1);
 }
 
 // --- the answers

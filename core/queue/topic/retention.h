@@ -23,6 +23,7 @@
 //  expired    yes          yes         yes      yes          yes     The manifest records it.
 //  dropped    the window   the window  yes      yes          -       A dropped message counts as finished, so it is history.
 //  holes      -            -           yes      yes          yes     The messages between the holes are still kept.
+//  hand-over  -            -           yes      -            -       The Channels that it deleted had finished these messages.
 //  collected  -            -           -        yes          yes     A Channel skips missing positions by itself.
 #pragma once
 
@@ -93,13 +94,16 @@ class Retention {
   Position window_from(Now now) const;
   Position kept_from(Now now) const;
 
+  // --- what a drain waits for: the backlog that a crash could bring back, and the bootstrap window, but not the history
+  Position needed_from(Now now) const;
+
   // --- starts. Each is the position behind which the messages begin.
   Position channel_start(bool ephemeral, Now now) const;  // of a Channel that is created now
   Position view_floor(Position start) const;              // of a provisional Channel
   Position rewind_floor() const { return gone_through(Question::rewind); }
 
  private:
-  enum class Question : std::uint8_t { collection, compaction, backlog, channel_start, view_start, rewind };
+  enum class Question : std::uint8_t { collection, compaction, backlog, drain, channel_start, view_start, rewind };
   Position removable_below(Question question, Spare spare, Now now) const;
   Position lagging() const;
   Position gone_through(Question question) const;

@@ -19,6 +19,8 @@ std::optional<std::string> defect_of(const Manifest& manifest) {
     return "expired_through_position is not below next_position";
   if (manifest.holes_through != 0 && manifest.holes_through >= manifest.next_position)
     return "holes_through_position is not below next_position";
+  if (manifest.handed_over_through != 0 && manifest.handed_over_through >= manifest.next_position)
+    return "handed_over_through_position is not below next_position";
   return std::nullopt;
 }
 
@@ -44,6 +46,7 @@ std::string encode_manifest(const Manifest& manifest) {
     json.end_array();
   }
   if (manifest.last_timestamp_ns != 0) json.key("last_timestamp_ns").value(manifest.last_timestamp_ns);
+  if (manifest.handed_over_through != 0) json.key("handed_over_through_position").value(manifest.handed_over_through);
   json.end_object();
   return out;
 }
@@ -69,6 +72,7 @@ Decoded<Manifest> decode_manifest(ConstBuf content) {
   document.add("holes_through_position", manifest.holes_through, Need::optional);
   document.add("lost_ranges", lost, Need::optional);
   document.add("last_timestamp_ns", manifest.last_timestamp_ns, Need::optional);
+  document.add("handed_over_through_position", manifest.handed_over_through, Need::optional);
   if (JsonDefect defect = read_json(content, document)) return tl::unexpected(*defect);
   if (format != kDataFormat) return tl::unexpected("format " + std::to_string(format) + ", this program reads 7");
   if (!nsq::valid_name(manifest.name)) return tl::unexpected(std::string("invalid Topic name"));

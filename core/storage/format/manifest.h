@@ -24,6 +24,8 @@ struct Manifest {
   Position holes_through = 0;
   std::vector<Range> lost = {};        // at feature level 3, see segment_gaps.h
   std::int64_t last_timestamp_ns = 0;  // Later ones are no lower, also when no message is left to show it.
+  // Up to here, a scale-down has left messages only for rewinds, so no new Channel starts below it. 0.16.0 drops the key.
+  Position handed_over_through = 0;
   bool operator==(const Manifest&) const = default;
 };
 
