@@ -155,6 +155,9 @@ struct Config {
     bool identifies_consumers() const { return requires_auth() || tls.effective_client_auth() != ClientAuth::none; }
     // An admin token alone does not close the routes that receive, as it does not close the NSQ port.
     bool guards_receives() const { return identifies_consumers() || publish_token_file; }
+    bool asks_for_credentials() const {
+      return guards_receives() || admin_token_file || registry_token_file || console_token_file;
+    }
     // Whether the routes that peek show bodies. Without an admin token they are open to everybody who reaches the port, so
     // `open_bodies` applies only if anybody could consume the messages anyway.
     bool shows_bodies() const { return admin_token_file || users_file || (open_bodies && !identifies_consumers()); }
@@ -219,12 +222,16 @@ struct Config {
   std::vector<std::string_view> given_keys;
   bool gives(std::string_view key) const;
 
+  // It follows a discovery that polls it, provided that it can trust the poll (core/broker/peers/owner_follower.h).
+  bool heeds_pollers() const { return node.discovery_urls.empty() && !in_pod && !throwaway && !ignores_pollers; }
+
   bool throwaway = false;         // `rustqueued --dev` (throwaway.h)
   bool in_pod = false;            // POD_NAME is set, so the Broker runs on Kubernetes.
   bool new_installation = false;  // new_installation.h
 
   // No key sets these either. They hold when the Broker was started with the command line of nsqd.
   bool logs_listeners = false;
+  bool ignores_pollers = false;
   struct GivenOption {
     std::string name, value;
     bool json = false;

@@ -96,7 +96,7 @@ class Ctl final : public io::Program {
 
   Step step_ = Step::queue;
   kube::RequestId request_ = kube::RequestId::none;
-  kube::Json queue_;                       // the RustQueue object as it was last
+  kube::Json queue_;  // the RustQueue object as it was last
 
   // Of what is waited for.
   std::int64_t generation_ = 0;

@@ -119,7 +119,9 @@ void Discovery::on_token_step(io::Op&) {
 // Without its token no Broker is asked: each would refuse, and count that.
 void Discovery::begin_polls() {
   step_ = Step::polling;
-  Poller::Round round{.fresh = source_.fresh()};
+  // On Kubernetes, spec.followOwners decides whether Brokers follow, and under Kodo they never do.
+  const bool invites = !options_.service && !options_.gateways.enabled;
+  Poller::Round round{.fresh = source_.fresh(), .own_port = invites ? server_.port() : std::uint16_t{0}};
   if (tokens_.empty()) return poller_.begin(source_.endpoints(), std::move(round));
   const io::TokenFile& current = tokens_.front();
   for (std::size_t i = 0; i < tokens_.size(); ++i) previous_tokens_[i].observe(tokens_[i], polls_began_);

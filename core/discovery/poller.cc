@@ -122,6 +122,7 @@ void Poller::ask(Poll poll, Now now) {
   if (poll.document == Document::head) {
     const std::string_view empty_start = volumes_.empty_start(poll.endpoint);
     call.headers.add(wire::kDiscoveryHeader, empty_start.empty() ? "poll" : empty_start);
+    if (round_.own_port != 0) call.headers.add(wire::kDiscoveryPortHeader, std::to_string(round_.own_port));
   }
   call.gather_bytes_max = whole ? wire::kRegistryBytesMax : wire::kRegistryHeadBytesMax;
   call.repeatable = true;

@@ -42,6 +42,7 @@ class Poller {
   struct Round {
     std::vector<std::string> tokens{};  // the current one, then its fallbacks
     bool fresh = true;                  // the endpoints are known to belong to this queue
+    std::uint16_t own_port = 0;         // It invites the Brokers to follow this discovery; 0: it doesn't.
   };
   void begin(const Endpoints& endpoints, Round round);
   bool asking() const { return !waiting_.empty() || heads_ > 0; }

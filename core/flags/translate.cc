@@ -227,6 +227,7 @@ tl::expected<Translation, std::string> translate(const Options& options, broker:
   if (const std::string roots = options.text("tls-root-ca-file"); !roots.empty()) config.security.tls.client_ca_file = roots;
   fit_sizes(config, out.warnings);
   config.logs_listeners = true;
+  config.ignores_pollers = true;
   config.security.leaves_http_open = true;
   keep_given_options(options, config);
   return out;

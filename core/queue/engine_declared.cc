@@ -50,7 +50,8 @@ void Engine::set_draining(bool draining) {
 bool Engine::is_empty(Now now) const {
   return impl_->shared.serving() && std::ranges::all_of(impl_->topics, [now](const auto& entry) {
            const Topic& topic = *entry.second;
-           return !topic.live() || topic.log()->stored_after(topic.manifest->expired_through) == topic.history.replay_only_count(now);
+           return !topic.live() ||
+                  topic.log()->stored_after(topic.manifest->expired_through) == topic.history.replay_only_count(now);
          });
 }
 

@@ -14,6 +14,7 @@
 #include "core/queue/jobs/dead_letters.h"
 #include "core/queue/jobs/declared_sweep.h"
 #include "core/queue/jobs/finds.h"
+#include "core/queue/jobs/following_marker.h"
 #include "core/queue/jobs/history_file.h"
 #include "core/queue/jobs/management.h"
 #include "core/queue/jobs/other_owners.h"
@@ -46,6 +47,7 @@ struct Engine::Impl {
   Finds finds{shared, topics, origins};
   DeadLetters dead_letters{shared, topics, origins};
   HistoryFile histories{shared, topics};
+  FollowingMarker following{shared};
   SavedLeases leases{shared, topics};
   Peeks peeks{shared, topics, origins, errors};
   Transfers transfers{shared, topics, origins};
@@ -56,9 +58,9 @@ struct Engine::Impl {
   Management management{shared, topics, statistics};
   Administration administration{shared, topics};
   // Only Engine::advance names them again, since their order in a turn matters.
-  const std::array<Job*, 16> jobs{&origins,      &errors,     &cancels,        &finds,      &histories, &sweep,
+  const std::array<Job*, 17> jobs{&origins,      &errors,     &cancels,        &finds,      &histories, &sweep,
                                   &dead_letters, &peeks,      &transfers,      &compaction, &scrub,     &summaries,
-                                  &statistics,   &management, &administration, &leases};
+                                  &statistics,   &management, &administration, &leases,     &following};
 
   // --- calls
   bool well_formed(std::string_view topic, const Operation& operation);  // Otherwise it has been refused.

@@ -62,10 +62,16 @@ void Engine::cancel_messages(CancelRequest request, WaiterId waiter) {
 }
 
 void Engine::follow_owners(const OwnersAnswer& answer, Now now) {
-  RQ_CHECK(impl_->options.follows_owners);
+  RQ_CHECK(following());
   if (impl_->shared.serving()) impl_->other_owners.apply(answer, now);
 }
 
+void Engine::set_following(bool following, Now now) {
+  RQ_CHECK(impl_->options.may_follow_pollers && !impl_->options.follows_owners);
+  impl_->shared.window.set_extends(following, now.mono);
+}
+
+bool Engine::following() const { return impl_->shared.window.extends(); }
 void Engine::set_disk_hung(bool hung) { impl_->statistics.set_disk_hung(hung); }
 void Engine::set_disk_short(bool is_short) { impl_->shared.window.set_disk_short(is_short); }
 bool Engine::extension_ended() const {

@@ -83,6 +83,7 @@ void Engine::advance(Now now) {
   if (impl.shared.state == EngineState::opening) impl.settle_opening(now);
   impl.serve_waiting(now);
   impl.histories.advance(now);
+  impl.following.advance(now);
   impl.peeks.advance(now);
   impl.transfers.advance(now);
   impl.cancels.advance(now);
@@ -172,6 +173,7 @@ void Engine::Impl::discard(Now now) {
 // What expired while nobody looked goes before anybody can see it.
 void Engine::Impl::settle_opening(Now now) {
   if (!dead_letters.replayed() || !histories.loaded() || !origins.loaded() || !errors.loaded() || shared.fault) return;
+  if (!following.loaded()) return;
   std::erase_if(unsettled, [&](TopicId id) {
     Topic* topic = topics.find(id);
     if (topic == nullptr) return true;
@@ -211,6 +213,7 @@ void Engine::Impl::recovered() {
   image.topics.clear();
   sweep.restart();
   histories.load();
+  following.load();
   origins.load();
   errors.load();
   leases.load(opener->was_clean());

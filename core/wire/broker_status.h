@@ -64,7 +64,7 @@ struct DrainState {
   std::optional<std::vector<Holding>> holding{}, in_flight_at{};  // the largest, while it drains and while it is frozen
   std::optional<std::int64_t> last_due_at_ms{};                   // of all deferred messages, while it drains
   std::optional<std::uint64_t> stalled_seconds{};                 // as in Vitals
-  std::uint64_t replay_only_messages = 0;  // of stored_messages, those that only a replay window holds
+  std::uint64_t replay_only_messages = 0;                         // of stored_messages, those that only a replay window holds
 };
 
 // A drain's state in words.

@@ -22,6 +22,8 @@ inline constexpr std::size_t kRegistryBytesMax = 16 * 1024 * 1024;
 
 // Discovery's polls have this header. Its value is "poll", or the start id of a Broker that has returned without its data.
 inline constexpr std::string_view kDiscoveryHeader = "X-RustQueue-Discovery";
+// The port on which the sender of a poll serves GET /v1/owners. Browsers let no web page set a header that begins with "Sec-".
+inline constexpr std::string_view kDiscoveryPortHeader = "Sec-RustQueue-Discovery-Port";
 
 struct RegistryHead {
   std::uint8_t format = 0;

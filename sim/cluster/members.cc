@@ -61,8 +61,10 @@ Members::Members(Stage& stage)
     found.registry_token_file = token_file(name);
     programs_disk_.put(token_file(name), "token-0");
     discoveries_.push_back(
-        {name, std::make_unique<ProgramProcess>(stage.world, name, programs_disk_, [found](io::Host& host, io::Turn&) {
-           return std::make_unique<discovery::Discovery>(host, found);
+        {name, std::make_unique<ProgramProcess>(stage.world, name, programs_disk_, [this, found](io::Host& host, io::Turn&) {
+           discovery::Options own = found;
+           own.brokers.insert(further_brokers_.begin(), further_brokers_.end());
+           return std::make_unique<discovery::Discovery>(host, std::move(own));
          })});
     stage.world.name(name, {name});
     options.discoveries.push_back(*http::parse_url("http://" + name + ":4161"));
@@ -310,6 +312,8 @@ void Members::kill(Program& program) {
   record().absences.add(program.name, stage_.world.now());
   stage_.world.at(static_cast<std::int64_t>(draws_.below(12'000)) * kMillisecond, [this, &program] { restart(program); });
 }
+
+void Members::list(const std::string& broker) { further_brokers_.insert(broker + ":4151"); }
 
 void Members::keep_down(Program& program) {
   kept_down_.insert(program.name);

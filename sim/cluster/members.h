@@ -61,7 +61,8 @@ class Members {
   void kill_api();          // the API server; it comes back
   void cut(Random& draws);  // the way between two of them, for a while
   void cut(const std::string& from, const std::string& to);
-  void keep_down(Broker& broker);  // until heal()
+  void list(const std::string& broker);  // at each discovery, from its next start on
+  void keep_down(Broker& broker);        // until heal()
   void keep_down(Program& program);
   void keep_drained(Broker& broker, bool freeze);
   void calm_the_network();                        // ends the cuts, the resets and the failures of requests to the API server
@@ -101,6 +102,7 @@ class Members {
   bool names_silent_ = false;
   std::vector<std::unique_ptr<NameServer>> name_servers_;  // one for each start of a proxy
   std::vector<std::unique_ptr<Wiretap>> wiretaps_;         // likewise
+  discovery::Endpoints further_brokers_;
   std::vector<Broker> brokers_;
   std::vector<Program> discoveries_, proxies_;
   std::set<std::string> kept_down_;

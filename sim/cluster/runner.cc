@@ -13,6 +13,7 @@
 #include "sim/cluster/guests.h"
 #include "sim/cluster/held_trial.h"
 #include "sim/cluster/homes.h"
+#include "sim/cluster/newcomer.h"
 #include "sim/cluster/pull_leftovers.h"
 #include "sim/cluster/security.h"
 #include "sim/cluster/slow_worker.h"
@@ -59,6 +60,7 @@ class ClusterRun {
     if (!failed() && plan_.guests > 0 && plan_.kodo == 0 && plan_.budget_kib == 0 && !stage_.credentials.any()) guests();
     if (!failed()) security_->read_statuses();
     if (!failed() && plan_.workers > 0 && plan_.held == 0) dismiss_workers();
+    if (!failed() && plan_.newcomer > 0) newcomer();
     return result();
   }
 
@@ -96,6 +98,7 @@ class ClusterRun {
     // Kodo has no homes, and these trials need every Broker to take the first Topic.
     plan.homes = plan.kodo + plan.held + plan.slow_worker + plan.crowd > 0 ? 0 : std::min(plan.homes, plan.topics);
     if (plan.homes == 0) plan.rehome_ms = 0;
+    if (plan.kodo > 0 || plan.kube > 0) plan.newcomer = 0;  // Only a discovery with a list of Brokers invites them to follow.
     if (plan.orderly > 0) {
       plan.cut_ms = plan.discovery_ms = plan.proxy_ms = plan.reset = 0;
       plan.budget_kib = plan.retry_bytes = plan.freeze_ms = plan.hang_ms = plan.sync_error_ms = 0;
@@ -249,6 +252,13 @@ class ClusterRun {
     expect_no_trace_of_workers(stage_, *members_);
   }
 
+  void newcomer() {
+    clients_.dismiss_workers();
+    stage_.lookup_ms = 60'000;
+    await_last_faults();
+    if (wait([this] { return members_->all_serve(); }, kConvergeNs)) newcomer_ = add_newcomer(stage_, *members_);
+  }
+
   void guests() {
     await_last_faults();
     if (members_->all_serve()) send_guests(stage_, *members_);
@@ -267,6 +277,7 @@ class ClusterRun {
   std::unique_ptr<Watch> watch_;
   std::unique_ptr<Homes> homes_;
   std::optional<Bystanders> bystanders_;
+  std::unique_ptr<BrokerProcess> newcomer_;
 };
 
 }  // namespace

@@ -156,7 +156,8 @@ class ShrinkDrill final : public Part {
     ask_for_fewer();
     const auto is_gone = [this] {
       const Object queue = site_.queue();
-      told_of_rewinds_ |= kube::text_at(*queue, {"status", "currentOperation", "message"}).find("rewinds will miss") != std::string::npos;
+      told_of_rewinds_ |=
+          kube::text_at(*queue, {"status", "currentOperation", "message"}).find("rewinds will miss") != std::string::npos;
       return site_.k8s().find("Pod", last_) == nullptr && site_.replicas() < brokers_;
     };
     if (!await(is_gone, "JH1: it stays")) return false;

@@ -139,7 +139,8 @@ TEST_F(Declared, ADrainSaysWhetherItsBrokerCanBeRemoved) {
   const std::string line = "drain " + address(1) + " enable" + by_address();
   EXPECT_TRUE(has(run(line).err, "It cannot be removed yet, and stores 3 messages. It waits for "));
   world.run_for(600 * kSecond);
-  EXPECT_EQ(run(line).err, "It is drained, and can be removed. Rewinds will then miss 3 finished messages in its replay window.\n");
+  EXPECT_EQ(run(line).err,
+            "It is drained, and can be removed. Rewinds will then miss 3 finished messages in its replay window.\n");
   brokers[1]->process().wall_offset_ns += 86'400 * kSecond;
   world.run_for(30 * kSecond);
   EXPECT_EQ(run(line).err, "It stores no messages, and can be removed.\n");

@@ -60,7 +60,7 @@ struct HttpApiEnv {
   access::Watch& access;
   AuditLog& audit;
   LookupRegistration& lookups;
-  const OwnerFollower& owners;
+  OwnerFollower& owners;
   const SessionTable& sessions;
   LiveFeeds& feeds;
   Pulls& pulls;

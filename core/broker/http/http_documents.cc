@@ -102,7 +102,13 @@ void HttpApi::act_stats(Exchange& exchange) {
 void HttpApi::act_registry(Exchange& exchange) {
   const Route route = exchange.routed->route;
   const bool head = route == Route::registry_head || route == Route::observe_head;
-  if (route == Route::registry_head) env_.vitals.on_poll(server_.request(exchange.id).header(wire::kDiscoveryHeader));
+  if (route == Route::registry_head) {
+    const http::Request& poll = server_.request(exchange.id);
+    env_.vitals.on_poll(poll.header(wire::kDiscoveryHeader));
+    const std::string_view token = presented_token(poll.header("Authorization"), poll.header("X-RustQueue-Token"));
+    if (const auto address = poller_address(poll, server_.peer(exchange.id)))
+      env_.owners.on_poll(*address, env_.tokens.is_registry_token(token), now_);
+  }
   if (head && env_.engine.fault() != nullptr) return respond(exchange, native_head(route, env_.engine.registry_revision()));
   if (refuse_after_fault(exchange)) return;
   // Diagnoses need the deferred counts and the waiting times, which a summary lacks. The revision of this document may therefore
@@ -278,6 +284,7 @@ http::Response HttpApi::info() const {
   json.key("committing_bytes").value(env_.vitals.committing_bytes());
   if (env_.vitals.stalled()) json.key("stalled_ms").value(env_.vitals.waited_ns() / kMillisecond);
   if (!config.node.discovery_urls.empty()) json.key("follows_owners").value(true);
+  if (env_.engine.following()) json.key("learns_channels").value(true);
   if (const auto known = env_.owners.known_until())
     json.key("owners_age_ms").value((env_.host.clock.now() - *known) / kMillisecond + 1);
   json.end_object();

@@ -116,9 +116,9 @@ void put_access(JsonWriter& json, const Config& config, const wire::AccessState&
 }
 
 // For `rustqueuectl doctor` too. A Broker with neither kind of lookup service never learns of the other owners' Channels.
-void put_doubts(JsonWriter& json, const Config& config) {
-  if (config.node.discovery_urls.empty() && config.network.nsqlookupd_tcp_addresses.empty())
-    json.key("follows_nobody").value(true);
+void put_doubts(JsonWriter& json, const NodeView& node) {
+  const Config& config = node.config;
+  if (!node.engine.following() && config.network.nsqlookupd_tcp_addresses.empty()) json.key("follows_nobody").value(true);
   const std::vector<std::string> sentences = doubts(config);
   if (sentences.empty()) return;
   json.key("configuration_doubts").begin_array();
@@ -182,7 +182,7 @@ void put_head(JsonWriter& json, const NodeView& node, WallTime now) {
   put_delivery_budget(json, node.engine.metrics());
   put_limits(json, node.config);
   put_access(json, node.config, node.access);
-  put_doubts(json, node.config);
+  put_doubts(json, node);
 }
 
 struct Committers {

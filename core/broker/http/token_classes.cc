@@ -1,5 +1,6 @@
 #include "core/broker/http/token_classes.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "core/base/check.h"
@@ -127,6 +128,13 @@ TokenClasses::Verdict TokenClasses::check(TokenClass wanted, std::string_view pr
     previous_in_use_until_ = now + kInUseNs;
   }
   return !configured || matched ? Verdict::ok : Verdict::unauthorized;
+}
+
+bool TokenClasses::is_registry_token(std::string_view presented) const {
+  const std::optional<io::TokenFile>& file = sources_[kRegistry].file;
+  const auto is_it = [&](const io::PreviousTokens::Replaced& previous) { return io::same_token(previous.token, presented); };
+  return file && file->token() &&
+         (io::same_token(*file->token(), presented) || std::ranges::any_of(previous_registry_.all(), is_it));
 }
 
 std::string open_token_classes(const Config::Security& security) {

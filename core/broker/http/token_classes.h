@@ -45,6 +45,7 @@ class TokenClasses {
   enum class Verdict : std::uint8_t { ok, unauthorized, unavailable };
   // `is_certified` says that the client's certificate alone would admit it to the NSQ port.
   Verdict check(TokenClass wanted, std::string_view presented, bool is_certified, Instant now);
+  bool is_registry_token(std::string_view presented) const;  // the current one, or one that is still valid
   // Somebody still depends on the previous registry token, which a restart would make this Broker forget.
   bool previous_in_use(Instant now) const { return now < previous_in_use_until_; }
 

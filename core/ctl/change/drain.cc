@@ -18,7 +18,8 @@ std::string removal_text(const kube::Json& state) {
   if (drain && drain->drained)
     return fmt::format("It is drained, and can be removed. Rewinds will then miss {} in its replay window.",
                        count_of(replay_only, "finished message"));
-  std::string text = fmt::format("It cannot be removed yet, and stores {}.", count_of(count_at(state, "stored_messages"), "message"));
+  std::string text =
+      fmt::format("It cannot be removed yet, and stores {}.", count_of(count_at(state, "stored_messages"), "message"));
   if (drain && !drain->holding.empty()) text += fmt::format(" It waits for {}.", printable(drain->holding));
   if (drain && drain->dead_letters) text += " Dead letters stay until a `dead-letters redrive` or a `dead-letters purge`.";
   return text;

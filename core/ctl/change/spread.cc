@@ -35,7 +35,7 @@ bool Spread::settle(Now now) {
     return false;
   }
   warn(behind_, "no complete answer from discovery");
-  warn(deaf_, "not following discovery");
+  warn(deaf_, "not following discovery for pauses");
   return true;
 }
 

@@ -84,7 +84,8 @@ std::vector<std::string> Exposure::warnings(const kube::Json& queue) const {
   if (!following_nobody_.empty() && access_.size() > 1 && !kube::flag_at(queue, {"spec", "kodoCompatibility", "enabled"}))
     out.push_back(
         fmt::format("no discovery is followed by {}, so a Channel whose consumers are away can miss the messages there; set {}",
-                    some_names(following_nobody_), queue.is_object() ? "queue.followOwners" : "node.discovery_urls"));
+                    some_names(following_nobody_),
+                    queue.is_object() ? "queue.followOwners" : "security.registry_token_file or node.discovery_urls"));
   for (const auto& [doubt, brokers] : doubts_) out.push_back(fmt::format("{}: {}", some_names(brokers), doubt));
   return out;
 }

@@ -117,8 +117,8 @@ class Engine {
   WallTime last_timestamp(std::string_view topic) const;
   bool is_a_home() const;                                 // An entry names this Broker as its home.
   bool has_home_elsewhere(std::string_view topic) const;  // The Topic need not exist.
-  void set_draining(bool draining);  // While the Broker drains, no declared name is created.
-  bool is_empty(Now now) const;      // It stores no message, or only those that nothing but a replay window holds.
+  void set_draining(bool draining);                       // While the Broker drains, no declared name is created.
+  bool is_empty(Now now) const;  // It stores no message, or only those that nothing but a replay window holds.
   // The volume lacks so many bytes. Nothing is released while deliveries are frozen.
   void release_space(std::uint64_t bytes, Now now);
 
@@ -163,6 +163,10 @@ class Engine {
 
   // --- the other owners of this Broker's Topics (other_owners.h, bootstrap_window.h)
   void follow_owners(const OwnersAnswer& answer, Now now);
+  // Needs EngineOptions::may_follow_pollers, and lasts through restarts. The Broker then learns Channels, and inherits no
+  // setting.
+  void set_following(bool following, Now now);
+  bool following() const;  // by that call, or by EngineOptions::follows_owners
   void set_disk_short(bool is_short);
   bool extension_ended() const;
 

@@ -1,6 +1,7 @@
 #include "core/queue/node/bootstrap_window.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace rq::queue {
 namespace {
@@ -14,6 +15,12 @@ BootstrapWindow::BootstrapWindow(std::uint64_t seconds, bool extends)
 void BootstrapWindow::open(Now now, std::optional<WallTime> newest_message) {
   opened_ = now.mono;
   if (newest_message && newest_message->ns > 0) downtime_ns_ = std::max<std::int64_t>(0, now.wall.ns - newest_message->ns);
+}
+
+void BootstrapWindow::set_extends(bool extends, Instant now) {
+  if (std::exchange(extends_, extends) == extends) return;
+  complete_.reset();
+  if (opened_ != Instant::never()) opened_ = now;
 }
 
 std::int64_t BootstrapWindow::extension_ns(Now now) const {

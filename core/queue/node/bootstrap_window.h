@@ -22,6 +22,8 @@ class BootstrapWindow {
 
   // `newest_message`: when the newest stored message was published. It stands for the time at which the Broker went down.
   void open(Now now, std::optional<WallTime> newest_message);
+  void set_extends(bool extends, Instant now);  // The Broker begins or ceases to follow discovery.
+  bool extends() const { return extends_; }
   void on_complete_answer(Instant dated) { complete_ = dated; }
   void set_disk_short(bool is_short) { disk_short_ = is_short; }
 
@@ -37,9 +39,9 @@ class BootstrapWindow {
   std::int64_t extension_ns(Now now) const;
 
   const std::int64_t window_ns_;
-  const bool extends_;
+  bool extends_;
   bool disk_short_ = false;
-  Instant opened_ = Instant::never();
+  Instant opened_ = Instant::never();  // or when it began to extend, if that was later
   std::int64_t downtime_ns_ = 0;
   std::optional<Instant> complete_;
 };

@@ -131,7 +131,7 @@ struct Shared {
   CopyBudget copies{reserve};
   declared::Declarations declarations;
   bool draining = false, frozen = false;
-  bool histories_changed = false;              // since they were last saved
+  bool histories_changed = false;  // since they were last saved
   EngineMetrics metrics;
   Token tokens = 0;                // last delivery token given out
   std::uint64_t slots_in_use = 0;  // messages that consumers hold

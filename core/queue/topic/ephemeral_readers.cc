@@ -16,7 +16,7 @@ bool EphemeralReaders::consuming() const {
 Position EphemeralReaders::passable_through(Now now) const {
   if (topic_.paused() || topic_.retention.may_lack_channels(now)) return 0;
   const Position durable = topic_.log()->durable_position();
-  if (!shared_.options.follows_owners) return durable;
+  if (!shared_.window.extends()) return durable;
   // The next answer of discovery may name a Channel, which is owed the bootstrap window.
   return std::min(durable, topic_.disk()->first_not_older(shared_.window.for_new_channel(now)) - 1);
 }

@@ -20,7 +20,7 @@ class History {
   void review();  // It follows the Topic's entry and the clock.
   const storage::AppliedHistory& applied() const { return applied_; }
 
-  Position first(Now now) const;  // beyond every position if there is no history
+  Position first(Now now) const;                   // beyond every position if there is no history
   std::uint64_t replay_only_count(Now now) const;  // of the stored messages that would be collected without a history
   void give_up_through(Position through) { given_up_through_ = std::max(given_up_through_, through); }
   void note_release(std::int64_t timestamp_ns) { released_ms_ = std::max(released_ms_, timestamp_ns / kMillisecond); }

@@ -164,7 +164,7 @@ Operations::Progress Operations::finish_delete_channel(const Operation& operatio
 
 // For a while, discovery's answers must not bring the Channel back as a provisional one.
 void Operations::note_deletion(const Operation& operation, Now now) {
-  if (shared_.options.follows_owners && !nsq::ephemeral_name(operation.channel) && !operation.handed_over)
+  if (shared_.window.extends() && !nsq::ephemeral_name(operation.channel) && !operation.handed_over)
     topic_.provisional.note_deleted(operation.channel, now.mono);
 }
 
