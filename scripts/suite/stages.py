@@ -169,6 +169,7 @@ GATE = (
           prepare="build release rustqueued rustqueue-discovery rustqueue-proxy rustqueuectl"),
     Stage("upgrade", Load.WAITS, ("scripts/upgrade", *pytest(f"tests/upgrade/ctl_output_test.py {OLDER}",
                                                              f"tests/cluster/sick_broker_test.py {OLDER}",
+                                                             f"tests/cluster/homes_test.py -m gate {OLDER}",
                                                              f"tests/cluster/framing_test.py -m gate {OLDER}")),
           prepare=API_SERVER, after=("k8s-tools",), needs="api-server namespaces go node debian-12"),
     Stage("sanitized-io", Load.WAITS, ("scripts/suite/sanitized tsan io process", "scripts/suite/sanitized asan io process")),

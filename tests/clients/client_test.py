@@ -62,6 +62,21 @@ def test_rule_10_a_publish_retries_only_what_may_pass(start):
     assert len(rig.relay.requests("pub")) > 8
 
 
+def test_rule_10_a_publish_waits_for_its_topics_home(start, workspace):
+    rig = start(brokers=3, topics=(), topics_file=workspace.file("topics.toml", '[[topics]]\nname = "jobs"\nhome = 2\n'))
+    producer, home, bodies = rig.producer(), rig.brokers[1], [b"%d" % number for number in range(200)]
+    for body in bodies:
+        producer.send("publish", bodies=[body])
+    producer.wait_for("result")
+    home.stop()
+    bodies.append(b"while it is away")
+    producer.send("publish", bodies=bodies[-1:])
+    until("the proxy has given up once", lambda: any(each.status == 503 for each in rig.relay.requests("pub")))
+    home.restart()
+    assert [each for each in producer.wait_for("result", len(bodies)) if "error" in each] == []
+    assert [(broker.topic("jobs") or {}).get("message_count") for broker in rig.brokers] == [None, len(bodies), None]
+
+
 @pytest.mark.parametrize("proxy", [True, False], ids=["proxy", "broker"])
 def test_rule_10_a_body_that_is_too_large_is_refused_at_once(start, proxy):
     rig = start(proxy=proxy, max_message_bytes=1000)
