@@ -1002,6 +1002,7 @@ components:
         message: {type: string, description: "A stable code, such as `E_THROTTLED`."}
         detail: {type: string, description: An explanation for people.}
         subcode: {type: string, description: "With a few errors, a stable name for the case, such as `topic_full`."}
+        home: {type: integer, format: int64, description: "With the subcode `not_home`, the node ID of the Topic's home."}
         https_port: {type: integer, format: int64, description: "With `TLS_REQUIRED`, the port to use."}
         reason: {$ref: "#/components/schemas/LeaseEnding"}
     LeaseEnding:
