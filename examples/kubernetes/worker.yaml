@@ -52,6 +52,7 @@ metadata:
 spec:
   scaleTargetRef: {name: billing}
   minReplicaCount: 1
+  # If the Channel has a rate or max_running, allow only the Pods that it can keep busy.
   maxReplicaCount: 10
   triggers:
     - type: prometheus

@@ -579,7 +579,8 @@ spec:
         severity: warning
       annotations:
         summary: A message has waited on {{ $labels.pod }} for more than 30 minutes
-        description: Consumers are absent, paused or too slow. rustqueuectl doctor names the Channel and the cause.
+        description: Consumers are absent, paused or too slow, or the Channel's rate or maxRunning holds them back. rustqueuectl doctor names the Channel and the
+          cause.
     - alert: RustQueueMessagesTimeOut
       expr: increase(rustqueue_timed_out_messages_total{namespace="prod",service="rustqueue-brokers"}[5m]) > 0
       for: 10m
@@ -612,7 +613,8 @@ spec:
       annotations:
         summary: Channel {{ $labels.topic }}/{{ $labels.channel }} holds more than a quarter of the disk of {{ $labels.pod }}
         description: Everything from its oldest unfinished message on stays on disk. If rustqueue_channel_delayed_retained_bytes is about as large, set queue.storageFeatureLevel
-          to 3, which compacts the log, or shorten its delays. Otherwise add consumers, or delete the Channel if nobody reads it.
+          to 3, which compacts the log, or shorten its delays. If rustqueue_channel_limited is 1, raise its rate or maxRunning. Otherwise add consumers, or delete
+          the Channel if nobody reads it.
     - alert: RustQueueTopicNearLimit
       expr: rustqueue_topic_limit_used_bytes{namespace="prod",service="rustqueue-brokers"} >= 0.8 * rustqueue_topic_limit_bytes{namespace="prod",service="rustqueue-brokers"}
       for: 1m
@@ -644,6 +646,14 @@ spec:
       annotations:
         summary: '{{ $labels.pod }} cannot create a declared Topic'
         description: It refuses the clients of that Topic. Raise queue.maxTopics or delete Topics, unless rustqueuectl doctor names a lost manifest.
+    - alert: RustQueueHomeUnavailable
+      expr: max by (namespace, home) (rustqueue_is_home{namespace="prod",service="rustqueue-brokers"}) == 0
+      for: 1m
+      labels:
+        severity: critical
+      annotations:
+        summary: Broker {{ $labels.home }} is the home of a Topic, and is not running
+        description: Its Topics take no publishes. Start that Broker, or change home in queue.topics. rustqueuectl doctor names a Topic.
     - alert: RustQueueUsersFileInvalid
       expr: rustqueue_users_file_invalid{namespace="prod",service="rustqueue-brokers"} == 1
       for: 1m

@@ -109,7 +109,7 @@
   labels: {severity: warning}
   annotations:
     summary: "A message has waited on {{ $pod }} for more than 30 minutes"
-    description: Consumers are absent, paused or too slow. rustqueuectl doctor names the Channel and the cause.
+    description: Consumers are absent, paused or too slow, or the Channel's rate or maxRunning holds them back. rustqueuectl doctor names the Channel and the cause.
 - alert: RustQueueMessagesTimeOut
   expr: increase(rustqueue_timed_out_messages_total{{ $brokers }}[5m]) > 0
   for: 10m
@@ -136,7 +136,7 @@
   labels: {severity: warning}
   annotations:
     summary: "Channel {{ $channel }} holds more than a quarter of the disk of {{ $pod }}"
-    description: Everything from its oldest unfinished message on stays on disk. If rustqueue_channel_delayed_retained_bytes is about as large, set queue.storageFeatureLevel to 3, which compacts the log, or shorten its delays. Otherwise add consumers, or delete the Channel if nobody reads it.
+    description: Everything from its oldest unfinished message on stays on disk. If rustqueue_channel_delayed_retained_bytes is about as large, set queue.storageFeatureLevel to 3, which compacts the log, or shorten its delays. If rustqueue_channel_limited is 1, raise its rate or maxRunning. Otherwise add consumers, or delete the Channel if nobody reads it.
 - alert: RustQueueTopicNearLimit
   expr: rustqueue_topic_limit_used_bytes{{ $brokers }} >= 0.8 * rustqueue_topic_limit_bytes{{ $brokers }}
   for: 1m
