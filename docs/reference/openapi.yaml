@@ -1250,6 +1250,10 @@ components:
         counts_from_position: {type: integer, format: int64}
         counts_from_id: {type: string}
         max_lease_seconds: {type: integer, format: int64}
+        home: {type: integer, format: int64, description: The node ID of the only Broker that accepts its publishes.}
+        schedule: {type: string}
+        next_tick_at_ms: {type: integer, format: int64, description: 'The first tick that is not stored yet, only at its home.'}
+        last_timestamp_ms: {type: integer, format: int64, description: 'Of a scheduled Topic''s newest message, only at its home.'}
     ChannelStatistics:
       type: object
       required: [name, depth, message_count, in_flight_count, deferred_count, requeue_count, timeout_count, paused, ephemeral,
@@ -1302,6 +1306,9 @@ components:
         oldest_unfinished_at_ms: {type: integer, format: int64}
         declared: {type: boolean}
         max_deliveries: {type: integer, format: int64}
+        rate: {type: string, description: 'As declared, such as 500/m.'}
+        max_running: {type: integer, format: int64}
+        limited_by: {type: string, description: '`rate` or `max_running`, while messages wait behind that limit.'}
     NsqStatistics:
       type: object
       required: [version, health, start_time, topics, producers]
