@@ -25,5 +25,7 @@ def test_a_message_is_found_without_its_body(browser: Any, workspace: Workspace)
 
     search("en", ("7", "16 hexadecimal digits"), ("0002" + "f" * 12, "no message with this ID"), (f" {first.upper()}", "moved by an administrator"))
     search("zh", (first, "已延迟"))
+    world.cluster.ctl("cancel", "orders", "shipping", "--id", first)
+    search("en", (first, "Cancelled"))
     broker.kill()
     search("en", (first, "a Broker that is down"))

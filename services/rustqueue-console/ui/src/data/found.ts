@@ -10,6 +10,7 @@ export interface Fate {
   redriven_id?: string;
   redriven_state?: string;
   letter_ids?: string[];
+  cancelled?: boolean;
 }
 
 export interface Found {

@@ -69,17 +69,19 @@ export function MessageSearch({ topic }: { topic: string }) {
 
 function FateText({ fate }: { fate: Fate }) {
   const say = useSay();
+  // The Broker calls a cancelled job finished, as older clients expect.
+  const shown = (state: string) => named(say, "searchState_", fate.cancelled === true && state.startsWith("finished") ? "cancelled" : state);
   const details = [
     fate.cause === undefined ? "" : named(say, "searchCause_", fate.cause),
     fate.attempts === undefined ? "" : say("searchDeliveries", { count: fate.attempts }),
     fate.letter_id === undefined ? "" : say("searchLetter", { id: fate.letter_ids?.join(", ") ?? fate.letter_id }),
     fate.redriven_id === undefined ? "" : say("searchRedriven", { id: fate.redriven_id }),
-    fate.redriven_state === undefined ? "" : named(say, "searchState_", fate.redriven_state),
+    fate.redriven_state === undefined ? "" : shown(fate.redriven_state),
     fate.holder ?? "",
   ];
   return (
     <>
-      {named(say, "searchState_", fate.state)} {fate.state === "deferred" && <Time at={fate.due_at_ms} />}
+      {shown(fate.state)} {fate.state === "deferred" && <Time at={fate.due_at_ms} />}
       {details.map((detail) => (detail === "" ? "" : ` · ${detail}`)).join("")} {fate.redriven_state === "deferred" && <Time at={fate.due_at_ms} />}
     </>
   );
