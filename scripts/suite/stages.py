@@ -165,7 +165,7 @@ GATE = (
     Stage("applications-long", Load.WAITS,
           pytest(f"tests/compat/applications {RELEASE} --seed $(($(commit_seed) + 1000)) --rounds 500"),
           prepare="build release rustqueued", needs="go"),
-    Stage("oncall-scale", Load.WAITS, pytest(f"tests/oncall/{{scale,limits,millions,secured_workers}}_test.py {RELEASE}"),
+    Stage("oncall-scale", Load.WAITS, pytest(f"tests/oncall/{{scale,limits,millions,secured_workers,cancelled}}_test.py {RELEASE}"),
           prepare="build release rustqueued rustqueue-discovery rustqueue-proxy rustqueuectl"),
     Stage("upgrade", Load.WAITS, ("scripts/upgrade", *pytest(f"tests/upgrade/ctl_output_test.py {OLDER}",
                                                              f"tests/cluster/sick_broker_test.py {OLDER}",

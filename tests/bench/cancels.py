@@ -1,8 +1,9 @@
 """The cases of cliffs.py that choose messages by their ids."""
-import argparse, concurrent.futures, itertools, json, math, random, re, selectors, socket, time
+import argparse, concurrent.futures, itertools, json, math, random, re, selectors, socket, statistics, time
 from collections.abc import Iterator
+from pathlib import Path
 
-from tests.bench.rig import Goal, Rig, show
+from tests.bench.rig import Figures, Goal, Rig, show
 from tests.support.server import Server
 from tests.support.waiting import need
 
@@ -78,6 +79,38 @@ def cancel(args: argparse.Namespace) -> Iterator[Goal]:
     yield Goal(f"the rate of cancels by {CALLERS} callers, of that of their publishes", rates["cancels"] / rates["publishes"], 0.25,
                at_least=True, figures=rates)
     yield Goal(f"seconds of the slowest of {len(beside):,} cancels beside a redrive", max(latency for latency, _ in beside), 1)
+
+
+def cost_of_cancels(program: Path, singles: int, in_batches: int) -> Figures:
+    """Every second message is cancelled, so each one has a record of its own."""
+    figures: Figures = {}
+    with Rig() as rig:
+        server = rig.broker(program)
+        for topic, count, batch, callers in ("singles", singles, 1, CALLERS), ("batches", in_batches, 256, 4):
+            server.create(topic, "c")
+            ids: list[str] = []
+            while len(ids) < count:
+                stored = json.loads(server.post(f"/mpub?topic={topic}&ids=true", b"x\n" * 2 * min(count - len(ids), 5_000))[1])
+                ids += (f"{int(stored['first_id'], 16) + number:016x}" for number in range(0, stored["count"], 2))
+            random.Random(1).shuffle(ids)
+            targets = [f"/topic/cancel?topic={topic}&id=" + ",".join(ids[first:first + batch]) for first in range(0, count, batch)]
+            with rig.gp3() as measured:
+                responses = call(server, iter(targets), b"", 1_800, callers)
+            need(sum(response.count(b'"result":"cancelled"') for _, response in responses) == count, "a message was not cancelled")
+            figures[f"seconds for {topic}"] = measured["seconds"]
+        return figures | {"peak bytes": server.peak_bytes()}
+
+
+def cancellations(args: argparse.Namespace) -> Iterator[Goal]:
+    singles, in_batches = math.ceil(20_000 * args.scale), math.ceil(1_000_000 * args.scale)
+    rounds = [[cost_of_cancels(program, singles, in_batches) for program in (args.server, args.baseline)] for _ in range(args.rounds)]
+    ours, theirs = ({key: statistics.median(run[key] for run in runs) for key in runs[0]} for runs in zip(*rounds))
+    show("rustqueued", ours)
+    show("baseline", theirs)
+    for key in "seconds for singles", "seconds for batches":
+        yield Goal(f"{key}, of the baseline's", ours[key] / theirs[key], 1.1)
+    yield Goal(f"bytes of peak memory above the baseline's, for each of {singles + in_batches:,} cancellations",
+               (ours["peak bytes"] - theirs["peak bytes"]) / (singles + in_batches), 64)
 
 
 def chosen(args: argparse.Namespace) -> Iterator[Goal]:

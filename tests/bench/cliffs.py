@@ -1,6 +1,6 @@
 """Work that a minute with tuned clients does not show, on the model of gp3. Each case prints a ratio beside its goal. It needs root.
 
-    python3 -m tests.bench.cliffs                           every case; backlog and history only with --baseline
+    python3 -m tests.bench.cliffs                           every case; backlog, history and cancellations only with --baseline
     python3 -m tests.bench.cliffs drain stop --server BIN
 
 docs/contributing/benchmarking.md describes the cases. The exit status is 3 if a goal is missed.
@@ -357,17 +357,18 @@ def starts(args: Args, kept: str) -> Iterator[Goal]:
         yield Goal(f"{start} with a {kept}, of the baseline's time", ours[start] / theirs[start], 1.05)
 
 
-COMPARED = ("backlog", "history")
+KEPT = ("backlog", "history")
+COMPARED = (*KEPT, "cancellations")
 CASES: dict[str, Callable[[Args], Iterator[Goal]]] = {
     **{case.__name__: case for case in (consumers, collect, drain, crash, recovery, stop, due, retries, deflate, reconnect, large, hot, cpu)},
-    "cancel": cancels.cancel, "chosen": cancels.chosen,
-    **{kept: functools.partial(starts, kept=kept) for kept in COMPARED}}
+    "cancel": cancels.cancel, "cancellations": cancels.cancellations, "chosen": cancels.chosen,
+    **{kept: functools.partial(starts, kept=kept) for kept in KEPT}}
 
 
 def arguments(argv: Sequence[str]) -> Args:
     parser = parser_with(__doc__)
     parser.add_argument("cases", nargs="*", metavar="CASE", help=", ".join(CASES))
-    parser.add_argument("--rounds", type=int, default=3, help="of consumers and cpu (%(default)s)")
+    parser.add_argument("--rounds", type=int, default=3, help="of consumers, cpu and cancellations (%(default)s)")
     parser.add_argument("--scale", type=float, default=1, help="of sizes and times; the goals are meant for 1")
     args = parser.parse_intermixed_args(argv)
     for case in args.cases:
