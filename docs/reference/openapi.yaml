@@ -1126,6 +1126,9 @@ components:
         letter_ids: {type: array, description: All its dead letters., items: {$ref: "#/components/schemas/MessageId"}}
         redriven_id: {$ref: "#/components/schemas/MessageId"}
         redriven_state: {type: string, description: "In a find: the state of that copy."}
+        cancelled:
+          type: boolean
+          description: Whether a cancellation has ended the job here. Absent while it is not over, and once it is no longer stored.
     Page:
       type: object
       required: [node_id, topic, channel, tail, depth, end, log_id, bodies, next, messages]
