@@ -1507,6 +1507,7 @@ components:
         stalled_ms: {type: integer, format: int64}
         owners_age_ms: {type: integer, format: int64}
         follows_owners: {type: boolean}
+        learns_channels: {type: boolean}
     Registration:
       type: object
       required: [address, registered]
@@ -1530,8 +1531,9 @@ components:
           type: boolean
           description: Deliveries are frozen and nothing is in flight, so a restart causes no duplicates.
         empty: {type: boolean}
-        drained: {type: boolean, description: The Broker stores no messages and can be removed.}
+        drained: {type: boolean, description: The Broker stores no messages outside its replay windows and can be removed.}
         stored_messages: {type: integer, format: int64}
+        replay_only_messages: {type: integer, format: int64, description: The stored messages that only a replay window holds.}
         depth: {type: integer, format: int64}
         in_flight: {type: integer, format: int64}
         publish_inflight_bytes: {type: integer, format: int64}

@@ -114,6 +114,7 @@ def shrinks(test: Any) -> None:
     administer(test, url(BROKERS[2], "/channel/empty?topic=orders&channel=audit"))
     need(at(figures(test, BROKERS[2], "orders"), "declared", "rewindable_since_ms"), "it has no history")
     test.label(node_of(test, BROKERS[2]), ELIGIBLE + "-")
+    until("the status warns of it", lambda: "rewinds will miss" in at(test.queue.status(), "message", default=""))
     test.queue.settled(2, 600)
     applied(test)
 

@@ -100,6 +100,7 @@ def test_what_an_env_file_leaves_around_a_broadcast_address_is_removed(workspace
 def test_doctor_warns_of_open_Brokers_of_those_that_follow_nobody_and_of_their_doubts(workspace):
     cluster = Cluster(workspace, brokers=2)
     follower, other = cluster.brokers
+    other.restart({"security": {"publish_token_file": workspace.file("token", "secret")}})  # It follows no poll without a token.
     discovery = cluster.add_discovery().wait_healthy()
     follower.restart({"node": {"discovery_urls": [discovery.address], "broadcast_address": "localhost:4150"}})
     said = cluster.ctl("doctor", "--interval", "1s").stderr.decode()
