@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <boost/json.hpp>
 #include <utility>
 
 #include "core/declared/document.h"
@@ -23,6 +24,11 @@ Homes::Homes(Stage& stage, Members& members) : stage_(stage), members_(members),
     stage.availability.set_home(topic_name(topic), homes_.back());
   }
   first_home_ = homes_.front();
+  if (draws_.below(2) == 0) {
+    max_running_ = stage.plan.net_us <= 200 && stage.plan.disk_us <= 300 ? 2 : 8;
+    reader_.emplace(stage.world, stage.world.make_disk("homes"), "homes");
+    stage.world.at(kHomesStepNs, [this] { read_statistics(); });
+  }
   for (std::uint64_t broker = 0; broker < members.brokers().size(); ++broker) {
     members.brokers()[broker].process->config.queue.topics_file = kHomesFile;
     write_file(broker);
@@ -34,8 +40,11 @@ Homes::Homes(Stage& stage, Members& members) : stage_(stage), members_(members),
 // Every second entry is a prefix, so that only a client creates its Topic.
 void Homes::write_file(std::uint64_t broker) {
   std::vector<declared::Entry> entries;
-  for (std::uint64_t topic = 0; topic < homes_.size(); ++topic)
+  for (std::uint64_t topic = 0; topic < homes_.size(); ++topic) {
     entries.push_back({.name = topic_name(topic) + (topic % 2 == 0 ? "" : "*"), .home = homes_[topic] + 1});
+    if (max_running_ > 0)
+      entries.back().channels.push_back({.name = channel_name(0), .rate = {400}, .max_running = max_running_});
+  }
   members_.brokers()[broker].disk.put(kHomesFile, declared::file_text(declared::Declarations(std::move(entries))));
 }
 
@@ -79,6 +88,23 @@ void Homes::look() {
     }
   }
   stage_.world.at(kHomesStepNs, [this] { look(); });
+}
+
+void Homes::read_statistics() {
+  if (stage_.calm) return;
+  const std::uint64_t topic = draws_.below(homes_.size());
+  const std::string target = fmt::format("/stats?format=json&topic={}&channel={}", topic_name(topic), channel_name(0));
+  const std::string request = http_request("GET", target, "", {});
+  reader_->ask(broker_name(homes_[topic]) + ":4151", request, kSecond, [this, topic](const HttpReply& reply) {
+    stage_.world.at(kHomesStepNs, [this] { read_statistics(); });
+    if (reply.status != 200) return;
+    const boost::json::value document = boost::json::parse(reply.body);
+    for (const boost::json::value& row : document.at("topics").as_array())
+      for (const boost::json::value& channel : row.at("channels").as_array())
+        if (const auto in_flight = channel.at("in_flight_count").to_number<std::uint64_t>(); in_flight > max_running_)
+          stage_.fail(
+              fmt::format("H2: {} has {} jobs in flight with a max_running of {}", topic_name(topic), in_flight, max_running_));
+  });
 }
 
 }  // namespace rq::sim::cluster

@@ -2,13 +2,17 @@
 // while, the Brokers with different files. A5 of account.h says who may store their messages.
 //
 //  H1 A Broker that has never been a Topic's home doesn't have that Topic.
+//  H2 If the first Channel has limits, no Broker's statistics show more of its jobs in flight than max_running. The limits are
+//     above the producers' rate, so the rule of availability still holds.
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <set>
 #include <vector>
 
 #include "sim/cluster/members.h"
+#include "sim/kit/caller.h"
 
 namespace rq::sim::cluster {
 
@@ -22,12 +26,15 @@ class Homes {
   void move();
   void await_reload(std::uint64_t broker, Instant edited_at);
   void look();
+  void read_statistics();
 
   Stage& stage_;
   Members& members_;
   Random draws_;
   std::vector<std::uint64_t> homes_;  // the number of a Broker, by that of the Topic
   std::uint64_t first_home_ = 0;      // of the Topic that moves
+  std::uint64_t max_running_ = 0;     // 0: no limits
+  std::optional<Caller> reader_;
   std::set<std::uint64_t> outdated_;  // Brokers that may not have read the new file
 };
 
