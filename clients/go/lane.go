@@ -34,7 +34,7 @@ func newLane(leases *leases, topic string) *lane {
 	return &lane{
 		leases:   leases,
 		logger:   leases.client.logger,
-		receipts: &receipts{transport: leases.client.transport, topic: topic, channel: leases.channel},
+		receipts: &receipts{transport: leases.client.transport, logger: leases.client.logger, topic: topic, channel: leases.channel},
 		held:     map[*lease]struct{}{},
 	}
 }

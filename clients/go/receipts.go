@@ -35,6 +35,7 @@ type result struct {
 // receipts sends the receipts of one Topic on one Broker.
 type receipts struct {
 	transport      *transport
+	logger         *logger
 	topic, channel string
 }
 
@@ -49,6 +50,10 @@ func (r *receipts) send(ctx context.Context, a action, receipts []string, timeou
 	reply, err := r.transport.post(ctx, request{path: "/v1/" + a.verb, query: query, body: []byte(a.errorText), timeout: timeout})
 	if err != nil {
 		return nil, err
+	}
+	if shortenedMs := reply.header.Get("X-RustQueue-Defer-Shortened"); shortenedMs != "" {
+		r.logger.warnRarely("shortened "+r.topic, "a retry delay in the Topic %s was shortened from %s ms to %s ms. %s",
+			r.topic, query.Get("defer"), shortenedMs, delayAdvice)
 	}
 	var body struct{ Results []result }
 	if err := json.Unmarshal(reply.body, &body); err != nil {

@@ -28,10 +28,12 @@ const (
 // server. This ends a handshake that net/http continues after that.
 const handshakeTimeout = time.Minute
 
+const delayAdvice = "For longer delays, raise the Topic's max_defer_seconds"
+
 // The server sends these codes without an explanation.
 var adviceFor = map[string]string{
 	"INVALID_TOPIC": "A name has 1 to 64 letters, digits, '.', '_' or '-'",
-	"INVALID_DEFER": "For longer delays, raise the Topic's max_defer_seconds",
+	"INVALID_DEFER": delayAdvice,
 	"BAD_MESSAGE":   "A body must not be empty, or exceed the Broker's queue.max_message_bytes",
 	"MSG_TOO_BIG":   "A body must not exceed the Broker's queue.max_message_bytes",
 }

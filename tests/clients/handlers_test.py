@@ -71,6 +71,18 @@ def test_rule_2_an_empty_topic_is_skipped_for_a_moment_and_an_idle_worker_waits_
         worker.wait_for("done", name="late-" + topic)
 
 
+def test_rule_3_a_delay_that_the_broker_shortens_is_logged_once(start):
+    rig = start(deliveries=3, max_defer_ms=300)
+    worker = rig.worker(concurrency=1)
+    rig.put("fits retry 0.3")
+    rig.dead_letters(1)
+    assert "shortened" not in worker.warnings()
+    rig.put("tomorrow retry 86400")
+    rig.dead_letters(2)
+    [line] = [line for line in worker.warnings().splitlines() if "shortened" in line]
+    assert "Topic jobs was shortened from 86400000 ms to 300 ms" in line and "max_defer_seconds" in line
+
+
 @pytest.mark.parametrize("language", HANDLER_KINDS)
 def test_rule_3_a_failure_harms_only_its_own_job_and_is_recorded(start):
     rig = start(deliveries=3)

@@ -64,7 +64,7 @@ class Leases:
         seconds = delivery.lease_ms / 1000
         with self._changed:
             if key not in self._lanes:
-                self._lanes[key] = Lane(Receipts(self._transport, delivery.topic, self._channel))
+                self._lanes[key] = Lane(Receipts(self._transport, delivery.topic, self._channel, self._warnings))
             lane = self._lanes[key]
             renew_at = time.monotonic() + seconds / 3
             lease = Lease(delivery.id, delivery.receipt, seconds, lane, renew_at, retried=delivery.attempts > 1)

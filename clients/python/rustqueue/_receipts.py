@@ -4,8 +4,9 @@ import json
 from collections.abc import Sequence
 from typing import NamedTuple
 
+from ._retry import Warnings
 from ._settings import BATCH_LIMIT
-from ._transport import Transport
+from ._transport import DELAY_ADVICE, Transport
 
 
 class Action(NamedTuple):
@@ -31,8 +32,9 @@ class Result(NamedTuple):
 class Receipts:
     """Sends the receipts of one Topic on one Broker."""
 
-    def __init__(self, transport: Transport, topic: str, channel: str) -> None:
+    def __init__(self, transport: Transport, topic: str, channel: str, warnings: Warnings) -> None:
         self._transport = transport
+        self._warnings = warnings
         self._names = {"topic": topic, "channel": channel}
 
     def send(self, action: Action, receipts: Sequence[str], timeout: float) -> list[Result]:
@@ -45,6 +47,10 @@ class Receipts:
             query["defer"] = str(action.delay_ms)
         body = action.error.encode(errors="replace")
         response = self._transport.post(f"/v1/{action.verb}", query, body, timeout=timeout)
+        if shortened_ms := response.headers["X-RustQueue-Defer-Shortened"]:
+            topic = self._names["topic"]
+            message = f"a retry delay in the Topic {topic} was shortened from {action.delay_ms} ms to {shortened_ms} ms"
+            self._warnings.warn(f"shortened {topic}", f"{message}. {DELAY_ADVICE}")
         with self._transport.decoding():
             results = zip(receipts, json.loads(response.body)["results"], strict=True)
             return [Result(one["status"] == 200, one.get("reason", ""), one.get("lease_ms", 0)) for _, one in results]

@@ -12,10 +12,11 @@ const VERSION = '0.17.0';
 const CONNECT_TIMEOUT_MS = 2000;
 const URL_ADVICE =
   "Check that the URL names the HTTP port of a running proxy or Broker, or for https:// the proxy's HTTPS port";
+export const DELAY_ADVICE = "For longer delays, raise the Topic's max_defer_seconds";
 // The server sends these codes without an explanation.
 const ADVICE = new Map([
   ['INVALID_TOPIC', "A name has 1 to 64 letters, digits, '.', '_' or '-'"],
-  ['INVALID_DEFER', "For longer delays, raise the Topic's max_defer_seconds"],
+  ['INVALID_DEFER', DELAY_ADVICE],
   ['BAD_MESSAGE', "A body must not be empty, or exceed the Broker's queue.max_message_bytes"],
   ['MSG_TOO_BIG', "A body must not exceed the Broker's queue.max_message_bytes"],
 ]);

@@ -130,7 +130,7 @@ export class Leases {
     const key = id.slice(0, 4) + topic;
     let lane = this.#lanes.get(key);
     if (!lane) {
-      const receipts = new Receipts(this.#transport, topic, this.#channel);
+      const receipts = new Receipts(this.#transport, topic, this.#channel, this.#warnings);
       lane = { receipts, held: new Set(), unsent: [], renewing: false, reporters: 0 };
       this.#lanes.set(key, lane);
     }

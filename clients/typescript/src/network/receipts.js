@@ -1,5 +1,6 @@
 // The requests that take receipts: finish, requeue, reject and extend.
 import { BATCH_LIMIT } from '../settings.js';
+import { DELAY_ADVICE } from '../transport.js';
 
 /**
  * What to do with a lease. Leases with equal actions can share a request.
@@ -30,15 +31,18 @@ export function equalActions(a, b) {
 export class Receipts {
   #transport;
   #names;
+  #warnings;
 
   /**
    * @param {import('../transport.js').Transport} transport
    * @param {string} topic
    * @param {string} channel
+   * @param {import('../retry.js').Warnings} warnings
    */
-  constructor(transport, topic, channel) {
+  constructor(transport, topic, channel, warnings) {
     this.#transport = transport;
     this.#names = { topic, channel };
+    this.#warnings = warnings;
   }
 
   /**
@@ -54,7 +58,13 @@ export class Receipts {
     const query = { ...this.#names, receipts: sent.join() };
     if (keepsAttempt) query.attempt = 'false';
     if (delayMs) query.defer = String(delayMs);
-    const { body } = await this.#transport.post(`/v1/${verb}`, query, error, timeoutMs);
+    const { headers, body } = await this.#transport.post(`/v1/${verb}`, query, error, timeoutMs);
+    const shortenedMs = headers['x-rustqueue-defer-shortened'];
+    if (shortenedMs) {
+      const { topic } = this.#names;
+      const message = `a retry delay in the Topic ${topic} was shortened from ${delayMs} ms to ${shortenedMs} ms`;
+      this.#warnings.warn(`shortened ${topic}`, `${message}. ${DELAY_ADVICE}`);
+    }
     return this.#transport.decoding(() => {
       /** @type {Result[]} */
       const results = JSON.parse(body.toString()).results;
