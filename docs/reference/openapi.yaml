@@ -35,10 +35,7 @@ paths:
       security: [{bearer: []}, {header: []}, {}]
       parameters:
         - $ref: "#/components/parameters/Topic"
-        - name: defer
-          in: query
-          description: The delay of its delivery, in milliseconds.
-          schema: {type: integer, format: int64}
+        - $ref: "#/components/parameters/Defer"
         - $ref: "#/components/parameters/Ids"
       requestBody:
         description: The message, which must not be empty.
@@ -57,6 +54,7 @@ paths:
       security: [{bearer: []}, {header: []}, {}]
       parameters:
         - $ref: "#/components/parameters/Topic"
+        - $ref: "#/components/parameters/Defer"
         - name: binary
           in: query
           description: >-
@@ -165,7 +163,9 @@ paths:
         - $ref: "#/components/parameters/Receipts"
         - name: defer
           in: query
-          description: The delay in milliseconds, which is cut to `queue.max_defer_ms`.
+          description: >-
+            The delay in milliseconds. It is shortened to `queue.max_defer_ms` or the Topic's `max_defer_seconds`, whichever is
+            longer.
           schema: {type: integer, format: int64, minimum: 0}
         - name: attempt
           in: query
@@ -898,6 +898,11 @@ components:
       in: query
       description: Only this Channel.
       schema: {$ref: "#/components/schemas/Name"}
+    Defer:
+      name: defer
+      in: query
+      description: The delay before delivery, in milliseconds.
+      schema: {type: integer, format: int64}
     Ids:
       name: ids
       in: query
@@ -973,6 +978,10 @@ components:
       description: The change is durable. The body is empty.
     Answered:
       description: The outcome is durable. The body is `OK`, or with `receipts` a JSON object.
+      headers:
+        X-RustQueue-Defer-Shortened:
+          description: The delay in milliseconds that a requeue got, if it asked for a longer one.
+          schema: {type: string, pattern: "^[0-9]+$", nullable: true}
       content:
         text/plain: {schema: {type: string}}
         application/json: {schema: {$ref: "#/components/schemas/ReceiptResults"}}

@@ -75,6 +75,9 @@ PROBES = {
                                          ["error E_BAD_BODY MPUB message(1) exceeds body size", "closed"]),
     "MPUB of 65537": ("bound", "at most 65,536 messages in a batch", ["error E_BAD_BODY MPUB invalid message count 65537", "closed"]),
     "mpub: 65537 lines": ("bound", "the same", json_answer("400 Bad Request", '{"message": "E_BAD_BODY"}')),
+    "mpub: defer bad": ("unsafe", "a batch can be delayed, so its delay is checked", json_answer("400 Bad Request", '{"message": "INVALID_DEFER"}')),
+    **{route + ": delay": ("unsafe", "a message must not run early because its delay was misspelt", json_answer("400 Bad Request", '{"message": "E_BAD_ARGUMENT"}'))
+       for route in ("pub", "mpub")},
     "a later Channel": ("statement", "it starts at the bootstrap window, not empty",
                         ["first: response OK", "producer: response OK", "later: response OK", "later: message #1 attempts=1 1", "producer: response OK"]),
     "a consumer leaves with a message in flight": ("more", "its messages are handed out again at once",

@@ -58,6 +58,7 @@ for name, (query, body) in PUBS.items():
     call("pub: " + name, POST, b"/pub?" + query, body)
 for defer in (b"", b"0", b"1", b"abc", b"-1", b"+5", b"-0", b"+0", b"3600000", b"3600001", b"1.5", b"1e3", b"0x10", b"1_000", b"99999999999999999999", b"%205", b"9223372036854775807", b"007", b"%2B5"):
     call("pub: defer [%s]" % defer.decode(), POST, b"/pub?topic={t}&defer=" + defer, b"x")
+call("pub: delay", POST, b"/pub?topic={t}&delay=5", b"x")
 call("pub: defer bad and topic bad", POST, b"/pub?topic=a$&defer=x", b"x")
 call("pub: form content type", POST, b"/pub?topic={t}", b"topic=zz&a=b", b"Content-Type: application/x-www-form-urlencoded")
 call("pub: topic only in a form", POST, b"/pub", b"topic=zz", b"Content-Type: application/x-www-form-urlencoded")
@@ -95,7 +96,8 @@ MPUBS = {"lines": (b"topic={t}", b"a\n\nb\r\nc"), "one line": (b"topic={t}", b"a
          "binary count above content": (b"topic={t}&binary=true", batch(b"a", count=2)), "binary message empty": (b"topic={t}&binary=true", batch(b"a", b"")),
          "binary message cut": (b"topic={t}&binary=true", batch(b"a", tail=b"") [:-1]), "binary message too large": (b"topic={t}&binary=true", struct.pack(">ii", 1, 1048577) + b"x"),
          "binary message negative": (b"topic={t}&binary=true", struct.pack(">ii", 1, -1) + b"x"), "binary trailing": (b"topic={t}&binary=true", batch(b"a", tail=b"zz")),
-         "defer ignored": (b"topic={t}&defer=abc", b"a"), "line too long": (b"topic={t}", b"x" * 1048577), "65536 lines": (b"topic={t}", b"x\n" * 65536), "65537 lines": (b"topic={t}", b"x\n" * 65537), "line just right": (b"topic={t}", b"x" * 1048576 + b"\n")}
+         "defer bad": (b"topic={t}&defer=abc", b"a"), "defer": (b"topic={t}&defer=5", b"a"), "delay": (b"topic={t}&delay=5", b"a"),
+         "line too long": (b"topic={t}", b"x" * 1048577), "65536 lines": (b"topic={t}", b"x\n" * 65536), "65537 lines": (b"topic={t}", b"x\n" * 65537), "line just right": (b"topic={t}", b"x" * 1048576 + b"\n")}
 for name, (query, body) in MPUBS.items():
     call("mpub: " + name, POST, b"/mpub?" + query, body)
 for name, head in {"bad": b"POST /mpub?topic=a$ HTTP/1.1\r\nHost: h\r\n", "no": b"POST /mpub HTTP/1.1\r\nHost: h\r\n"}.items():

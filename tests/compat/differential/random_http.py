@@ -9,7 +9,7 @@ POSTS = (b"/pub", b"/pub", b"/mpub", b"/mpub", b"/topic/create", b"/topic/create
 UNKNOWN = (b"/", b"//", b"/nothing", b"/put", b"/mput", b"/create_topic", b"/topic", b"/topic/", b"/channel/none", b"/config", b"/config/", b"/config/a/b", b"/ping/x", b"/%", b"/%zz", b"/\xff", b"/a b",
            b"/../ping", b"/./ping", b"http://h/ping", b"http://h", b"//h/ping", b"/ping#x", b"/ping;x", b"/ping%3Fa=b", b"/ping?", b"/stats/x")
 METHODS = (b"GET", b"POST", b"PUT", b"HEAD", b"OPTIONS", b"DELETE", b"PATCH", b"CONNECT", b"TRACE", b"get", b"BREW", b"P\xd6ST", b"GE(T", b"")
-PARAMETERS = {b"/stats": (b"format", b"topic", b"channel", b"include_clients", b"include_mem"), b"/pub": (b"topic", b"defer"), b"/mpub": (b"topic", b"binary", b"defer")}
+PARAMETERS = {b"/stats": (b"format", b"topic", b"channel", b"include_clients", b"include_mem"), b"/pub": (b"topic", b"defer"), b"/mpub": (b"topic", b"binary")}
 BOOLEANS = (b"true", b"false", b"0", b"1", b"", b"TRUE", b"True", b"t", b"yes", b"no", b"2", b"00", b"%74rue", b"true%20", b"+true")
 HEADERS = (b"Connection: close", b"Connection: keep-alive", b"connection: Close", b"Connection: x, close", b"Connection: upgrade\r\nUpgrade: h2c", b"Accept: application/vnd.nsq; version=1.0", b"Accept: */*", b"X: ",
            b"X:y", b"X:\ty\t", b"X: \xff\xfe", b"X: a\x00b", b"X: a\x07b", b"X : y", b" X: y", b"X", b": y", b"X: y\r\n z", b"X\xe9: y", b"X(: y", b"A: " + b"a" * 5000, b"Content-Type: application/json",
