@@ -88,3 +88,14 @@ def test_each_receipt_of_a_list_has_its_own_result(shop, server):
     assert results == [{"status": 410, "reason": "answered"}, {"status": 200}, {"status": 410, "reason": "answered"}]
     assert report(server, "finish", [running[1], again]) == [200, 200]
     assert shop.total("depth") == 0
+
+
+def test_a_delayed_batch_and_a_shortened_requeue_get_what_their_responses_say(shop, server):
+    server.post("/mpub?topic=orders&defer=600000", b"later\nlater")
+    server.post("/pub?topic=orders", b"now")
+    assert server.post("/pub?topic=orders&delay=600000", b"never", want=None)[0] == 400
+    jobs = receive(server, max=10)
+    assert [job.body for job in jobs] == [b"now"]
+    status, body, headers = post(server, "requeue", receipt=jobs[0].receipt, defer=86_400_000)
+    assert (status, body, headers["X-RustQueue-Defer-Shortened"]) == (200, b"OK", "3600000")
+    assert receive(server, wait=100) == [] and shop.total("depth") == 3

@@ -84,6 +84,7 @@ def test_workers_empty_a_cluster_whose_disks_are_all_full(workspace, commands):
         return not answers(shop.proxy.address, "/v1/health")
     until("the proxy has no Broker for publishes", fill)
     assert get(shop.proxy.address, "/v1/health?any_broker=true")["brokers"] == 3
+    assert shop.proxy.get("/v1/health?any_broker=yes")[0] == 400
     for language in LANGUAGES:
         shop.start_worker(language)
     shop.wait_until_done(texts)
