@@ -3,7 +3,8 @@ import concurrent.futures, functools, resource, time, urllib.parse
 
 import pytest
 
-from tests.compat import daemon
+from tests.compat import build, daemon
+from tests.support.program import Program
 from tests.support.waiting import until
 
 MANY = 1100  # more than the Broker's 1,024 workers, and than its 1,024 durable Channels of a Topic
@@ -73,6 +74,20 @@ def test_an_ephemeral_first_channel_gets_the_backlog(start):
         producer.mpub("events", numbered(10))
     with subscriber(server, "events", "tail#ephemeral", 10) as consumer:
         assert sorted(consumer.take(10)) == numbered(10)
+
+
+def test_nsq_tail_leaves_the_backlog_to_the_first_worker(start, workspace, options):
+    if options.nsqd:
+        pytest.skip("nsqd gives the backlog to nsq_tail")
+    server = start()
+    server.publish("orders", ["old"] * 20)
+    tail = workspace.enter_context(Program(workspace.folder, "tail", [
+        *build.MEMORY_LIMIT, build.nsq_programs()["nsq_tail"], "-topic=orders", "-nsqd-tcp-address=" + server.tcp_address, "-n=1"]))
+    until("nsq_tail has subscribed", lambda: any(row["clients"] for row in server.nsq_stats("orders")["channels"].values()))
+    server.publish("orders", ["new"])
+    assert tail.wait() == 0 and "new" in tail.output().splitlines(), tail.tail()
+    with subscriber(server, "orders", "billing", 100) as worker:
+        assert worker.take(21) == [b"old"] * 20 + [b"new"]
 
 
 def test_a_ready_ephemeral_consumer_needs_no_queue(start, options):

@@ -52,6 +52,26 @@ def test_the_variables_of_Kubernetes_and_of_our_other_programs_get_none(workspac
     assert [name for name in names if "unknown variable" in check_config(workspace, **{name: "1"}).stderr] == []
 
 
+def test_a_missing_topics_file_fails_the_check_except_in_a_Pod(workspace):
+    misspelt = {"RUSTQUEUE_QUEUE_TOPICS_FILE": str(workspace.folder / "topcis.toml")}
+    done = check_config(workspace, **misspelt)
+    assert done.returncode == 1 and "topcis.toml: it does not exist" in done.stderr, done
+    done = check_config(workspace, **misspelt, POD_NAME="rustqueue-0")
+    assert done.returncode == 0 and "counts as empty" in done.stderr, done
+
+
+def test_a_local_time_needs_the_file_of_its_zone(workspace):
+    broker = workspace.broker().wait_ready()
+    broker.create("t", "c")
+
+    def rewind(to):
+        return subprocess.run([workspace.programs / "rustqueuectl", "channel", "rewind", "t", "c", "--to", to, "--yes", "--brokers", broker.address],
+                              env={"TZ": "America/New_York", "TZDIR": str(workspace.folder)}, capture_output=True, text=True, timeout=120)
+    refused = rewind("2026-03-01 14:30")
+    assert refused.returncode != 0 and "America/New_York is missing" in refused.stderr, refused
+    assert rewind("2026-03-01 14:30-05:00").returncode == 0
+
+
 def test_a_TLS_switch_that_is_off_needs_no_certificate(workspace):
     assert check_config(workspace, RUSTQUEUE_SECURITY_TLS_REQUIRED="false", RUSTQUEUE_SECURITY_TLS_CLIENT_AUTH="none").returncode == 0
     done = check_config(workspace, RUSTQUEUE_SECURITY_TLS_REQUIRED="true")
