@@ -61,6 +61,11 @@ export interface Channel extends Counts, Managed {
   declared?: boolean;
   /** As declared; 0 means no limit. */
   max_deliveries?: number;
+  /** The declared limits on all its workers together. The rate is written like "500/m". */
+  rate?: string;
+  max_running?: number;
+  /** The limit that keeps its waiting messages back. */
+  limited_by?: "rate" | "max_running";
 }
 
 /** The entry of the topics file that matches a Topic. A limit applies on each Broker, so its use is that of the fullest owner. */
@@ -74,6 +79,11 @@ export interface Declared {
   keep_finished_seconds: number;
   max_lease_seconds?: number;
   rewindable_since_ms?: number | null;
+  /** A node ID. */
+  home?: number;
+  schedule?: string;
+  /** Only the home reports it. It is in the past while the tick is overdue. */
+  next_tick_at_ms?: number;
 }
 
 export interface Topic extends Counts, Managed {

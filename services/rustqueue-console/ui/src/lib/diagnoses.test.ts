@@ -33,3 +33,12 @@ test("HTTP workers that have stopped or may hang get no advice to add more", () 
   const hung = { code: "consumers_hung" };
   for (const why of ["leases_expire", "leases_held"]) expect(beside(why, [hung]).advised).toEqual([hung]);
 });
+
+test("a backlog behind a limit is named once, and gets no advice to add workers", () => {
+  const limited = { code: "backlog_limited" };
+  for (const why of ["limited_by_rate", "limited_by_max_running"]) {
+    expect(beside(why, [limited])).toEqual({ advised: [limited], others: [] });
+    expect(adviceOf({ ...growing, detail: "" }, why)).toBe("showsWaiting");
+  }
+  expect(beside("clients_busy", [limited])).toEqual({ advised: [], others: [] });
+});

@@ -7,9 +7,10 @@ const SAME: Record<string, readonly string[]> = {
   no_consumer: ["no_clients"],
   paused: ["topic_paused", "channel_paused", "partly_paused"],
   consumers_die: ["dying"],
-  consumers_hung: ["timing_out", "unanswered", "leases_expire", "leases_held"],
+  consumers_hung: ["timing_out", "unanswered", "leases_expire", "leases_held", "limited_by_max_running"],
   consumers_requeue: ["requeuing"],
   channel_blocked: ["ack_window"],
+  backlog_limited: ["limited_by_rate", "limited_by_max_running"],
 };
 
 /** `advised` are those that the live reason has named, so only their advice is left. Those that it contradicts are over. */
@@ -21,6 +22,7 @@ export function beside<A extends Pick<Anomaly, "code">>(why: string | null, anom
 
 /** The text above an anomaly's command. It only says what the command shows if the detail or the live reason has given the advice. */
 export function adviceOf({ code, detail }: Pick<Anomaly, "code" | "detail">, why?: string): Key | null {
+  if (code === "backlog_growing" && why?.startsWith("limited_by_") === true) return "showsWaiting";
   if (code === "backlog_growing" && (why === "workers_idle" || why === "leases_held")) return "next_backlog_stalled";
   if (code === "backlog_growing" && detail.includes("hold no job")) return "checkWorkers";
   if (code === "backlog_growing" && detail.includes("hold leases")) return "checkHandlers";

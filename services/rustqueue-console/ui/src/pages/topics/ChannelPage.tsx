@@ -21,12 +21,13 @@ import { Table, type Column } from "../../parts/Table";
 import { Tile, Tiles } from "../../parts/Tile";
 import { Time } from "../../parts/Time";
 import { Title } from "../../parts/Title";
-import { Address, Reported } from "../../parts/Words";
+import { Address, Reported, Sentence } from "../../parts/Words";
 import { known, useSay } from "../../text/text";
 import { ChannelTrends } from "./ChannelTrends";
 import { FailedJobs } from "./failed/FailedJobs";
 import { HttpWorkers } from "./HttpWorkers";
 import { Letters, LettersLink } from "./Letters";
+import { Limits } from "./Limits";
 import { useLinks } from "./links";
 
 /** Who holds the messages of a Channel, and why nothing flows; live from its Brokers. */
@@ -124,6 +125,7 @@ export function ChannelPage({ topic, channel, topics }: { topic: Topic; channel:
           <Table title={say("brokers")} columns={owners} rows={live.owners} id={(o) => o.broker} sort="-waiting" empty={say("noBrokers")} />
         </>
       )}
+      <Limits channel={channel} />
       <Letters topic={topic.name} channel={channel} topics={topics} />
     </>
   );
@@ -140,7 +142,8 @@ function Why({ live, letters }: { live: Clients; letters: Topic | undefined }) {
   const why = live.why === "empty" && left > 0 ? "why_dead_letters" : `why_${live.why}`;
   const leftOut = live.owners.filter((owner) => owner.why === (live.why === "owner_unread" ? "no_clients" : "ready_zero"));
   const names = leftOut.map((owner) => owner.broker).join(", ");
-  return <p className="why">{say(known(why) ? why : "why_unknown", { count: count(left), time, names, paused: count(live.paused_owners), owners: count(live.owners.length) })}</p>;
+  const text = say(known(why) ? why : "why_unknown", { count: count(left), time, names, paused: count(live.paused_owners), owners: count(live.owners.length) });
+  return <p className="why"><Sentence text={text} /></p>;
 }
 
 const age = (since: number | null, now: number | undefined, duration: (seconds: number) => string) =>

@@ -1,9 +1,10 @@
-import type { Declared, Topic } from "../../data/snapshot";
+import type { Channel, Declared, Topic } from "../../data/snapshot";
 import { useFormat } from "../../lib/useFormat";
 import { Meter } from "../../parts/Meter";
 import { Facts, Panel } from "../../parts/Panel";
 import { Time } from "../../parts/Time";
 import { useSay } from "../../text/text";
+import { NextTick } from "./NextTick";
 
 /** The settings that the topics file gives a Topic, the use of its limit, and how far back a rewind can go. */
 export function Declaration({ topic, declared }: { topic: Topic; declared: Declared }) {
@@ -17,16 +18,22 @@ export function Declaration({ topic, declared }: { topic: Topic; declared: Decla
       <div>{say("usedOn", { bytes: bytes(declared.backlog_bytes), broker: topic.fullest_owner ?? "" })}</div>
     </>
   );
-  const deliveries = topic.channels.flatMap(({ name, max_deliveries: most }) => (most === undefined ? [] : [`${name}: ${most === 0 ? say("unlimited") : count(most)}`]));
+  const byChannel = (value: (channel: Channel) => string | undefined) => topic.channels.flatMap((c) => (value(c) === undefined ? [] : [`${c.name}: ${value(c) ?? ""}`])).join(", ");
+  const most = (limit: number | undefined) => (limit === undefined ? undefined : limit === 0 ? say("unlimited") : count(limit));
   return (
     <Panel title={say("declaredBy", { entry: declared.entry })}>
       <Facts
         of={[
+          [say("home"), declared.home === undefined ? null : say("homeIs", { id: String(declared.home) })],
+          [say("schedule"), declared.schedule === undefined ? null : <kbd key="schedule">{declared.schedule}</kbd>],
+          [say("nextTick"), declared.schedule === undefined ? null : <NextTick key="tick" topic={topic.name} declared={declared} />],
+          [say("channelRate"), byChannel((c) => c.rate)],
+          [say("maxRunning"), byChannel((c) => most(c.max_running))],
           [say("sizeLimit"), limited ? say(declared.drop_oldest ? "limitDrops" : "limitRefuses", { bytes: bytes(declared.max_backlog_bytes) }) : say("unlimited")],
           [say("limitUse"), limited ? used : null],
           [say("limitRefused"), declared.refused_publishes > 0 ? count(declared.refused_publishes) : null],
           [say("limitDropped"), declared.dropped_messages > 0 ? count(declared.dropped_messages) : null],
-          [say("maxDeliveries"), deliveries.join(", ")],
+          [say("maxDeliveries"), byChannel((c) => most(c.max_deliveries))],
           [say("longestLease"), declared.max_lease_seconds === undefined ? null : duration(declared.max_lease_seconds)],
           [say("keepsFinished"), declared.keep_finished_seconds > 0 ? duration(declared.keep_finished_seconds) : null],
           [say("rewindReaches"), <Time key="rewind" at={declared.rewindable_since_ms} />],

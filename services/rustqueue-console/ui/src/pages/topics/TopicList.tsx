@@ -21,7 +21,9 @@ import { Title } from "../../parts/Title";
 import { useSay } from "../../text/text";
 import { Connections } from "./Connections";
 import { Finder } from "./Finder";
+import { LimitTag } from "./Limits";
 import { ChannelLink, useLinks } from "./links";
+import { NextTick } from "./NextTick";
 
 const COLUMNS: Column<Topic>[] = [
   { key: "name", title: "topic", by: (t) => t.name, cell: (t) => <Name topic={t} /> },
@@ -98,6 +100,11 @@ function Name({ topic }: { topic: Topic }) {
       <div>
         <a href={links.topic(topic.name)}>{topic.name}</a> {topic.paused && <Tag size="sm">{say("paused")}</Tag>} <PhaseTag of={topic} />
         {paused.length > 0 && <small className="unseen">{say("channelsPaused", { names: paused.join(", ") })}</small>}
+        {topic.declared?.schedule !== undefined && (
+          <small className="unseen">
+            {say("nextTick")} <NextTick topic={topic.name} declared={topic.declared} />
+          </small>
+        )}
         {holdsLetters(topic) && <LetterCount topic={topic} />}
         <PhaseNote of={topic} />
         <Unseen missing={topic.missing} />
@@ -121,7 +128,8 @@ function Worst({ topic }: { topic: Topic }) {
       <ChannelLink topic={topic.name} channel={channel.name} />{" "}
       <small>
         <Count value={channel.depth} missing={channel.missing} of="unfinished" />
-      </small>
+      </small>{" "}
+      <LimitTag channel={channel} />
     </>
   );
 }

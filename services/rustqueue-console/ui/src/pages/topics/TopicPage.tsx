@@ -22,6 +22,7 @@ import { useSay } from "../../text/text";
 import { Connections } from "./Connections";
 import { Declaration } from "./Declaration";
 import { LettersLink, LettersOrigin } from "./Letters";
+import { LimitTag } from "./Limits";
 import { ChannelLink, useLinks } from "./links";
 import { MessageSearch } from "./MessageSearch";
 
@@ -96,7 +97,7 @@ function Name({ topic, channel, topics }: { topic: Topic; channel: Channel; topi
   return (
     <>
       <ChannelLink topic={topic.name} channel={channel.name} /> {(channel.paused || topic.paused) && <Tag size="sm">{say(channel.paused ? "paused" : "topicPaused")}</Tag>}
-      {channel.ephemeral && <Tag size="sm">{say("ephemeral")}</Tag>} {channel.client_count === 0 && <Tag size="sm">{say("noConsumer")}</Tag>} <PhaseTag of={channel} />
+      {channel.ephemeral && <Tag size="sm">{say("ephemeral")}</Tag>} {channel.client_count === 0 && <Tag size="sm">{say("noConsumer")}</Tag>} <LimitTag channel={channel} /> <PhaseTag of={channel} />
       <PhaseNote of={channel} />
       <LettersLink topic={topic.name} channel={channel} topics={topics} />
       <Unseen missing={channel.missing} />
