@@ -85,6 +85,8 @@ SUITE = (
                   "rustqueue-operator rustqueue-ledger"),
     Stage("migration", Load.WAITS, pytest("tests/migration -m 'not gate'"), prepare="build dev rustqueued", needs="go"),
     Stage("kill", Load.WAITS, pytest(f"tests/kill --seed {seeds.KILL}"), prepare="build dev rustqueued rustqueued-crash"),
+    Stage("schedules", Load.WAITS, pytest_with("tests/schedules -m 'not gate'", "tests/schedules/requirements.txt"),
+          prepare="build dev rustqueued"),
     Stage("observe", Load.WAITS, ("scripts/observe",), needs="browser prometheus"),
     Stage("dashboard", Load.WAITS, pytest("tests/observe/dashboard_test.py"),
           prepare="build dev rustqueued rustqueuectl rustqueue-{discovery,proxy,operator} && " + API_SERVER,
@@ -131,7 +133,7 @@ CPU_SECONDS = {
     "fresh": 140, "sim": 189, "k8s-tools": 147, "cluster": 132, "check": 85, "kill": 81, "chart": 77, "bench": 68, "volume": 62,
     "corpus": 58, "oncall": 50, "image": 38, "fixtures": 34, "applications": 31, "docs": 29, "scaling": 23, "alerts": 23,
     "roundtrip": 21, "search": 17, "runner": 16, "observe": 14, "client": 10, "migration": 10, "disks": 50, "dashboard": 9,
-    "libraries": 110, "python-library": 35, "pull": 60, "https": 60, "verify": 7, "openapi": 4, "gaps": 4,
+    "libraries": 110, "python-library": 35, "pull": 60, "https": 60, "verify": 7, "openapi": 4, "schedules": 15, "gaps": 4,
 }
 
 # What plain scripts/test runs. These stages need no more than scripts/setup gives an ordinary user on any Linux.

@@ -5,6 +5,7 @@ import os, re
 import pytest
 
 from tests.oncall import incidents as oncall
+from tests.support.consumer import Consumer
 from tests.support.waiting import until
 from tests.ui.diagnoses import World, anomaly
 from tests.ui.page import PATIENCE_MS, WIDE, english, findings, opened, tile
@@ -144,6 +145,32 @@ def test_of_limits(browser, world):
         assert all(text in panel.inner_text() for text in ("on " + broker.address, "billing: no limit", "Finished messages are kept for")), panel.inner_text()
         assert panel.locator(".meter--alarm").count() == 1 and panel.locator("time").count() == 1
         assert findings(page) == []
+
+
+def test_of_a_home(browser, world, pictures):
+    """a Topic shows its home, its next tick and its Channel's limits, and a backlog behind one gets no advice to add workers"""
+    home = world.cluster.brokers[0]
+    with open(world.cluster.folder / home.config["queue"]["topics_file"], "a") as file:
+        file.write('[[topics]]\nname = "reports"\nhome = 1\nschedule = "0 0 29 2 *"\n'
+                   'channels = [{ name = "billing", rate = "30/m", max_running = 4 }]\n')
+    until("the home has the Topic", lambda: (home.topic("reports") or {}).get("channels"))
+    worker = Consumer(home, "reports", "billing", lambda id_, _: b"FIN %s\n" % id_)
+    home.publish("reports", ["job"] * 500)
+    with opened(browser, world.url, "#topics?q=reports") as page:
+        row = page.get_by_role("row").filter(has_text="at its rate limit")
+        assert "Next tick" in row.inner_text()
+        row.get_by_role("link", name="reports", exact=True).click()
+        panel = page.get_by_role("region", name="Declared by the entry reports")
+        assert all(text in panel.inner_text() for text in ("node ID 1", "0 0 29 2 *", "billing: 30/m", "billing: 4")), panel.inner_text()
+        assert panel.locator("time").first.get_attribute("datetime").endswith("-02-29T00:00:00.000Z")
+        page.get_by_role("link", name="billing", exact=True).click()
+        page.locator(".why", has_text="more workers would not help").wait_for()
+        assert "30/m" in page.get_by_role("region", name="Limits for all workers together").inner_text()
+        assert not re.search("add (workers|consumers)", page.locator("main").inner_text(), re.I)
+    read(browser, world, pictures, {"home": ("#topics?topic=reports", "kbd"), "ticks": ("#topics?q=reports", "time"),
+                                    "rate": ("#topics?topic=reports&channel=billing", ".why")})
+    worker.stop()
+    home.post("/channel/empty?topic=reports&channel=billing")
 
 
 def test_in_both_languages(browser, world, pictures):

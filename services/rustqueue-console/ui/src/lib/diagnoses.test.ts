@@ -35,9 +35,9 @@ test("HTTP workers that have stopped or may hang get no advice to add more", () 
 });
 
 test("a backlog behind a limit is named once, and gets no advice to add workers", () => {
-  const limited = { code: "backlog_limited" };
+  const [limited, hung] = [{ code: "backlog_limited" }, { code: "consumers_hung" }];
   for (const why of ["limited_by_rate", "limited_by_max_running"]) {
-    expect(beside(why, [limited])).toEqual({ advised: [limited], others: [] });
+    expect(beside(why, [limited, hung])).toEqual({ advised: [limited], others: [hung] });
     expect(adviceOf({ ...growing, detail: "" }, why)).toBe("showsWaiting");
   }
   expect(beside("clients_busy", [limited])).toEqual({ advised: [], others: [] });

@@ -7,7 +7,7 @@ const SAME: Record<string, readonly string[]> = {
   no_consumer: ["no_clients"],
   paused: ["topic_paused", "channel_paused", "partly_paused"],
   consumers_die: ["dying"],
-  consumers_hung: ["timing_out", "unanswered", "leases_expire", "leases_held", "limited_by_max_running"],
+  consumers_hung: ["timing_out", "unanswered", "leases_expire", "leases_held"],
   consumers_requeue: ["requeuing"],
   channel_blocked: ["ack_window"],
   backlog_limited: ["limited_by_rate", "limited_by_max_running"],
@@ -17,7 +17,9 @@ const SAME: Record<string, readonly string[]> = {
 export function beside<A extends Pick<Anomaly, "code">>(why: string | null, anomalies: readonly A[]): { advised: A[]; others: A[] } {
   if (why === null || why === "unknown") return { advised: [], others: [...anomalies] };
   const same = ({ code }: A) => code === why || SAME[code]?.includes(why) === true || (code === "messages_time_out" && ["timing_out", "leases_expire"].includes(why));
-  return { advised: anomalies.filter(same), others: anomalies.filter((anomaly) => !same(anomaly) && !(anomaly.code in SAME)) };
+  // Handlers that hang also use up a limit.
+  const stands = ({ code }: A) => !(code in SAME) || (code === "consumers_hung" && why.startsWith("limited_by_"));
+  return { advised: anomalies.filter(same), others: anomalies.filter((anomaly) => !same(anomaly) && stands(anomaly)) };
 }
 
 /** The text above an anomaly's command. It only says what the command shows if the detail or the live reason has given the advice. */
