@@ -1,6 +1,6 @@
 // A Topic whose home is the first Broker, in the seeds with planned changes. Its messages go through the ledgers like all others.
 //
-//  JT3 Rollouts, maintenance and scaling never keep it from taking publishes for as long as the client libraries wait. That needs
+//  JN2 Rollouts, maintenance and scaling never keep it from taking publishes for as long as the client libraries wait. That needs
 //  a
 //      working operator and API server, no crashes, and a limit on the wait for in-flight messages.
 #include <fmt/format.h>
@@ -44,7 +44,7 @@ class HomedTopic final : public Part {
     const std::int64_t waited_ns = site_.k8s().now().mono - *acknowledged_at;
     site_.peak("wait for a home (ms)", waited_ns / kMillisecond);
     if (waited_ns >= kLibraryPatienceNs)
-      site_.fail(fmt::format("JT3: the home has taken no publish for {} s", waited_ns / kSecond));
+      site_.fail(fmt::format("JN2: the home has taken no publish for {} s", waited_ns / kSecond));
   }
 
   std::optional<Actor<Producer>> producer_;
