@@ -4,8 +4,8 @@
 //  A2 A body is stored at most as often as it was sent without a certain refusal: whoever passes publishes on never sends one
 //     twice.
 //  A3 Nobody gets what was never sent.
-//  A4 A Channel in which a message was cancelled before its time never gets it, and every other Channel does. No cancel calls an
-//     acknowledged message unknown that is still owed.
+//  A4 A Channel in which a message was cancelled before its time never gets it, and every other Channel does. A cancel for all
+//     also holds in the Channels that its Broker gets later. No cancel calls an acknowledged message unknown that is still owed.
 //  A5 Only a Topic's home stores its messages, whatever the proxies believe.
 #pragma once
 
@@ -40,6 +40,7 @@ class Account {
   void cancelled(const std::string& body, const std::string& channel, const std::set<std::string>& taken_from, bool known);
   void may_be_cancelled(const std::string& body, const std::string& channel);
 
+  const std::set<std::string>& channels_of(const std::string& topic) const { return channels_.at(topic); }
   const std::string& topic_of(const std::string& body) const { return messages_.at(body).topic; }
   bool is_delayed(const std::string& body) const { return messages_.contains(body) && messages_.at(body).delayed; }
   std::uint64_t cancels() const { return cancels_; }

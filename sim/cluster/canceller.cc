@@ -88,8 +88,10 @@ void Canceller::on_cancelled(const HttpReply& reply) {
     }
     // A message that was due may have been handed to a consumer before, and may arrive there at any time.
     std::set<std::string> taken_from;
+    if (channel_.empty() && row.at("result") != "unknown") taken_from = account.channels_of(topic_name(0));
     for (const boost::json::value& fate : row.at("channels").as_array()) {
       const std::string channel(fate.at("channel").as_string());
+      taken_from.erase(channel);
       if (fate.at("state") == "finished" || fate.at("state") == "skipped") continue;
       stage_.world.now() < each.due_from ? void(taken_from.insert(channel)) : account.may_be_cancelled(each.body, channel);
     }

@@ -18,7 +18,8 @@ void try_early_worker(Stage& stage, Members& members) {
   const auto receive = [&](const std::string& topic, const std::string& token) {
     const std::string proxy = proxy_name(random.below(members.proxies().size()));
     const std::string target = fmt::format("/v1/receive?topic={}&channel=c&wait={}", topic, kWaitsMs[random.below(3)]);
-    worker.connect(proxy + ":4151", http_request("POST", target, "", {{"Authorization", "Bearer " + token}}));
+    worker.connect(proxy + ":4151", "");
+    worker.send(http_request("POST", target, "", {{"Authorization", "Bearer " + token}}));
     worker.wait_closed(30'000);
     return parse_reply(worker.raw(), true).value_or(HttpReply{});
   };

@@ -8,7 +8,7 @@
 namespace rq::sim::drills {
 namespace {
 
-constexpr Number kLimitReloadMs = 1'000 + kAtOnce;
+constexpr Number kLimitReloadMs = 2'000 + kAtOnce;  // A change applies once it has been read twice.
 constexpr Number kLimitSlackUs = 100'000;
 constexpr Number kLimitJitterUs = 5'000;  // between a hand-over and the step in which a worker sees it
 
@@ -72,7 +72,7 @@ void a_rate_holds_for_all_workers(BrokerScene& s) {
   crew.job_ms_max = 3;
   hire_mixed(s, crew, 16);
   for (int round = 0; round < 3; ++round) {
-    s.publish(6 * rate);
+    s.publish(7 * rate);
     const Crew::Record steady = crew.work(2'500);
     expect_within_rate(s, steady, rate);
     expect_rate_is_used(s, steady, rate, 2'500);

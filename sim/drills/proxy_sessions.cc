@@ -281,11 +281,11 @@ void a_tunnel_finds_a_broker(ProxyScene& s) {
 }
 
 void a_tunnel_closes_when_it_is_quiet(ProxyScene& s) {
-  const bool by_age = s.coin(), busy = s.coin(), compressed = s.coin();
+  const bool by_age = s.coin(), busy = s.coin(), snappy = s.coin();
   s.options.tcp.age_seconds = by_age ? 10 : 0;
   s.start(2);
-  Client& client = s.producer(compressed ? R"({"feature_negotiation":true,"snappy":true})" : s.coin() ? "{}" : "");
-  compressed ? client.compress(Client::Compression::snappy) : client.sub("t", "c");
+  Client& client = s.producer(fmt::format(R"({{"feature_negotiation":true,"{}":true}})", snappy ? "snappy" : "deflate"));
+  client.compress(snappy ? Client::Compression::snappy : Client::Compression::deflate);
   s.answers(client, "OK");
   auto& home = s.publish(&client);
   if (!by_age) {

@@ -189,6 +189,7 @@ TEST_F(TcpConsume, C_58_RequeueWithoutDelayRedeliversAtOnce) {
   EXPECT_EQ(second->id, first->id);
   EXPECT_EQ(second->timestamp_ns, first->timestamp_ns);
   EXPECT_EQ(second->body, first->body);
+  h.run_for(20);  // The count waits for the fsync (R34).
   EXPECT_EQ(channel_stat(h, "t", "c", "requeue_count"), 1);
 }
 

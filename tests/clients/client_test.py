@@ -4,7 +4,7 @@ import base64, contextlib, json, signal, socket, subprocess, threading, time
 import pytest
 
 from tests.clients.relay import CUT, LOSE_RESPONSE
-from tests.clients.rig import NAMES, numbered
+from tests.clients.rig import NAMES
 from tests.support import ROOT
 from tests.support.ports import free_port
 from tests.support.waiting import until

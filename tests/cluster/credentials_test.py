@@ -176,7 +176,7 @@ def test_a_receive_creates_its_topic_only_with_a_grant_for_its_channel(guarded, 
     guarded.broker.post("/topic/delete?topic=t")
     target = "/v1/receive?topic=t&channel=d&wait=0"
     for credential, status in ((None, 401), ("revoked.token", 401), ("other.token", 403), ("producer.token", 403), ("one.token", 403)):
-        server.post(target, headers=guarded.bearer(credential), want=status)
+        assert server.request("POST", target, None, guarded.bearer(credential))[0] == status
     assert "t" not in guarded.broker.stats()
     server.post(target, headers=guarded.bearer("all.token"), want=204)
     assert list(guarded.broker.stats()["t"]["channels"]) == ["d"]

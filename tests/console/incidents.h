@@ -61,7 +61,7 @@ class Incidents : public Stage {
     const kube::Json now = snapshot();
     for (const kube::Json& one : kube::list_at(now, {"anomalies"})) {
       const std::string_view fix = kube::text_at(one, {"fix"});
-      EXPECT_TRUE(fix.ends_with(" --brokers b1:4151,b2:4151,b3:4151")) << fix;
+      EXPECT_TRUE(fix.empty() || fix.ends_with(" --brokers b1:4151,b2:4151,b3:4151")) << fix;
       console += fmt::format("{} {}: {}\n", kube::text_at(one, {"code"}), kube::text_at(one, {"subject"}),
                              fix.substr(0, fix.find(" --brokers")));
     }

@@ -327,7 +327,7 @@ TEST_F(Posting, OnlyACompleteResponseFinishesAMessage) {
       {"HTTP/1.1 200 OK\nContent-Length: 2\n\nok", ""},
       {ok + chunked + "\r\n2\r\nok\r\n", "the connection failed after the status 200"},
       {ok + "Content-Length: 9\r\n\r\nok", "the connection failed after the status 200"},
-      {ok + "Content-Length: 9\r\n\r\n...", "the response did not end within 1m0s"},
+      {ok + "Content-Length: 9\r\n\r\n...", "the response did not end within 10m0s"},
       {padded(270'000), "its head is larger than 256 KiB"},
       {ok + chunked + chunked + "\r\n0\r\n\r\n", "not valid HTTP"},
       {"HTTP/1.1 400 Bad\r\n\r\nno\x1b[2J order", "[2J order\""}};

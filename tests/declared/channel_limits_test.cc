@@ -52,7 +52,8 @@ TEST(ChannelLimits, ASlotIsFreeWhenItsLeaseEnds) {
 }
 
 TEST(ChannelLimits, ConsumersShareTheSlotsThatAnUnpauseOffers) {
-  DeclaredBroker b(limited_file(", max_running = 4"));
+  DeclaredBroker b(limited_file(", max_running = 4"), 1,
+                   [](broker::Config& config) { config.storage.max_segment_bytes = 1 << 20; });
   b.post("/channel/pause?topic=t&channel=c");
   b.publish("t", 1, 20);
   Client &first = b.h.consumer("t", "c", 10), &second = b.h.consumer("t", "c", 10);

@@ -59,7 +59,8 @@ TEST_F(Cancels, OneForAllHoldsThroughARewind) {
 TEST_F(Cancels, OnlyOneForAllHoldsInANewChannel) {
   cancel("c", {{"c", "waiting"}});
   ledger.ready(consumers["new"] = ledger.subscribed("t", "new", 60 * kSecond, at(5)), 10);
-  EXPECT_EQ(ledger.missing(), 2u);
+  deliver("new");
+  EXPECT_EQ(rule(), "");
   ledger.cancel_answered(ledger.cancel_sent(message, "", at(6)), {{"d", "waiting"}, {"new", "waiting"}}, true, at(7));
   ledger.ready(consumers["newer"] = ledger.subscribed("t", "newer", 60 * kSecond, at(8)), 10);
   EXPECT_EQ(ledger.missing(), 0u);

@@ -22,7 +22,8 @@ def cancel(broker, ids, more=""):
 
 def fail_all(broker, count):
     with broker.connect() as worker:
-        worker.identify(feature_negotiation=True, reject=True)
+        worker.body("IDENTIFY", json.dumps({"feature_negotiation": True, "reject": True}).encode())
+        assert json.loads(worker.frame()[1])["reject"]
         worker.subscribe("jobs", "c", 2_500)
         for first in range(0, count, 1_000):
             worker.send(b"".join(b"REJ %s 0\n" % worker.message().id.encode() for _ in range(min(1_000, count - first))))

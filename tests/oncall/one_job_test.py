@@ -139,7 +139,7 @@ def test_a_job_that_is_cancelled_in_its_run_is_not_said_to_come_again(cluster):
         log = cluster.ctl("consume", "late", "c", "--post", function.url, "--count", "1", status=None).stderr
     assert b"come again" not in log and cluster.depths("late", "c") == [0, 0, 0]
     for words in ("rewind", "late", "c", "--to", "1h"), ("create", "late", "new", "--from", "oldest"):
-        assert b"Cancelled messages" in cluster.ctl("channel", *words, status=None).stderr
+        assert b"This delivers 0 messages" in cluster.ctl("channel", *words, status=None).stderr
 
 
 def test_a_drain_counts_no_dead_letter_that_was_redriven(workspace):

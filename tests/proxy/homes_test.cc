@@ -157,6 +157,7 @@ TEST_F(HomeOverHttp, MorePublishesThanConnectionsAllReachASlowHome) {
   start();
   learn();
   servers[1]->late_ns = [] { return kSecond; };
+  at_home = "HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: 2\r\n\r\nOK";
   std::vector<test::Caller*> waiting;
   for (std::uint32_t i = 0; i < Forwarder::kAttemptsPerBrokerMax + 20; ++i) waiting.push_back(&begin_publish());
   for (test::Caller* caller : waiting) EXPECT_EQ(caller->reply(3 * kSecond).status, 200);

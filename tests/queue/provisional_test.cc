@@ -163,7 +163,7 @@ TEST_F(Provisional, OneThatHoldsOnlyRedrivenCopiesLeavesNoUnroutedBacklog) {
 // Returns for how many moments of its creation a Channel gets the copy.
 int copies_for_channels_in_creation(const std::set<std::string>& plants) {
   int copies = 0;
-  for (std::uint64_t events = 0; events < 24; ++events) {
+  for (std::uint64_t events = 0; events < 64; ++events) {
     const sim::Planted bugs(plants);
     EngineWorld w(events);
     w.admin(Admin::create_channel, "t", "c");

@@ -12,9 +12,8 @@
 //  I5 A run that succeeds after the Broker's limit on touching would do so at every delivery. Its message is finished without
 //     another run when it comes again.
 //  I6 It ends when every run has ended and the Brokers have confirmed the answers.
-//  I7 A message that has waited here is run, or posted again, only after its Broker has accepted a TOUCH, because it may have
-//  been
-//     cancelled meanwhile. While that Broker is silent, the message takes no place.
+//  I7 A message that has waited here is run, or posted again, only after its Broker has accepted a TOUCH, because it may
+//     have been cancelled meanwhile. While that Broker is silent, the message takes no place.
 #pragma once
 
 #include <deque>

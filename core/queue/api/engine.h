@@ -163,8 +163,7 @@ class Engine {
 
   // --- the other owners of this Broker's Topics (other_owners.h, bootstrap_window.h)
   void follow_owners(const OwnersAnswer& answer, Now now);
-  // Needs EngineOptions::may_follow_pollers, and lasts through restarts. The Broker then learns Channels, and inherits no
-  // setting.
+  // Needs EngineOptions::may_follow_pollers, and lasts through restarts. The Broker then learns Channels, but no setting.
   void set_following(bool following, Now now);
   bool following() const;  // by that call, or by EngineOptions::follows_owners
   void set_disk_short(bool is_short);

@@ -39,7 +39,8 @@ wire::Fate cancelled_fate(const std::string& channel, const Trace& trace) {
 
 void sort_unique(std::vector<MessageMeta>& messages) {
   std::ranges::sort(messages, {}, &MessageMeta::position);
-  messages.erase(std::ranges::unique(messages, {}, &MessageMeta::position).begin(), messages.end());
+  const auto same = [](const MessageMeta& one, const MessageMeta& other) { return one.position == other.position; };
+  messages.erase(std::unique(messages.begin(), messages.end(), same), messages.end());
 }
 
 // What may still be delivered comes first.

@@ -14,6 +14,7 @@ void FollowingMarker::load() {
 
 void FollowingMarker::on_stat(io::Op& op) {
   if (op.error.code == io::Errc::not_found) return;
+  if (op.error) warn(op.error);
   shared_.window.set_extends(true, shared_.host.clock.now());  // I2
   exists_ = op.error ? std::nullopt : std::optional(true);
 }
@@ -35,14 +36,16 @@ void FollowingMarker::advance(Now now) {
 
 void FollowingMarker::on_written(void* self, storage::Script& script) {
   FollowingMarker& marker = *static_cast<FollowingMarker*>(self);
-  Shared& shared = marker.shared_;
   if (!script.failed()) return marker.retry_at_.reset();
-  if (!marker.retry_at_)
-    shared.host.log.log(io::Level::warn, "retention_file_failed",
-                        "file=" + shared.paths.relative(shared.paths.following_marker()) +
-                            " reason=" + json_quoted(storage::describe(script.error())));
+  if (!marker.retry_at_) marker.warn(script.error());
   marker.exists_.reset();
-  marker.retry_at_ = shared.host.clock.now() + kRetryNs;
+  marker.retry_at_ = marker.shared_.host.clock.now() + kRetryNs;
+}
+
+void FollowingMarker::warn(const io::Error& error) {
+  shared_.host.log.log(
+      io::Level::warn, "retention_file_failed",
+      "file=" + shared_.paths.relative(shared_.paths.following_marker()) + " reason=" + json_quoted(storage::describe(error)));
 }
 
 }  // namespace rq::queue

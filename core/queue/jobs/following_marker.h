@@ -28,6 +28,7 @@ class FollowingMarker final : public Job {
 
  private:
   void on_stat(io::Op& op);
+  void warn(const io::Error& error);
   static void on_written(void* self, storage::Script& script);
 
   Shared& shared_;

@@ -118,8 +118,7 @@ std::uint64_t Dispatcher::starts_left(const ChannelLane& lane, Now now) const {
   return lane.start_limit->starts_left(load, now.mono);
 }
 
-// A proxy sends receives for what is reported, and takes a Broker for hung if they get no response. So the limit applies here
-// too.
+// A proxy sends receives for what is reported, and takes a Broker for hung if they get no response, so this is limited too.
 std::uint64_t Dispatcher::supply(ChannelLane& lane, Now now) const {
   return std::min(lane.channel().offerable(*topic_.log(), now), starts_left(lane, now));
 }

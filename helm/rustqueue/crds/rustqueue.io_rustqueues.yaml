@@ -209,6 +209,15 @@ spec:
                       maxLeaseSeconds:
                         x-kubernetes-int-or-string: true
                         description: "How long an HTTP worker may hold a job, such as 4h. Without it the Broker's limit applies, as it always does to NSQ consumers."
+                      home:
+                        type: integer
+                        format: int32
+                        description: "The node ID of the only Broker that accepts the Topic's publishes, such as 1. Publishes wait while that Broker is away. A schedule and a Channel's limits need it."
+                        minimum: 1
+                        maximum: 65535
+                      schedule:
+                        type: string
+                        description: "A cron expression in UTC, such as @daily or 30 2 * * MON-FRI. The home publishes one message for each tick, with the tick's time as its body. A prefix cannot have it."
                       channels:
                         type: array
                         description: The Channels that every Broker creates with the Topic.
@@ -225,6 +234,15 @@ spec:
                               format: int32
                               description: "How often a message is delivered before it becomes a dead letter. 0 means no limit. Without it the Broker's limit applies."
                               minimum: 0
+                              maximum: 65534
+                            rate:
+                              type: string
+                              description: "The maximum rate of deliveries to all the Channel's workers together, including retries, such as 10/s, 500/m or 100/h. The Topic needs a home."
+                            maxRunning:
+                              type: integer
+                              format: int32
+                              description: "The most jobs that all the Channel's workers may hold at a time. The Topic needs a home."
+                              minimum: 1
                               maximum: 65534
                           required:
                             - name
