@@ -36,7 +36,7 @@ std::uint64_t highest_level() { return storage::feature_level_max(); }
 
 void choose_level(Config& config, const Environment& environment, std::optional<std::string_view> compatibility) {
   if (!config.gives("storage.feature_level")) {
-    config.storage.feature_level = compatibility ? stored_level(*compatibility) : storage::kJournalLevel;
+    config.storage.feature_level = compatibility ? stored_level(*compatibility) : highest_level();
     return;
   }
   const std::uint64_t level = operators_level(environment, compatibility);

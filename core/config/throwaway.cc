@@ -31,7 +31,7 @@ std::optional<std::string> make_throwaway(Config& config) {
 
   // It fits the 64 MiB of a container's /dev/shm, and a laptop's disk that is nearly full.
   Config::Storage& disk = config.storage;
-  preset("storage.feature_level", disk.feature_level, storage::kJournalLevel);
+  preset("storage.feature_level", disk.feature_level, storage::kKeyLevel);
   preset("storage.journal_bytes", disk.journal_bytes, 2U << 20);
   preset("storage.max_reserve_bytes", disk.max_reserve_bytes, 2U << 20);
   preset("storage.min_free_bytes", disk.min_free_bytes, 8U << 20);

@@ -71,7 +71,9 @@ std::string_view reason_of(const Owner& owner, const diagnosis::Flow& flow) {
   if (owner.waiting == 0) return owner.in_flight > 0 || flow.flows() ? "flowing" : "only_deferred";
   if (owner.paused) return owner.topic_paused ? "topic_paused" : "channel_paused";
   if (const std::string& limit = owner.counts.limited_by; !limit.empty())
-    return limit == wire::kLimitedByRate ? "limited_by_rate" : "limited_by_max_running";
+    return limit == wire::kLimitedByRate   ? "limited_by_rate"
+           : limit == wire::kLimitedByKeys ? "limited_by_max_running_per_key"
+                                           : "limited_by_max_running";
   return flow.http() ? reason_with_http(owner, *flow.http()) : reason_with_nsq(owner, *flow.nsq());
 }
 

@@ -21,6 +21,7 @@ void add_members(JsonObject& object, Letter& out) {
   object.add("first_id", out.first_id, JsonObject::Need::optional);
   object.add("cause", out.cause, JsonObject::Need::optional);
   object.add("error", out.error, JsonObject::Need::optional);
+  object.add("key", out.key, JsonObject::Need::optional);
   object.add("deliveries", out.deliveries, JsonObject::Need::optional);
 }
 
@@ -82,6 +83,7 @@ void put_row(JsonWriter& json, const LetterRow& row, bool errors) {
   json.begin_object().key("id").value(letter.id).key("original_id").text_or_null(letter.first_id);
   json.key("broker").value(row.broker).key("failed_at_ms").value(row.cursor.ms).key("cause").text_or_null(letter.cause);
   json.key("deliveries").or_null(letter.deliveries);
+  if (errors && !letter.key.empty()) json.key("key").value(letter.key);
   json.key("error").text_or_null(errors ? nsq::last_error_text(letter.error) : "").end_object();
 }
 

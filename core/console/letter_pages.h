@@ -42,6 +42,7 @@ tl::expected<LetterQuery, manage::Refusal> read_letter_query(std::string_view qu
 
 struct Letter {
   std::string id, first_id, cause, error;  // The Broker may have forgotten all but the first.
+  std::string key;                         // It can name a customer, so it is shown only where errors are.
   std::optional<std::uint64_t> deliveries;
   std::uint64_t position = 0, timestamp_ns = 0;
 };

@@ -79,6 +79,8 @@ void put_channel(JsonWriter& json, const Channel& channel, const manage::Resourc
   if (channel.max_deliveries) json.key("max_deliveries").value(*channel.max_deliveries);
   if (!channel.rate.empty()) json.key("rate").value(channel.rate);
   if (channel.max_running > 0) json.key("max_running").value(channel.max_running);
+  if (channel.max_running_per_key > 0)
+    json.key("max_running_per_key").value(channel.max_running_per_key).key("waiting_for_key").value(channel.waiting_for_key);
   if (!channel.limited_by.empty()) json.key("limited_by").value(channel.limited_by);
   put_missing(json, channel.missing);
   json.end_object();

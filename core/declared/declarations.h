@@ -2,7 +2,7 @@
 //
 //  I1 The entry with a Topic's exact name wins, and then the one with the longest prefix. Entries never merge.
 //  I2 No entry matches an ephemeral name, and no prefix matches a dead-letter Topic.
-//  I3 An entry with a schedule, or with a Channel that has a rate or max_running, has a home, except under --dev.
+//  I3 An entry with a schedule, or with a Channel that has a rate or a limit on running jobs, has a home, except under --dev.
 #pragma once
 
 #include <cstdint>
@@ -21,6 +21,7 @@ struct Channel {
   std::optional<std::uint64_t> max_deliveries{};  // 0 means no limit, and without a value the Broker's own limit applies.
   Rate rate{};                                    // of deliveries to all its consumers
   std::uint64_t max_running = 0;                  // messages with a lease; 0 means no limit.
+  std::uint64_t max_running_per_key = 0;          // started and unfinished messages; likewise
   bool operator==(const Channel&) const = default;
 };
 

@@ -55,7 +55,7 @@ Defect defect_without_home(const Entry& entry) {
   constexpr std::string_view kFix = "needs a home for the Topic, such as home = 1, or each Broker would apply it separately";
   if (!entry.schedule.empty()) return fmt::format("its schedule {}", kFix);
   for (const Channel& channel : entry.channels)
-    if (channel.rate.runs > 0 || channel.max_running > 0)
+    if (channel.rate.runs > 0 || channel.max_running > 0 || channel.max_running_per_key > 0)
       return fmt::format("the limit of Channel \"{}\" {}", channel.name, kFix);
   return std::nullopt;
 }

@@ -60,6 +60,9 @@ constexpr Setting<Channel> kChannelSettings[] = {
     numeric_setting<Channel, &Channel::max_running>(
         "max_running", "maxRunning", Kind::slots,
         "The most jobs that all the Channel's workers may hold at a time. The Topic needs a home."),
+    numeric_setting<Channel, &Channel::max_running_per_key>(
+        "max_running_per_key", "maxRunningPerKey", Kind::slots,
+        "The most jobs with the same key that may be started and unfinished. With 1, they run in order. The Topic needs a home."),
 };
 
 }  // namespace

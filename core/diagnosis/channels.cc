@@ -108,6 +108,7 @@ void Diagnoser::judge_delivery(const Topic& topic, const Channel& channel) {
   const auto owned = Flow::of(shares, grace);
   const Flow& flow = *owned;
   const bool owners_left_out = judge_readers(topic, channel, shares, flow);
+  const bool key_blocked = judge_keys(topic, channel, shares, is.waiting_seconds);
   if (judge_consumers(topic, channel, flow)) return;
   if (is.blocked_by_gaps) return;  // judge_gaps() names the cause.
   if (is.blocked && is.blocked_seconds >= grace)
@@ -116,6 +117,7 @@ void Diagnoser::judge_delivery(const Topic& topic, const Channel& channel) {
                     "`dead-letters move` releases it",
                     "最早的未完成消息占住了确认窗口，其后有 {}；`dead-letters move` 可以将它移走", waiting_text(channel)),
                 {"peek " + names, {}, is.blocked_seconds});
+  if (key_blocked && channel.limited_by == wire::kLimitedByKeys) return;
   if (!owners_left_out && channel.waiting > 0 && is.waiting_seconds >= grace)
     judge_backlog(topic, channel, shares, flow, is.waiting_seconds);
 }

@@ -1,4 +1,4 @@
-// The findings about Topics that have a home, and about their limits and schedules.
+// The findings about Topics that have a home, and about their limits, keys and schedules.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -6,6 +6,7 @@
 
 #include "core/base/utc.h"
 #include "core/diagnosis/diagnoser.h"
+#include "core/diagnosis/flow.h"
 #include "core/nsq/dead_letter_name.h"
 
 namespace rq::diagnosis {
@@ -124,10 +125,22 @@ void Diagnoser::judge_schedule(const Topic& topic) {
   }
 }
 
+bool Diagnoser::judge_keys(const Topic& topic, const Channel& channel, std::span<const Share> shares, std::uint64_t seconds) {
+  const auto worst = std::ranges::max_element(shares, {}, [](const Share& share) { return share.counts->key_blocker_waiting; });
+  if (worst == shares.end() || worst->counts->key_blocker_waiting == 0 || seconds < options_.grace_seconds) return false;
+  const wire::ChannelCounts& counts = *worst->counts;
+  report("key_blocked", topic.name, channel.name, counts.key_blocker_waiting,
+         say("job {0} has had {1} attempts, with {2} of the same key behind it; fix what makes it fail, or let them pass with "
+             "`dead-letters move`",
+             "任务 {0} 已尝试 {1} 次，其后有 {2}使用同一个键；请排除它失败的原因，或用 `dead-letters move` 将它移走",
+             counts.key_blocker_id, counts.key_blocker_attempts,
+             counted(counts.key_blocker_waiting, "waiting message", "条等待中的消息")),
+         {fmt::format("peek {} {} --id {}", topic.name, channel.name, counts.key_blocker_id), {}, seconds});
+  return true;
+}
+
 Text Diagnoser::limit_text(const Channel& channel) {
-  const Text limit = channel.limited_by == wire::kLimitedByRate
-                         ? say("rate of {}", "`rate`（{}）", channel.rate)
-                         : say("max_running of {}", "`max_running`（{}）", channel.max_running);
+  const Text limit = say("{} of {}", "`{}`（{}）", channel.limited_by, channel.limit_value());
   return say("its {} holds them back; raise that limit if they shouldn't wait", "受其 {}限制；若不应等待，请提高该限额", limit);
 }
 

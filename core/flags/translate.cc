@@ -47,7 +47,7 @@ class Translator {
 
   // nsqd fills its volume, keeps a failing message for ever, and is given a few seconds to stop.
   void set_defaults() {
-    file_ = {{"storage.feature_level", std::int64_t{storage::kJournalLevel}},
+    file_ = {{"storage.feature_level", std::int64_t{storage::kKeyLevel}},
              {"storage.min_free_bytes", std::int64_t{64} << 20},
              {"storage.disk_high_watermark_percent", std::int64_t{100}},
              {"storage.disk_low_watermark_percent", std::int64_t{99}},

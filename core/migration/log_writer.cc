@@ -28,7 +28,7 @@ LogWriter::LogWriter(Job& job, std::string topic, const LogPlan& plan) : job_(jo
 void LogWriter::add(std::int64_t timestamp_ns, const Slice& body) {
   if (!sidecar_) {
     left_ = plan_.segments.at(segment_++);
-    sidecar_.emplace(left_, left_);
+    sidecar_.emplace(left_, left_, false);
     base_ = position_;
     segment_bytes_ = segment_crc_ = 0;
   }

@@ -5,6 +5,8 @@
 #include <algorithm>
 
 #include "core/storage/format/checkpoint.h"
+#include "core/storage/format/envelope.h"
+#include "core/storage/format/format_files.h"
 #include "core/storage/format/manifest.h"
 
 namespace rq::migration {
@@ -92,6 +94,7 @@ bool TopicImport::copy() {
   for (Slice body; !log_.due(); body = {}) {
     const Pull pulled = messages_.next_with_body(body);
     if (pulled != Pull::item) return pulled == Pull::end;
+    if (job_.options.feature_level >= storage::kKeyLevel) storage::add_envelopes({&body, 1}, {});
     log_.add(job_.clamped(messages_.message().first.timestamp_ns), body);
   }
   log_.write();

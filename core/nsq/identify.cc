@@ -86,6 +86,7 @@ tl::expected<Negotiated, IdentifyError> negotiate(const Identify& wish, const Ne
   n.followed = wish.follows_tls ? limits.tls_available && !limits.asks_for_certificates : wish.follows_auth;
   n.tls = (wish.tls_v1 || (wish.follows_tls && n.followed)) && limits.tls_available;
   n.reject = wish.reject;
+  n.attributes = wish.attributes;
   n.deflate = deflate;
   n.snappy = snappy;
   const std::int64_t level = deflate && wish.deflate_level > 0 ? wish.deflate_level : 6;
@@ -99,12 +100,12 @@ std::string identify_reply(const Negotiated& n, const IdentifyLimits& limits, st
   return fmt::format(
       R"({{"max_rdy_count":{},"version":"{}","max_msg_timeout":{},"msg_timeout":{},"tls_v1":{},"deflate":{},"deflate_level":{},)"
       R"("max_deflate_level":{},"snappy":{},"sample_rate":{},"auth_required":{},"output_buffer_size":{},)"
-      R"("output_buffer_timeout":{}{}{}{}}})",
+      R"("output_buffer_timeout":{}{}{}{}{}}})",
       limits.max_rdy_count, server_version(), limits.max_msg_timeout_ms, n.msg_timeout_ms, n.tls, n.deflate, n.deflate_level,
       limits.max_deflate_level, n.snappy, n.sample_rate, limits.auth_required, n.output_buffer_size, n.output_buffer_timeout_ms,
       start_id.empty() ? "" : fmt::format(R"(,"start_id":"{}")", start_id),
       n.reject ? fmt::format(R"(,"reject":true,"max_req_timeout":{})", limits.max_req_timeout_ms) : "",
-      n.followed ? kFollowed : "");
+      n.attributes ? R"(,"attributes":true)" : "", n.followed ? kFollowed : "");
 }
 
 }  // namespace rq::nsq

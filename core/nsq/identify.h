@@ -21,6 +21,7 @@ struct Identify {
   std::int64_t deflate_level = 0;  // <= 0: 6
   bool asks_start_id = false;      // The reply shall name this run of the Broker, as its HTTP port does.
   bool reject = false;             // The client wants to use REJ.
+  bool attributes = false;         // It wants those of each message before its body (core/base/attributes.h).
   std::int64_t rate_per_hour = 0;  // The consumer starts at most so many jobs. It only informs `doctor`; 0 = no limit.
   bool via_proxy = false;          // the peer is a proxy or Gateway, and understands the frames of core/nsq/rejections.h
   bool reads_subcodes = false;     // That proxy removes the subcode from an error frame.
@@ -62,7 +63,7 @@ struct Negotiated {
   std::int64_t msg_timeout_ms = 60'000;
   bool tls = false, snappy = false, deflate = false;
   std::int64_t deflate_level = 6;
-  bool reject = false;
+  bool reject = false, attributes = false;
   bool followed = false;  // The Broker agrees to follows_auth, or to follows_tls.
 };
 inline constexpr std::string_view kFollowed = R"(,"followed":true)";  // That is then a part of its reply.

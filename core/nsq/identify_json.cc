@@ -46,6 +46,7 @@ constexpr std::array kFields = {
     integer_field("deflate_level", &Identify::deflate_level),
     flag_field("asks_start_id", &Identify::asks_start_id),
     flag_field("reject", &Identify::reject),
+    flag_field("attributes", &Identify::attributes),
     integer_field("rate_per_hour", &Identify::rate_per_hour),
     flag_field("via_proxy", &Identify::via_proxy),
     flag_field("reads_subcodes", &Identify::reads_subcodes),

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "core/base/attributes.h"
 #include "core/base/check.h"
 #include "core/base/text.h"
 #include "core/http/web_pages.h"
@@ -52,13 +53,17 @@ bool has_long_line(std::string_view text, std::uint64_t bytes_max) {
   return false;
 }
 
-// A count, then the size and the bytes of each message.
-bool has_long_entry(ConstBuf body, std::uint64_t bytes_max) {
+// A count, then the size and the bytes of each message. Its attributes don't count, and their form begins with four more bytes.
+bool has_long_entry(ConstBuf body, std::uint64_t bytes_max, bool has_attributes) {
+  if (has_attributes) body = body.subspan(std::min<std::size_t>(body.size(), 4));
   if (body.size() < 4) return false;
   std::uint64_t at = 4;
   for (std::uint32_t left = load32(body.data()); left > 0 && at + 4 <= body.size(); --left) {
     const std::uint64_t size = load32(body.data() + at);
-    if (size > bytes_max) return true;
+    std::string_view rest = text_of(body.subspan(at + 4));
+    if (has_attributes) take_attributes(rest);
+    const std::uint64_t attribute_bytes = body.size() - (at + 4) - rest.size();
+    if (size > bytes_max + attribute_bytes) return true;
     at += 4 + size;
   }
   return false;
@@ -143,7 +148,7 @@ bool has_long_message(const http::Target& target, ConstBuf body, std::uint64_t b
   const auto query = http::Query::parse(target.query);
   const std::string* binary = query ? query->find("binary") : nullptr;
   const bool lines = binary == nullptr || *binary == "0" || *binary == "false";
-  return lines ? has_long_line(text_of(body), bytes_max) : has_long_entry(body, bytes_max);
+  return lines ? has_long_line(text_of(body), bytes_max) : has_long_entry(body, bytes_max, *binary == "attributes");
 }
 
 std::string topic_of(const http::Target& target) {

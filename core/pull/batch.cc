@@ -9,6 +9,7 @@
 #include <iterator>
 
 #include "core/base/base64.h"
+#include "core/base/json_writer.h"
 #include "core/base/utf8.h"
 
 namespace rq::pull {
@@ -104,6 +105,11 @@ std::string batch_json(std::span<const BatchMessage> messages) {
     message.receipt.append_to(out);
     fmt::format_to(std::back_inserter(out), FMT_COMPILE(R"(","attempts":{},"timestamp_ms":{},"lease_ms":{},)"), message.attempts,
                    message.timestamp_ms, message.lease_ms);
+    if (!message.attributes.key.empty()) out.append(R"("key":)").append(json_quoted(message.attributes.key)) += ',';
+    if (!message.attributes.traceparent.empty())
+      out.append(R"("traceparent":")").append(message.attributes.traceparent) += R"(",)";
+    if (message.last_attempt) out += R"("last_attempt":true,)";
+    if (message.run_alone) out += R"("run_alone":true,)";
     put_body(out, message.body);
     out += '}';
   }

@@ -6,6 +6,7 @@
 #include <string>
 #include <string_view>
 
+#include "core/base/attributes.h"
 #include "core/pull/request.h"
 
 namespace rq::pull {
@@ -17,6 +18,8 @@ struct BatchMessage {
   std::uint32_t attempts = 0;
   std::int64_t timestamp_ms = 0, lease_ms = 0;
   std::string_view body;
+  Attributes attributes{};
+  bool last_attempt = false, run_alone = false;
 };
 
 // A body goes into `body` if it is UTF-8 whose only control characters are tabs and line ends, and otherwise into `body_base64`.

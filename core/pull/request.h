@@ -33,6 +33,8 @@ inline constexpr std::uint32_t kBatchMax = 100;         // messages of one recei
 inline constexpr std::string_view kIdHeader = "X-RustQueue-Message-Id", kAttemptsHeader = "X-RustQueue-Attempts";
 inline constexpr std::string_view kReceiptHeader = "X-RustQueue-Receipt", kLeaseHeader = "X-RustQueue-Lease";
 inline constexpr std::string_view kTimestampHeader = "X-RustQueue-Timestamp";
+inline constexpr std::string_view kKeyHeader = "X-RustQueue-Key", kTraceparentHeader = "X-RustQueue-Traceparent";
+inline constexpr std::string_view kLastAttemptHeader = "X-RustQueue-Last-Attempt", kRunAloneHeader = "X-RustQueue-Run-Alone";
 inline constexpr std::string_view kWaitingHeader = "X-RustQueue-Waiting", kNoTopicHeader = "X-RustQueue-No-Topic";
 // A watch has this header while the proxy takes the Broker for an owner. If the Topic is gone, the Broker says so at once.
 inline constexpr std::string_view kExpectsTopicHeader = "X-RustQueue-Expects-Topic";

@@ -102,7 +102,7 @@ bool Engine::is_changing(std::string_view topic, std::string_view channel) const
 }
 
 Outcome Engine::publish(std::string_view topic, std::vector<Slice> bodies, std::int64_t defer_ms, WaiterId waiter, Now now,
-                        Source source) {
+                        Source source, std::span<const Attributes> attributes) {
   Impl& impl = *impl_;
   if (!impl.shared.serving()) return impl.shared.check_open();
   if (!nsq::valid_name(topic)) return {Code::bad_topic_name, {}};
@@ -112,6 +112,8 @@ Outcome Engine::publish(std::string_view topic, std::vector<Slice> bodies, std::
     if (body.empty()) return {Code::empty_message, {}};
     if (body.size() > impl.options.max_message_bytes) return {Code::message_too_large, {}};
   }
+  RQ_CHECK(attributes.empty() || impl.shared.has_keys());
+  if (impl.shared.has_keys()) storage::add_envelopes(bodies, attributes);
   const std::uint64_t encoded = storage::TopicLog::encoded_bytes(bodies);
   const std::uint64_t payload_max = impl.options.feature_level >= 2 ? storage::kPayloadBytesMax : storage::kPayloadBytesMaxLevel1;
   if (encoded - storage::kRecordHeaderBytes > payload_max) return {Code::batch_too_large, "record payload over the limit"};

@@ -204,6 +204,7 @@ void Engine::Impl::recovered() {
   }
   storage::BrokerImage image = std::move(*result);
   options.feature_level = shared.channel_settings.feature_level = image.active_writer_level;
+  shared.logs.has_keys = options.feature_level >= storage::kKeyLevel;
   if (image.journal) shared.committer.use_journal(shared.retries, shared.paths, *image.journal);
   const storage::BrokerMeta meta{image.node_id, image.next_sequence, image.registry_revision,
                                  image.journal ? image.journal->epoch : 0};

@@ -50,6 +50,11 @@ constexpr Field<ChannelCounts> kChannelCountsFields[] = {
     field<&ChannelCounts::rate>("rate", kIfSet),
     field<&ChannelCounts::max_running>("max_running", kIfSet),
     field<&ChannelCounts::limited_by>("limited_by", kIfSet),
+    field<&ChannelCounts::max_running_per_key>("max_running_per_key", kIfSet),
+    field<&ChannelCounts::waiting_for_key>("waiting_for_key", kIfSet),
+    field<&ChannelCounts::key_blocker_id>("key_blocker_id", kIfSet),
+    field<&ChannelCounts::key_blocker_attempts>("key_blocker_attempts", kIfSet),
+    field<&ChannelCounts::key_blocker_waiting>("key_blocker_waiting", kIfSet),
 };
 Fields<ChannelCounts> fields_of(const ChannelCounts&) { return kChannelCountsFields; }
 

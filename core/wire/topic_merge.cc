@@ -59,6 +59,8 @@ void add_channel(MergedChannel& to, const ChannelCounts& from, const Part& part)
   if (!to.max_deliveries) to.max_deliveries = from.max_deliveries;
   if (to.rate.empty()) to.rate = from.rate;
   if (to.max_running == 0) to.max_running = from.max_running;
+  if (to.max_running_per_key == 0) to.max_running_per_key = from.max_running_per_key;
+  add_up(to.waiting_for_key, from.waiting_for_key);
   if (to.limited_by.empty()) to.limited_by = from.limited_by;
   add_earliest(to.oldest_ms, from.oldest_unfinished_ms);
 }
@@ -166,6 +168,11 @@ std::vector<MergedTopic> merge_by_topic(std::span<const Part> parts) {
     });
   });
   return out;
+}
+
+std::string MergedChannel::limit_value() const {
+  if (limited_by == kLimitedByRate) return std::string(rate);
+  return std::to_string(limited_by == kLimitedByKeys ? max_running_per_key : max_running);
 }
 
 }  // namespace rq::wire

@@ -29,7 +29,8 @@ struct ChannelRates {
 inline constexpr std::string_view kRefusedAsFull = "topic_full", kRefusedAtTopicLimit = "topic_limit";
 
 // The values of `limited_by`.
-inline constexpr std::string_view kLimitedByRate = "rate", kLimitedByRunning = "max_running";
+inline constexpr std::string_view kLimitedByRate = "rate", kLimitedByRunning = "max_running",
+                                  kLimitedByKeys = "max_running_per_key";
 
 struct ChannelCounts {
   std::string name;
@@ -79,8 +80,12 @@ struct ChannelCounts {
 
   // The declared limits on all its consumers together, such as "500/m". They are empty or 0 without one.
   std::string rate{};
-  std::uint64_t max_running = 0;
-  std::string limited_by{};  // Messages wait and this limit is used up, so more consumers would not help.
+  std::uint64_t max_running = 0, max_running_per_key = 0;
+  std::string limited_by{};           // Messages wait and this limit is used up, so more consumers would not help.
+  std::uint64_t waiting_for_key = 0;  // the part of waiting() that is known to lack a slot of its key
+  // Of the jobs that keep failing, the one that has the most others of its key behind it.
+  std::string key_blocker_id{};
+  std::uint64_t key_blocker_attempts = 0, key_blocker_waiting = 0;
 
   std::uint64_t waiting() const { return depth - std::min(depth, in_flight_count + deferred_count); }
 };

@@ -1,4 +1,5 @@
 // The commands for Topics, Channels and messages, as CLI11 knows them.
+#include "core/base/attributes.h"
 #include "services/rustqueuectl/usage_builder.h"
 
 namespace rq::service {
@@ -38,6 +39,11 @@ class QueueUsage {
     message->check([](const std::string& body) { return std::string(body.empty() ? "a message cannot be empty" : ""); });
     pub->add_flag("--whole", command_.whole, "Publish all of standard input as one message")->excludes(message);
     value(pub, "--defer", words_.defer, "Deliver only after this time, such as 30s", "TIME");
+    value(pub, "--key", command_.key, "Key of every message, such as a customer's ID", "KEY")->check([](const std::string& text) {
+      return std::string(defect_of_key(text));
+    });
+    value(pub, "--traceparent", command_.traceparent, "W3C trace context of every message", "TEXT")
+        ->check([](const std::string& text) { return std::string(defect_of_traceparent(text)); });
     repeat_file_flag(pub, "--publish-token-file");
 
     CLI::App* tail = on_topic(&app_, "tail", Action::tail, "Print a Topic's new messages without taking them from its Channels",

@@ -12,24 +12,32 @@ namespace rq::sim {
 namespace {
 constexpr std::size_t kRemindersKept = 12, kRecentMessages = 12, kIdsMax = 4;
 constexpr std::uint64_t kDelayMsMax = 8'000;
+constexpr std::int64_t kKeyedGapMs = 60;
+constexpr std::string_view kKeyedBody = "keyed-";  // One letter follows, which is the key.
 }  // namespace
+
+std::string Canceller::key_of(const std::string& body) {
+  return body.starts_with(kKeyedBody) ? body.substr(kKeyedBody.size(), 1) : "";
+}
 
 void Canceller::on_time(Now now) {
   if (stage_.calm && !sent_) target_.clear();
   if (!idle() || stage_.calm || now.mono < next_) return;
-  next_ =
-      now.mono +
-      static_cast<std::int64_t>(random_.below(2'000 * static_cast<std::uint64_t>(stage_.swarm.cancel_gap_ms) + 1)) * kMicrosecond;
+  const auto gap_ms =
+      static_cast<std::uint64_t>(keyed_ ? std::max(kKeyedGapMs, stage_.swarm.safety_ms / 300) : stage_.swarm.cancel_gap_ms);
+  next_ = now.mono + static_cast<std::int64_t>(random_.below(2'000 * gap_ms + 1)) * kMicrosecond;
   body_.clear();
   named_.clear();
-  random_.chance(400) ? choose_reminder() : choose_cancel();
+  random_.chance(keyed_ ? 990 : 400) ? choose_reminder() : choose_cancel();
 }
 
 void Canceller::choose_reminder() {
   topic_ = fmt::format("topic{}", random_.below(static_cast<std::uint64_t>(stage_.swarm.topics)));
-  body_ = fmt::format("reminder-{}", ++bodies_);
-  defer_ms_ = random_.chance(128) ? 0 : static_cast<std::int64_t>(random_.below(kDelayMsMax));
+  body_ = keyed_ ? fmt::format("{}{}-", kKeyedBody, "aaabbcde"[random_.below(8)]) : "reminder-";
+  body_ += std::to_string(++bodies_);
+  defer_ms_ = random_.chance(keyed_ ? 900 : 128) ? 0 : static_cast<std::int64_t>(random_.below(kDelayMsMax));
   target_ = fmt::format("/pub?topic={}&defer={}&ids=true", topic_, defer_ms_);
+  if (keyed_) target_ += "&key=" + key_of(body_);
 }
 
 void Canceller::choose_cancel() {
@@ -81,7 +89,8 @@ void Canceller::on_reply(const HttpReply& reply, Now now) {
 
 void Canceller::on_published(const HttpReply& reply, Now now) {
   using ledger::Answer;
-  const bool refused = reply.status == 429 || reply.body.find("E_DRAINING") != std::string::npos;
+  const auto says = [&](std::string_view code) { return reply.body.find(code) != std::string::npos; };
+  const bool refused = reply.status == 429 || says("E_DRAINING") || says("E_FEATURE_LEVEL");
   stage_.ledger.publish_answered(publish_, reply.status == 200 ? Answer::ok : refused ? Answer::refused : Answer::ambiguous, now);
   if (reply.status != 200) return;
   if (reminders_.size() == kRemindersKept) reminders_.erase(reminders_.begin());

@@ -1,9 +1,11 @@
 // An application that publishes reminders over HTTP and cancels them. It also cancels what others have published, once a delivery
 // has shown the id. It runs beside the administrator, so its cancels race moves, rewinds, removals and new Channels.
+// The one with keys publishes far more, and delays and cancels less.
 #pragma once
 
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "sim/broker/actor.h"
@@ -13,7 +15,9 @@ namespace rq::sim {
 
 class Canceller final : public Actor {
  public:
-  using Actor::Actor;
+  Canceller(Stage& stage, io::Host& host, std::string address, bool keyed)
+      : Actor(stage, host, std::move(address)), keyed_(keyed) {}
+  static std::string key_of(const std::string& body);  // of any client's message; empty without one
   bool idle() const { return target_.empty(); }
 
  private:
@@ -38,6 +42,7 @@ class Canceller final : public Actor {
   void on_published(const HttpReply& reply, Now now);
   void on_cancelled(const HttpReply& reply, Now now);
 
+  const bool keyed_;
   std::string target_, topic_, channel_;  // of the request under way
   bool sent_ = false;
   std::string body_;  // of a reminder

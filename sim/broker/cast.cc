@@ -15,7 +15,9 @@ void Cast::populate() {
   const std::string tcp = swarm.config().network.tcp_address, http = swarm.config().network.http_address;
   administrator_ = add<Administrator>("admin", http);
   if (swarm.manage_gap_ms > 0) add<Manager>("manager", http);
-  if (swarm.cancel_gap_ms > 0) canceller_ = add<Canceller>("canceller", http);
+  if (swarm.cancel_gap_ms > 0) cancellers_.push_back(add<Canceller>("canceller", http, false));
+  // The ledger foresees what `drop_oldest` may drop from the sizes of the bodies alone.
+  if (swarm.has_keys() && swarm.drop_oldest == 0) cancellers_.push_back(add<Canceller>("keyed", http, true));
   for (std::int64_t i = 0; i < swarm.producers; ++i)
     producers_.push_back(add<Producer>("producer-" + std::to_string(i), tcp, static_cast<std::uint32_t>(i)));
   if (swarm.ephemeral > 0)
@@ -81,7 +83,7 @@ void Cast::cut_off() {
 }
 
 bool Cast::published() const {
-  if (canceller_ != nullptr && !canceller_->idle()) return false;
+  if (!std::ranges::all_of(cancellers_, &Canceller::idle)) return false;
   return std::all_of(producers_.begin(), producers_.end(), [](const Producer* producer) { return producer->idle(); });
 }
 

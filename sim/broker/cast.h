@@ -48,7 +48,7 @@ class Cast {
   Stage& stage_;
   SimDisk& disk_;
   Administrator* administrator_ = nullptr;
-  Canceller* canceller_ = nullptr;
+  std::vector<Canceller*> cancellers_;
   std::vector<Producer*> producers_;
   std::vector<Consumer*> consumers_;
   std::vector<Puller*> pullers_;

@@ -20,7 +20,8 @@ void declare_topics(Stage& stage, SimDisk& disk) {
   if (swarm.first_attempts > 0 && swarm.max_attempts > 0) entry.channels[0].max_deliveries = swarm.first_attempts - 1;
   entry.channels[0].rate = {static_cast<std::uint64_t>(swarm.rate)};
   entry.channels[0].max_running = static_cast<std::uint64_t>(swarm.max_running);
-  if (swarm.rate > 0 || swarm.max_running > 0) entry.home = swarm.config().node.id;
+  if (swarm.has_keys()) entry.channels[0].max_running_per_key = static_cast<std::uint64_t>(swarm.key_slots);
+  if (swarm.rate > 0 || swarm.max_running > 0 || entry.channels[0].max_running_per_key > 0) entry.home = swarm.config().node.id;
   if (swarm.unread != 0) entry.channels.push_back({kUnreadChannel});
   std::vector<declared::Entry> entries;
   if (swarm.declared == 2) entries.push_back(entry);

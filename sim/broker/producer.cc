@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/storage/format/envelope.h"
 #include "sim/kit/unasked.h"
 
 namespace rq::sim {
@@ -26,6 +27,9 @@ void Producer::on_connected(Now now) {
 // Unique for ever, and recognisable in a report.
 std::string Producer::body() {
   std::string text = "p" + std::to_string(number_) + "-" + std::to_string(++bodies_) + "-";
+  // Below level 4, nothing would protect it from being taken for an envelope after the raise.
+  if (stage_.swarm.has_keys() && stage_.swarm.raise_ms == 0 && stage_.swarm.drop_oldest == 0 && random_.chance(50))
+    return std::string(storage::kEnvelopeMarker).append(6, '\0').append(storage::kEnvelopeMarker) + text;
   const auto longest = static_cast<std::uint64_t>(stage_.swarm.body_bytes_max);
   if (stage_.swarm.mixed_sizes != 0) {
     std::uint64_t size = 20 + random_.below(100);

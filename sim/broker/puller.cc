@@ -6,6 +6,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "sim/broker/canceller.h"
+
 namespace rq::sim {
 namespace {
 
@@ -148,6 +150,8 @@ void Puller::on_received(const HttpReply& reply, Now now) {
   for (std::size_t i = 0; i < pulled.jobs.size(); ++i) {
     const PulledJob& job = pulled.jobs[i];
     ledger.delivered(consumers[i], job.id, job.timestamp_ns, job.attempts, job.body, now);
+    if (job.key != Canceller::key_of(job.body))
+      return stage_.fail(fmt::format("BP1: the job {} has the key \"{}\", which it was not published with", job.id, job.key));
     if (!batch_.insert(job.receipt).second) return stage_.fail("BP1: a batch has the same receipt twice");
     jobs_.emplace(job.receipt, Job{job.id, consumers[i]});
   }

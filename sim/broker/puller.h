@@ -2,7 +2,8 @@
 // answers late or not at all, leaves while it waits, repeats requests that have failed, and tries receipts that must not count.
 // It names its receipts one by one or in lists, and each result must be what a request of its own would get.
 //
-//  BP1 A batch has at most `max` jobs and 256 KiB of bodies. With `max`, only a larger job comes in the raw form.
+//  BP1 A batch has at most `max` jobs and 256 KiB of bodies. With `max`, only a larger job comes in the raw form. Each job has
+//      the key that it was published with.
 //  BP2 A 410 says `answered` only after a finish, requeue or reject of that receipt, which is durable then.
 //  BP3 A receive that comes before its Topic, or after its deletion, creates it. So no 204 says that the Topic is missing.
 #pragma once

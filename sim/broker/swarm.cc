@@ -50,6 +50,8 @@ constexpr Swarm::Key kKeys[] = {
     {"first_attempts", &Swarm::first_attempts},
     {"rate", &Swarm::rate},
     {"max_running", &Swarm::max_running},
+    {"keyed", &Swarm::keyed},
+    {"key_slots", &Swarm::key_slots},
     {"rewinds", &Swarm::rewinds},
     {"safety_ms", &Swarm::safety_ms},
     {"topics", &Swarm::topics},
@@ -162,6 +164,7 @@ void draw_declarations(Swarm& s, const PlanDraws& draws) {
   s.first_attempts = draws.maybe("first_attempts", 4, 1, 4);
   s.rate = draws.one_of("rate", {0, 0, 0, 0, 0, 40, 200, 2'000});
   s.max_running = draws.one_of("max_running", {0, 0, 0, 0, 0, 1, 3, 16});
+  s.key_slots = draws.one_of("key_slots", {0, 1, 1, 3});
   s.rewinds = draws.maybe("rewinds", 5, 200, 800);
   if (s.rewinds > 0) s.admin_gap_ms = draws.one_of("rewind admin_gap_ms", {300, 1'000, 2'000});
 }
@@ -327,6 +330,7 @@ Swarm Swarm::draw(const Random& random, std::string_view overrides) {
   s.lookup_broken = s.lookups == 2 ? draws.maybe("lookup_broken", 3, 1, 1) : 0;
 
   s.journal = draws.one_of("journal", {0, 1});
+  s.keyed = draws.one_of("keyed", {0, 1});
   s.raise_ms = draws.maybe("raise_ms", 2, 500, s.safety_ms);
   s.journal_bytes = draws.one_of("journal_bytes", {65'536, 65'536, 131'072, 524'288});
   s.declared = draws.maybe("declared", 2, 1, 2);
@@ -369,7 +373,7 @@ broker::Config Swarm::config() const {
   config.storage.protective_eviction_enabled = evicts != 0;
   if (evicts != 0) config.storage.disk_pressure_grace_seconds = 0;
   config.security.tls.present = layers > 0 || rude > 0;
-  config.storage.feature_level = journal != 0 && raise_ms == 0 ? 3 : positive(feature_level);
+  config.storage.feature_level = journal != 0 && raise_ms == 0 ? journal_level() : positive(feature_level);
   config.storage.journal_bytes = positive(journal_bytes);
   config.storage.max_segment_bytes = positive(segment_bytes);
   config.storage.entry_cache_bytes = positive(entry_cache_bytes);

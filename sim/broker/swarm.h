@@ -23,7 +23,7 @@ struct Swarm {
   std::int64_t busy = 0, life = 0;  // 1 as an override: draw() makes such a plan of large_plans.h
   // Broker
   std::int64_t feature_level = 1;  // 1 or 2, unless or until `journal` makes it 3
-  std::int64_t journal = 0;        // 1: feature level 3
+  std::int64_t journal = 0;        // 1: feature level 3, or 4 if `keyed`
   std::int64_t raise_ms = 0;       // when the configuration gets that level; 0: from the start
   std::int64_t journal_bytes = 65'536;
   std::int64_t body_bytes = 4'000;  // limits.max_body_bytes, also queue.max_message_bytes
@@ -52,6 +52,8 @@ struct Swarm {
   std::int64_t limit_bytes = 0, drop_oldest = 0, keep_s = 0;
   std::int64_t first_attempts = 0;         // the first Channel's `max_deliveries` + 1, if there are dead letters; 0: not declared
   std::int64_t rate = 0, max_running = 0;  // of the first Channel; deliveries per second
+  std::int64_t keyed = 0;  // 1: `journal` means level 4, one producer gives its jobs keys, and some bodies imitate an envelope
+  std::int64_t key_slots = 0;  // the first Channel's `max_running_per_key`
   // Workload
   std::int64_t safety_ms = 10'000;
   std::int64_t topics = 1, channels = 1, producers = 1, consumers = 1;  // channels per Topic, consumers per Channel
@@ -117,6 +119,8 @@ struct Swarm {
 
   // Most plans with a journal then get a workload that leaves few live messages in many segments. `overrides` must be valid.
   static Swarm draw(const Random& random, std::string_view overrides = {});
+  bool has_keys() const { return journal != 0 && keyed != 0; }
+  std::uint64_t journal_level() const { return keyed != 0 ? 4 : 3; }
   broker::Config config() const;
   bool has_letters() const { return max_attempts > 0 || retention_s > 0; }
   // Longest way of a frame between the Broker's decision and a client, disk reads included.

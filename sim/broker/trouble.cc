@@ -57,7 +57,7 @@ void Trouble::crashes(BrokerLife& life) {
 void Trouble::raise_level(BrokerLife& life) {
   if (stage_.swarm.journal == 0 || stage_.swarm.raise_ms == 0) return;
   stage_.world.at(std::min(stage_.swarm.raise_ms, stage_.swarm.safety_ms - 1) * kMillisecond, [this, &life] {
-    life.process().config.storage.feature_level = 3;
+    life.process().config.storage.feature_level = stage_.swarm.journal_level();
     const std::uint64_t how = draws_.split("raise").below(3);
     how == 0 ? life.request_stop() : life.crash(how == 1);
   });

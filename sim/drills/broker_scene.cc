@@ -8,7 +8,7 @@ namespace rq::sim::drills {
 
 BrokerScene::BrokerScene(World& its_world)
     : Scene(its_world), process(add_broker("broker")), config(process.config), disk(process.process().disk()), io(world, disk) {
-  config.storage.feature_level = one_of({1, 2, 3, 3});
+  config.storage.feature_level = one_of({1, 2, 3, 4});
   config.storage.journal_bytes = 256 << 10;
   config.storage.maintenance_startup_delay_seconds = 0;
   config.queue.bootstrap_retention_seconds = 1;

@@ -57,8 +57,10 @@ void Crew::step() {
 void Crew::listen(NsqWorker& worker) {
   const std::vector<Message> messages = worker.client->messages();
   worker.client->take_frames();
-  for (const Message& message : messages) worker.jobs.emplace(s_.now() + s_.draw(job_ms_min, job_ms_max), message.id);
-  note_starts(std::ssize(messages));
+  for (const Message& message : messages) {
+    worker.jobs.emplace(s_.now() + s_.draw(job_ms_min, job_ms_max), message);
+    note_start(message.body);
+  }
   if (worker.client->closed()) worker.jobs.clear();  // Their leases end with the connection.
 }
 
@@ -72,16 +74,20 @@ void Crew::listen(HttpWorker& worker) {
   if (reply->status != 200) return;
   worker.receipts.clear();
   if (asked == Asks::end) return;
-  for (const PulledJob& job : read_jobs(*reply, static_cast<std::size_t>(slots_)).jobs) worker.receipts.push_back(job.receipt);
+  worker.bodies.clear();
   worker.runs = true;
   worker.done_at = s_.now() + s_.draw(job_ms_min, job_ms_max);
-  note_starts(std::ssize(worker.receipts));
+  for (const PulledJob& job : read_jobs(*reply, static_cast<std::size_t>(slots_)).jobs) {
+    worker.receipts.push_back(job.receipt);
+    worker.bodies.push_back(job.body);
+    note_start(job.body);
+  }
 }
 
 void Crew::act(NsqWorker& worker) {
   for (; !worker.jobs.empty() && worker.jobs.begin()->first <= s_.now(); worker.jobs.erase(worker.jobs.begin())) {
-    const std::string& id = worker.jobs.begin()->second;
-    s_.draw(0, 7) == 0 ? worker.client->req(id, 0) : worker.client->fin(id);
+    const std::string& id = worker.jobs.begin()->second.id;
+    s_.draw(0, 7) == 0 ? worker.client->req(id, retry_ms) : worker.client->fin(id);
   }
 }
 
@@ -92,23 +98,29 @@ void Crew::act(HttpWorker& worker) {
   worker.asks = worker.receipts.empty() ? Asks::jobs : Asks::end;
   std::string target = fmt::format("/v1/receive?topic=t&channel=c&wait=1000&max={}", slots_);
   if (worker.asks == Asks::end) {
-    const Text verb = s_.draw(0, 7) == 0 ? "requeue?defer=0&" : "finish?";
+    const std::string verb = s_.draw(0, 7) == 0 ? fmt::format("requeue?defer={}&", retry_ms) : "finish?";
     target = fmt::format("/v1/{}topic=t&channel=c{}", verb, receipts_query(worker.receipts, true));
   }
   worker.client->send(http_request("POST", target, "", {{"Connection", "keep-alive"}}));
 }
 
-void Crew::note_starts(Number count) {
-  if (count == 0) return;
-  record_.starts_us.insert(record_.starts_us.end(), static_cast<std::size_t>(count), s_.now_us());
-  record_.running_max = std::max(record_.running_max, running());
+void Crew::note_start(const std::string& body) {
+  record_.starts_us.push_back(s_.now_us());
+  record_.running_max = std::max<Number>(record_.running_max, std::ssize(running_jobs()));
+  if (on_start) on_start(body);
 }
 
-Number Crew::running() const {
-  Number count = 0;
-  for (const NsqWorker& worker : nsq_) count += std::ssize(worker.jobs);
-  for (const HttpWorker& worker : http_) count += worker.runs ? std::ssize(worker.receipts) : 0;
-  return count;
+void Crew::drop_jobs() {
+  for (HttpWorker& worker : http_) worker = {};
+}
+
+std::vector<std::string> Crew::running_jobs() const {
+  std::vector<std::string> bodies;
+  for (const NsqWorker& worker : nsq_)
+    for (const auto& [end, message] : worker.jobs) bodies.push_back(message.body);
+  for (const HttpWorker& worker : http_)
+    if (worker.runs) bodies.insert(bodies.end(), worker.bodies.begin(), worker.bodies.end());
+  return bodies;
 }
 
 }  // namespace rq::sim::drills

@@ -24,18 +24,23 @@ class Crew {
   Record work(Number ms, const std::function<bool()>& until = {});
   void go_home();  // The HTTP workers finish their jobs first.
 
+  void drop_jobs();                               // of the HTTP workers, as if those had restarted
+  std::vector<std::string> running_jobs() const;  // their bodies
+
   Number job_ms_min = 0, job_ms_max = 0;  // One job in eight then fails, and comes again.
+  Number retry_ms = 0;
+  std::function<void(const std::string& body)> on_start;  // The job is among the running ones.
 
  private:
   struct NsqWorker {
     Client* client = nullptr;
-    std::multimap<Number, std::string> jobs{};  // by their end
+    std::multimap<Number, Message> jobs{};  // by their end
   };
   struct HttpWorker {
     Client* client = nullptr;
     std::size_t read_bytes = 0;
     enum class Asks : std::uint8_t { nothing, jobs, end } asks = Asks::nothing;
-    std::vector<std::string> receipts{};
+    std::vector<std::string> receipts{}, bodies{};
     bool runs = false;  // its jobs, which all end together
     Number done_at = 0;
   };
@@ -45,8 +50,7 @@ class Crew {
   void listen(HttpWorker& worker);
   void act(NsqWorker& worker);
   void act(HttpWorker& worker);
-  void note_starts(Number count);
-  Number running() const;
+  void note_start(const std::string& body);
 
   Scene& s_;
   const std::string nsq_host_, http_host_;

@@ -179,7 +179,9 @@ namespace rq::sim::drills {
   X(BrokerScene, max_running_holds_for_all_workers) \
   X(ProxyScene, a_proxy_waits_for_a_limit) \
   X(BrokerScene, a_library_that_gives_up_leaves_dead_letters) \
-  X(BrokerScene, a_library_without_a_limit_leaves_no_spare_letter)
+  X(BrokerScene, a_library_without_a_limit_leaves_no_spare_letter) \
+  X(BrokerScene, the_jobs_of_a_key_run_in_order) \
+  X(BrokerScene, a_limit_for_each_key_changes_under_work)
 // clang-format on
 
 #define RQ_DECLARE_DRILL(Stage, name) void name(Stage& s);

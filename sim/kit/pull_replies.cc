@@ -30,7 +30,9 @@ PulledJob raw_job(const HttpReply& reply) {
           .body = reply.body,
           .attempts = static_cast<std::uint16_t>(whole_number(reply.header("x-rustqueue-attempts"))),
           .timestamp_ns = whole_number(reply.header("x-rustqueue-timestamp")),
-          .lease_ms = whole_number(reply.header("x-rustqueue-lease"))};
+          .lease_ms = whole_number(reply.header("x-rustqueue-lease")),
+          .key = reply.header("x-rustqueue-key"),
+          .traceparent = reply.header("x-rustqueue-traceparent")};
 }
 
 PulledJob listed_job(const boost::json::value& row) {
@@ -39,7 +41,9 @@ PulledJob listed_job(const boost::json::value& row) {
           .body = text_field(row, "body") + from_base64(text_field(row, "body_base64")).value_or(""),
           .attempts = static_cast<std::uint16_t>(number_field(row, "attempts")),
           .timestamp_ns = number_field(row, "timestamp_ms") * kMillisecond,
-          .lease_ms = number_field(row, "lease_ms")};
+          .lease_ms = number_field(row, "lease_ms"),
+          .key = text_field(row, "key"),
+          .traceparent = text_field(row, "traceparent")};
 }
 
 }  // namespace

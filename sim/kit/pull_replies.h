@@ -14,6 +14,7 @@ struct PulledJob {
   std::string id, receipt, body;
   std::uint16_t attempts = 0;
   std::int64_t timestamp_ns = 0, lease_ms = 0;
+  std::string key{}, traceparent{};  // The key of a single job is still percent-encoded.
 };
 
 struct PulledJobs {

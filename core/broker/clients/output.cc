@@ -60,11 +60,19 @@ void Output::heartbeat() {
   joined(from);
 }
 
-void Output::message(const queue::Delivery& delivery, Now now) {
+void Output::message(const queue::Delivery& delivery, Now now, bool with_attributes) {
   if (staged_.total == 0) spare_.lend(staged_);
   const std::size_t from = staged_.bytes.size(), begins = staged_.total;
   const std::uint32_t body_bytes = delivery.body.size();
-  nsq::put_message_header(staged_.bytes, delivery.timestamp_ns, delivery.attempts, delivery.id, body_bytes);
+  if (with_attributes) {
+    std::string attributes;
+    put_attributes(attributes, delivery.attributes());
+    const auto bytes = static_cast<std::uint32_t>(attributes.size() + body_bytes);
+    nsq::put_message_header(staged_.bytes, delivery.timestamp_ns, delivery.attempts, delivery.id, bytes);
+    staged_.bytes += attributes;
+  } else {
+    nsq::put_message_header(staged_.bytes, delivery.timestamp_ns, delivery.attempts, delivery.id, body_bytes);
+  }
   if (body_bytes <= kCopyBytesMax) put_bytes(staged_.bytes, delivery.body.bytes());
   joined(from);
   if (body_bytes > kCopyBytesMax) {

@@ -60,7 +60,7 @@ class Output {
 
   void frame(nsq::FrameType type, std::string_view payload);
   void heartbeat();
-  void message(const queue::Delivery& delivery, Now now);
+  void message(const queue::Delivery& delivery, Now now, bool with_attributes = false);
 
   void prefetch() const {
     prefetch_object(staged_.bytes.data());

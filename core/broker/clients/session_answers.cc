@@ -91,7 +91,7 @@ void Session::on_delivery(const queue::Delivery& delivery, Now now) {
     env_.engine.written(delivery.consumer, delivery.body.size());
     return;
   }
-  output_.message(delivery, now);
+  output_.message(delivery, now, settings_.attributes);
   ++messages_sent_;
   ++env_.counters.delivered_messages;
   update_writable();

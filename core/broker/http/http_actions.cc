@@ -150,7 +150,10 @@ void HttpApi::act_publish(Exchange& exchange) {
   if (request.bodies.empty()) return respond(exchange, published_response(routed.target.query, 0, 0));
   if (!env_.gates.accepting()) return respond(exchange, http::error_response(503, "E_DRAINING"));
   if (refuse_after_fault(exchange)) return;
-  const std::uint64_t surplus = charge_beyond_record(exchange.charge, body.size(), request.bodies.size());
+  const std::vector<Attributes> attributes = request.attributes();
+  const std::uint64_t envelopes = attributes.empty() ? 0 : storage::envelopes_bytes(request.bodies, attributes);
+  if (envelopes > 0 && !admit_envelopes(exchange, request, envelopes)) return;
+  const std::uint64_t surplus = charge_beyond_record(exchange.charge, body.size() + envelopes, request.bodies.size());
   if (env_.gates.lacks_space(env_.counters, env_.node_budget.used() - surplus)) {
     exchange.cause = access::Cause::covered;
     return respond(exchange, disk_pressure_refusal(env_.gates));
@@ -159,11 +162,26 @@ void HttpApi::act_publish(Exchange& exchange) {
   waiter.messages = request.bodies.size();
   for (const Slice& message : request.bodies) waiter.bytes += message.size();
   const queue::WaiterId id = wait(exchange, std::move(waiter));
-  const queue::Outcome outcome = env_.engine.publish(request.topic, std::move(request.bodies), request.defer_ms, id, now_);
+  const queue::Outcome outcome = env_.engine.publish(request.topic, std::move(request.bodies), request.defer_ms, id, now_,
+                                                     queue::Engine::Source::client, attributes);
   if (outcome.ok()) return;
   take_waiter(id, outcome);  // refused at once: no event follows
   exchange.cause = cause_of(outcome.code);
   refuse(exchange, outcome);
+}
+
+// One key can be repeated in 65,536 envelopes, so these count towards the size of a batch. Those of one message always fit.
+bool HttpApi::admit_envelopes(Exchange& exchange, const PublishRequest& request, std::uint64_t envelopes) {
+  if (const std::uint32_t level = env_.engine.identity().active_writer_level; level < storage::kKeyLevel) {
+    respond(exchange, level_too_low(level, env_.config.in_pod));
+    return false;
+  }
+  if (request.bodies.size() == 1) return true;
+  std::uint64_t bytes = envelopes;
+  for (const Slice& message : request.bodies) bytes += message.size();
+  if (bytes <= env_.config.limits.max_body_bytes) return charge_body(exchange, bytes);
+  respond(exchange, body_too_long(true));
+  return false;
 }
 
 void HttpApi::on_done(const queue::PublishDone& done) {

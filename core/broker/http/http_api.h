@@ -22,6 +22,7 @@
 #include "core/broker/clients/session_table.h"
 #include "core/broker/http/audit_log.h"
 #include "core/broker/http/http_options.h"
+#include "core/broker/http/http_publish.h"
 #include "core/broker/http/http_routes.h"
 #include "core/broker/http/token_classes.h"
 #include "core/broker/node/admission.h"
@@ -175,6 +176,7 @@ class HttpApi {
   // http_actions.cc: what each route does
   void act(Exchange& exchange);
   void act_publish(Exchange& exchange);
+  bool admit_envelopes(Exchange& exchange, const PublishRequest& request, std::uint64_t envelopes);  // False: it has responded.
   void act_admin(Exchange& exchange);
   void act_config(Exchange& exchange);
   void act_log_level(Exchange& exchange);

@@ -1,6 +1,10 @@
 #include "core/broker/http/http_publish.h"
 
+#include <fmt/format.h>
+
+#include <algorithm>
 #include <charconv>
+#include <utility>
 
 #include "core/base/bytes.h"
 #include "core/base/hex.h"
@@ -8,6 +12,7 @@
 #include "core/base/text.h"
 #include "core/http/query.h"
 #include "core/nsq/names.h"
+#include "core/storage/format/format_files.h"
 #include "core/storage/format/types.h"
 
 namespace rq::broker {
@@ -55,13 +60,20 @@ bool is_misspelt_delay(std::string_view key) {
 // What /pub and /mpub share.
 PublishParse read_parameters(const TopicParse& topic, const PublishLimits& limits) {
   if (topic.refusal) return {topic.refusal, {}};
+  PublishRequest request{topic.topic, {}, 0};
   for (const auto& [key, value] : topic.query) {
+    if (key == "key" || key == "traceparent") {
+      std::string& attribute = key == "key" ? request.key : request.traceparent;
+      const std::string_view defect = key == "key" ? defect_of_key(value) : defect_of_traceparent(value);
+      if (!defect.empty()) return publish_refused(400, "E_BAD_ARGUMENT", defect);
+      if (!attribute.empty()) return publish_refused(400, "E_BAD_ARGUMENT", key + " may be given only once");
+      attribute = value;
+    }
     if (is_misspelt_delay(key))
       return publish_refused(400, "E_BAD_ARGUMENT", "the parameter for a delay is defer, in milliseconds");
     if (key == "ids" && value != "true" && value != "1" && value != "false" && value != "0")
       return publish_refused(400, "E_BAD_ARGUMENT", "ids must be true or false");
   }
-  PublishRequest request{topic.topic, {}, 0};
   if (const std::string* defer = topic.query.find("defer")) {
     const std::uint64_t most =
         limits.engine != nullptr ? static_cast<std::uint64_t>(limits.engine->defer_ms_max(request.topic)) : limits.defer_ms_max;
@@ -113,7 +125,41 @@ PublishParse split_binary(PublishRequest request, const Slice& body, const Publi
   return {std::nullopt, std::move(request)};
 }
 
+// Four zero bytes, and then the binary form, in which each message begins with its attributes. A Broker that doesn't know this
+// form reads the zeros as the count, and refuses the batch.
+PublishParse split_with_attributes(PublishRequest request, const Slice& body, PublishLimits limits) {
+  if (!request.attributes().empty())
+    return publish_refused(400, "E_BAD_ARGUMENT", "with binary=attributes, key and traceparent belong into the body");
+  if (body.size() < 4 || load32(body.data()) != 0)
+    return publish_refused(400, "E_BAD_BODY", "with binary=attributes, the body begins with four zero bytes");
+  const std::uint64_t message_bytes_max = std::exchange(limits.message_bytes_max, UINT32_MAX);
+  PublishParse parsed = split_binary(std::move(request), body.sub(4, body.size() - 4), limits);
+  for (Slice& message : parsed.request.bodies) {
+    std::string_view text = text_of(message.bytes());
+    const std::optional<Attributes> attributes = take_attributes(text);
+    if (!attributes || text.empty() || text.size() > message_bytes_max) return publish_refused(413, "BAD_MESSAGE");
+    if (const std::string_view defect = defect_of(*attributes); !defect.empty())
+      return publish_refused(400, "E_BAD_ARGUMENT", defect);
+    parsed.request.own.push_back(*attributes);
+    const auto bytes = static_cast<std::uint32_t>(text.size());
+    message = message.sub(message.size() - bytes, bytes);
+  }
+  return parsed;
+}
+
 }  // namespace
+
+std::vector<Attributes> PublishRequest::attributes() const {
+  if (!key.empty() || !traceparent.empty()) return {{key, traceparent}};
+  return std::ranges::all_of(own, &Attributes::empty) ? std::vector<Attributes>() : own;
+}
+
+HttpRefusal level_too_low(std::uint32_t level, bool in_pod) {
+  const std::string detail = fmt::format(
+      "key and traceparent need storage feature level {0}, and this Broker is at {1}; set {2} to {0}, which cannot be undone",
+      storage::kKeyLevel, level, in_pod ? "queue.storageFeatureLevel" : "storage.feature_level");
+  return {http::error_response(409, "E_FEATURE_LEVEL", detail), "storage.feature_level"};
+}
 
 PublishParse parse_pub(std::string_view query, const Slice& body, const PublishLimits& limits) {
   if (body.empty()) return publish_refused(400, "MSG_EMPTY");
@@ -147,6 +193,7 @@ PublishParse parse_mpub(std::string_view query, const Slice& body, const Publish
   if (parsed.refusal) return parsed;
   PublishRequest& request = parsed.request;
   const std::string* binary = topic.query.find("binary");
+  if (binary != nullptr && *binary == "attributes") return split_with_attributes(std::move(request), body, limits);
   const bool text_mode = binary == nullptr || *binary == "0" || *binary == "false";
   return text_mode ? split_lines(std::move(request), body, limits) : split_binary(std::move(request), body, limits);
 }

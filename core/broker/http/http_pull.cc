@@ -10,6 +10,7 @@
 #include "core/base/text.h"
 #include "core/broker/http/http_api.h"
 #include "core/broker/http/http_publish.h"
+#include "core/http/query.h"
 #include "core/pull/batch.h"
 #include "core/pull/response.h"
 
@@ -40,6 +41,11 @@ http::Response message_head(const Pulls::Reply& reply, std::uint64_t start_id) {
   head.headers.add(pull::kAttemptsHeader, std::to_string(delivery.attempts));
   head.headers.add(pull::kTimestampHeader, std::to_string(delivery.timestamp_ns));
   head.headers.add(pull::kReceiptHeader, receipt_for(delivery, start_id).text());
+  const Attributes attributes = delivery.attributes();
+  if (!attributes.key.empty()) head.headers.add(pull::kKeyHeader, http::percent_encode(attributes.key));
+  if (!attributes.traceparent.empty()) head.headers.add(pull::kTraceparentHeader, attributes.traceparent);
+  if (delivery.is_last_attempt) head.headers.add(pull::kLastAttemptHeader, "true");
+  if (delivery.expired_twice) head.headers.add(pull::kRunAloneHeader, "true");
   add_lease_headers(head, reply);
   return head;
 }
@@ -50,7 +56,7 @@ http::Response batch_response(const Pulls::Reply& reply, std::uint64_t start_id,
   messages.reserve(reply.messages.size());
   for (const auto& [delivery, lease_ms] : reply.messages) {
     messages.push_back({receipt_for(delivery, start_id), delivery.attempts, delivery.timestamp_ns / kMillisecond, lease_ms,
-                        text_of(delivery.body.bytes())});
+                        text_of(delivery.body.bytes()), delivery.attributes(), delivery.is_last_attempt, delivery.expired_twice});
     if (lists_receipts) receipts.push_back(messages.back().receipt);
   }
   http::Response response = http::json_response(pull::batch_json(messages));

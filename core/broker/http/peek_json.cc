@@ -60,6 +60,8 @@ class PeekText final : public http::Rendering {
     }
     if (message.first_id != 0) json_.key("first_id").value(hex16(message.first_id));
     if (!message.error.empty()) json_.key("error").value(message.error);
+    if (!message.key.empty()) json_.key("key").value(message.key);
+    if (!message.traceparent.empty()) json_.key("traceparent").value(message.traceparent);
     if (message.due_at_ms) json_.key("due_at_ms").value(*message.due_at_ms);
     if (const ClientRow* holder = holders_.find(message.holder)) {
       json_.key("holder").begin_object().key("client_id").value(holder->client_id).key("hostname").value(holder->hostname);

@@ -21,11 +21,12 @@ void put_channel_limits(MetricsText& out, const std::vector<queue::TopicStats>& 
   std::vector<Row> rows;
   for (const queue::TopicStats& topic : topics)
     for (const queue::ChannelStats& channel : topic.channels)
-      if (!channel.rate.empty() || channel.max_running > 0) rows.push_back({&topic.name, &channel});
+      if (!channel.rate.empty() || channel.max_running > 0 || channel.max_running_per_key > 0)
+        rows.push_back({&topic.name, &channel});
   std::ranges::stable_sort(rows, {}, [](const Row& row) { return row.channel->limited_by.empty(); });
   rows.resize(std::min(rows.size(), kLimitSeriesChannelsMax));
 
-  out.family("rustqueue_channel_limited", "gauge", "1 while jobs wait behind the Channel's rate or max_running.");
+  out.family("rustqueue_channel_limited", "gauge", "1 while jobs wait behind one of the Channel's limits.");
   for (const Row& row : rows) out.sample("rustqueue_channel_limited", row.labels(), row.channel->limited_by.empty() ? "0" : "1");
   out.family("rustqueue_channel_max_deliveries_per_hour", "gauge", "The Channel's rate.");
   for (const Row& row : rows)
@@ -36,6 +37,10 @@ void put_channel_limits(MetricsText& out, const std::vector<queue::TopicStats>& 
   for (const Row& row : rows)
     if (row.channel->max_running > 0)
       out.sample("rustqueue_channel_max_running", row.labels(), std::to_string(row.channel->max_running));
+  out.family("rustqueue_channel_waiting_for_key", "gauge", "Jobs that wait for an earlier one with the same key.");
+  for (const Row& row : rows)
+    if (row.channel->max_running_per_key > 0)
+      out.sample("rustqueue_channel_waiting_for_key", row.labels(), std::to_string(row.channel->waiting_for_key));
 }
 
 }  // namespace

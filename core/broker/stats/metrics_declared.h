@@ -12,7 +12,7 @@ namespace rq::broker {
 
 // One entry can give thousands of Topics a limit, so only so many have series: those that use most of theirs.
 inline constexpr std::size_t kLimitSeriesTopicsMax = 256;
-// Likewise for Channels with a rate or max_running. Those that a limit holds back come first.
+// Likewise for Channels with a limit. Those that a limit holds back come first.
 inline constexpr std::size_t kLimitSeriesChannelsMax = 256;
 
 void put_declared_metrics(MetricsText& out, const std::vector<queue::TopicStats>& topics, bool file_invalid, bool file_doubtful);

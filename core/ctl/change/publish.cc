@@ -90,10 +90,16 @@ void Publish::send_batch(Now now) {
   if (in_flight_ == 1) {
     request.target = target_of("/pub", {{"topic", command_.argument},
                                         {"defer", command_.defer_ms > 0 ? std::to_string(command_.defer_ms) : ""},
+                                        {"key", command_.key},
+                                        {"traceparent", command_.traceparent},
                                         {"ids", "true"}});
     request.body = messages_.front();
   } else {
-    request.target = target_of("/mpub", {{"topic", command_.argument}, {"binary", "true"}, {"ids", "true"}});
+    request.target = target_of("/mpub", {{"topic", command_.argument},
+                                         {"binary", "true"},
+                                         {"key", command_.key},
+                                         {"traceparent", command_.traceparent},
+                                         {"ids", "true"}});
     put_size(request.body, in_flight_);
     for (std::size_t i = 0; i < in_flight_; ++i) {
       put_size(request.body, messages_[i].size());

@@ -153,7 +153,8 @@ struct Command {
   std::optional<std::string> message{};  // to publish; nothing: standard input has them
   bool whole = false;                    // standard input is one message
   std::int64_t defer_ms = 0;
-  std::string contains{};  // of find, with `since`
+  std::string key{}, traceparent{};  // of every message that `pub` publishes
+  std::string contains{};            // of find, with `since`
 
   // Of consume.
   std::vector<std::string> program{};  // with its arguments

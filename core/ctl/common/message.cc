@@ -21,6 +21,8 @@ Message message_of(std::string_view broker, const kube::Json& row) {
               .due_at_ms = kube::number_at(row, {"due_at_ms"})};
   out.first_id = kube::text_at(row, {"first_id"});
   out.error = kube::text_at(row, {"error"});
+  out.key = kube::text_at(row, {"key"});
+  out.traceparent = kube::text_at(row, {"traceparent"});
   out.cause = kube::text_at(row, {"cause"});
   out.deliveries = count_at(row, "deliveries");
   if (const kube::Json* holder = kube::find(row, {"holder"})) out.holder = *holder;
@@ -45,6 +47,8 @@ std::string message_json(const Message& message) {
   }
   if (!message.first_id.empty()) out["first_id"] = message.first_id;
   if (!message.error.empty()) out["error"] = message.error;
+  if (!message.key.empty()) out["key"] = message.key;
+  if (!message.traceparent.empty()) out["traceparent"] = message.traceparent;
   out["size"] = message.size;
   if (message.body) {
     const bool truncated = message.body->size() < message.size;

@@ -25,6 +25,7 @@ struct Message {
   std::optional<std::string> body{};  // may be only the start of it; nothing if the Broker withholds bodies
   std::string first_id{};             // of a dead letter, if its Broker knows it
   std::string error{};                // likewise: what a worker has said of its last delivery
+  std::string key{}, traceparent{};   // empty without one
 };
 
 Message message_of(std::string_view broker, const kube::Json& row);  // of a peek response

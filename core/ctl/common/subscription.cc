@@ -6,6 +6,7 @@
 #include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 
+#include "core/base/attributes.h"
 #include "core/io/error_text.h"
 
 namespace rq::ctl {
@@ -28,6 +29,7 @@ Subscription::Subscription(io::Host& host, const Command& command, const NsqPort
                            {"asks_start_id", true},
                            {"tls_v1", port_.tls.has_value()},
                            {"reject", role == Role::worker},
+                           {"attributes", true},
                            {"client_id", command.host_name.empty() ? "rustqueuectl" : command.host_name},
                            {"hostname", command.host_name},
                            {"user_agent", role == Role::worker ? "rustqueuectl consume" : "rustqueuectl tail"}};
@@ -128,13 +130,18 @@ void Subscription::take_frame(nsq::FrameType type, std::string_view payload) {
   if (type == nsq::FrameType::response) return take_response(payload);
   if (type != nsq::FrameType::message) return take_error(payload.substr(0, 200));
   if (!subscribed() || payload.size() < nsq::kMessageHeaderBytes) return fail("it sent an invalid message");
-  const std::string_view id = payload.substr(10, nsq::kMessageIdBytes), body = payload.substr(nsq::kMessageHeaderBytes);
+  const std::string_view id = payload.substr(10, nsq::kMessageIdBytes);
+  std::string_view body = payload.substr(nsq::kMessageHeaderBytes);
+  const std::optional<Attributes> attributes = gets_attributes_ ? take_attributes(body) : Attributes{};
+  if (!attributes || !defect_of(*attributes).empty()) return fail("it sent a message with invalid attributes");
   if (role_ == Role::watcher) output_ += fmt::format("FIN {}\n", id);
   messages_.push_back({.id = escaped_controls(id),
                        .attempts = load16(bytes_of(payload).data() + 8),
                        .size = body.size(),
                        .timestamp_ns = static_cast<std::int64_t>(load64(bytes_of(payload).data())),
-                       .body = std::string(body)});
+                       .body = std::string(body),
+                       .key = std::string(attributes->key),
+                       .traceparent = std::string(attributes->traceparent)});
 }
 
 void Subscription::take_response(std::string_view text) {
@@ -157,6 +164,7 @@ void Subscription::take_settings(std::string_view json) {
   hold_ns_max_ = std::max(lease_ns_, std::clamp<std::int64_t>(number("max_msg_timeout"), 0, kYearMs) * kMillisecond);
   delay_ms_max_ = kube::number_at(settings, {"max_req_timeout"}).value_or(kYearMs);  // Only a worker is told.
   auth_required_ = kube::flag_at(settings, {"auth_required"});
+  gets_attributes_ = kube::flag_at(settings, {"attributes"});
   if (!port_.tls) return authenticate();
   if (!kube::flag_at(settings, {"tls_v1"})) return give_up("the Broker offers no TLS; it needs the section [security.tls]");
   step_ = Step::quiet_for_tls;

@@ -97,7 +97,7 @@ class Subscription {
   std::string output_, writing_, failure_;
   std::vector<Message> messages_;
   Instant silent_at_, receipt_due_{};
-  bool auth_required_ = false, hopeless_ = false;
+  bool auth_required_ = false, gets_attributes_ = false, hopeless_ = false;
   std::int64_t delay_ms_max_ = 0;
   std::vector<std::string> lost_, refusals_;
   std::uint64_t ready_ = 0, ready_max_ = 1, receipts_asked_ = 0, receipts_ = 0;

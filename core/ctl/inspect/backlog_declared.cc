@@ -17,14 +17,14 @@ std::string declared_channel_text(const wire::MergedChannel& channel) {
     settings.push_back("deliveries: " + (*channel.max_deliveries == 0 ? "no limit" : grouped(*channel.max_deliveries)));
   if (!channel.rate.empty()) settings.push_back(fmt::format("rate: {}", channel.rate));
   if (channel.max_running > 0) settings.push_back("max_running: " + grouped(channel.max_running));
+  if (channel.max_running_per_key > 0) settings.push_back("max_running_per_key: " + grouped(channel.max_running_per_key));
   return printable(settings.empty() ? std::string(channel.name)
                                     : fmt::format("{} ({})", channel.name, fmt::join(settings, ", ")));
 }
 
 std::string limited_channel_text(const wire::MergedChannel& channel) {
-  const std::string value = channel.limited_by == wire::kLimitedByRate ? std::string(channel.rate) : grouped(channel.max_running);
   return printable(fmt::format("Channel {} is limited by its {} of {}, so more workers would not help.", channel.name,
-                               channel.limited_by, value));
+                               channel.limited_by, channel.limit_value()));
 }
 
 }  // namespace

@@ -42,10 +42,17 @@ std::string attempts_of_letter(const Message& letter, const Table& table) {
   return letter.cause.empty() ? "" : table.number(letter.deliveries);
 }
 
+// The plain format keeps its columns, because scripts count them.
+bool shows_keys(std::span<const Message> rows, Format format) {
+  return format == Format::table && std::ranges::any_of(rows, [](const Message& row) { return !row.key.empty(); });
+}
+
 Table messages_table(std::span<const Message> rows, bool letters, Format format, WallTime now) {
   std::vector<Table::Column> columns{{"ID"},     {"BROKER"},     {"STATE"}, {"ATTEMPTS", true}, {"PUBLISHED"}, {"DUE"},
                                      {"HOLDER"}, {"SIZE", true}, {"BODY"}};
   if (letters) columns.insert(columns.end(), {{"CAUSE"}, {"FIRST ID"}, {"ERROR"}});
+  const bool keys = shows_keys(rows, format);
+  if (keys) columns.insert(columns.begin() + 1, Table::Column{"KEY"});
   Table table(format, std::move(columns));
   for (const Message& row : rows) {
     std::vector<std::string> cells{row.id,
@@ -58,6 +65,7 @@ Table messages_table(std::span<const Message> rows, bool letters, Format format,
                                    table.number(row.size),
                                    body_cell(row)};
     if (letters) cells.insert(cells.end(), {row.cause.empty() ? "unknown" : row.cause, row.first_id, row.error});
+    if (keys) cells.insert(cells.begin() + 1, row.key);
     table.add(std::move(cells));
   }
   return table;
@@ -69,6 +77,8 @@ Table letters_for_people(std::span<const Message> rows, const Command& command, 
   std::vector<Table::Column> columns{{"ID"},         {"AGE", true}, {"CAUSE"}, {"ERROR"}, {"BODY"}, {"ATTEMPTS", true},
                                      {"SIZE", true}, {"FIRST ID"},  {"BROKER"}};
   if (!command.via.empty()) columns.insert(columns.end(), {{"STATE"}, {"HOLDER"}});
+  const bool keys = shows_keys(rows, Format::table);
+  if (keys) columns.insert(columns.begin() + 1, Table::Column{"KEY"});
   Table table(Format::table, std::move(columns));
   for (const Message& row : rows) {
     const auto age_seconds = static_cast<std::uint64_t>(std::max<std::int64_t>(0, now.ns - row.timestamp_ns) / kSecond);
@@ -84,6 +94,7 @@ Table letters_for_people(std::span<const Message> rows, const Command& command, 
                                    row.first_id,
                                    row.broker};
     if (!command.via.empty()) cells.insert(cells.end(), {row.state, holder_text(row.holder)});
+    if (keys) cells.insert(cells.begin() + 1, row.key);
     table.add(std::move(cells));
   }
   return table;

@@ -12,7 +12,8 @@ void CommandRuns::start(std::uint64_t number, Message& message, Now now) {
   deadlines_[number] = timeout_ns_ == 0 ? Instant::never() : now.mono + timeout_ns_;
   terminal_.run({number,
                  std::exchange(message.body, {}).value_or(""),
-                 {"RUSTQUEUE_MESSAGE_ID=" + message.id, fmt::format("RUSTQUEUE_ATTEMPTS={}", message.attempts)}});
+                 {"RUSTQUEUE_MESSAGE_ID=" + message.id, fmt::format("RUSTQUEUE_ATTEMPTS={}", message.attempts),
+                  "RUSTQUEUE_KEY=" + message.key, "RUSTQUEUE_TRACEPARENT=" + message.traceparent}});
 }
 
 std::vector<Handler::Outcome> CommandRuns::take_outcomes(Now now) {

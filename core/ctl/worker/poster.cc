@@ -9,6 +9,7 @@
 #include "core/base/utc.h"
 #include "core/ctl/common/excerpt.h"
 #include "core/http/fields.h"
+#include "core/http/query.h"
 #include "core/http/response.h"
 
 namespace rq::ctl {
@@ -50,7 +51,10 @@ void Poster::start(std::uint64_t number, Message& message, Now now) {
   Identity identity{message.id, message.timestamp_ns};
   const bool singled_out = message.attempts > 1 && singled_out_.contains(identity);
   const bool crashed = singled_out || (message.attempts > 1 && endpoint_.hold_ns == 0);
-  posts_.emplace(number, Post{std::move(identity), message.attempts, Slice::copy_of(bytes_of(body)), crashed});
+  Post post{std::move(identity), message.attempts, Slice::copy_of(bytes_of(body)), crashed};
+  post.key = message.key;
+  post.traceparent = message.traceparent;
+  posts_.emplace(number, std::move(post));
   retries_.post_new(number, body.size(), singled_out, now.mono);
   send(number, now);
 }
@@ -131,6 +135,8 @@ void Poster::send(std::uint64_t number, Now now) {
   http::Call call = model_;
   call.headers.set("X-RustQueue-Message-Id", post.identity.first);
   call.headers.set("X-RustQueue-Attempts", std::to_string(post.attempts));
+  if (!post.key.empty()) call.headers.set("X-RustQueue-Key", http::percent_encode(post.key));
+  if (!post.traceparent.empty()) call.headers.set("X-RustQueue-Traceparent", post.traceparent);
   call.body = post.body;
   call.repeatable = !post.has_crashed && !rate_.limits();
   calls_.emplace(http_.start(std::move(call), now), number);

@@ -62,6 +62,7 @@ class Poster final : public Handler {
     std::string reason{};       // that response's reason phrase, unless it is the standard one
     std::string explanation{};  // the start of that response's body
     std::string refusal{};
+    std::string key{}, traceparent{};
   };
 
   void use_headers(http::Headers headers);

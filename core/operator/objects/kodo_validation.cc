@@ -35,7 +35,7 @@ bool has_blank_label(const boost::json::object& labels) {
 std::string defect_of_kodo_limits(const Spec& spec) {
   if (spec.min_brokers != 3) return kodo_needs("minBrokers", spec.min_brokers, "3");
   if (spec.max_brokers != 3) return kodo_needs("maxBrokers", spec.max_brokers, "3");
-  if (spec.feature_level < 2) return kodo_needs("storageFeatureLevel", spec.feature_level, "2 or 3");
+  if (spec.feature_level < 2) return kodo_needs("storageFeatureLevel", spec.feature_level, "2 or more");
   if (spec.bootstrap_seconds < 180) return kodo_needs("bootstrapRetentionSeconds", spec.bootstrap_seconds, "at least 180");
   if (spec.message_bytes != kMessageBytesMax) return kodo_needs("maxMessageBytes", spec.message_bytes, "104857600");
   if (spec.connection_delivery_bytes < 128 * kMiB)

@@ -43,9 +43,10 @@ class Engine {
   // --- publish. Bodies are not empty and within limits (checked here again). Refused at once with a code other than ok: then no
   // event follows. Otherwise exactly one PublishDone. defer_ms within 0..defer_ms_max().
   // Only a Topic's home takes new messages. Those that nsqd has left on this machine exist already, and have nowhere else to go.
+  // Attributes need feature level 4. There are none, one for all bodies, or one for each.
   enum class Source : std::uint8_t { client, nsqd };
   Outcome publish(std::string_view topic, std::vector<Slice> bodies, std::int64_t defer_ms, WaiterId waiter, Now now,
-                  Source source = Source::client);
+                  Source source = Source::client, std::span<const Attributes> attributes = {});
   std::int64_t defer_ms_max(std::string_view topic) const;
 
   // --- consume. subscribe() creates Topic and Channel when missing; SubscribeDone follows always. Deliveries may

@@ -11,6 +11,7 @@
 #include "core/queue/api/letter_causes.h"
 #include "core/queue/api/requests.h"
 #include "core/queue/api/stats.h"
+#include "core/storage/format/envelope.h"
 #include "core/storage/format/lease_records.h"
 #include "core/wire/cancellation.h"
 
@@ -95,6 +96,11 @@ struct Delivery {
   Slice body;
   // With a TTL, no byte of it may be written from here on (R48); the end of time for all others.
   WallTime expires{std::numeric_limits<std::int64_t>::max()};
+  Slice envelope{};
+  bool is_last_attempt = false;  // A failure makes it a dead letter.
+  bool expired_twice = false;    // Its last two leases have, so it may crash its worker.
+
+  Attributes attributes() const { return envelope.empty() ? Attributes{} : storage::attributes_in(envelope.bytes()); }
 };
 // FIN or REQ became durable (ok: RDY room has grown), or failed.
 struct CommandDone {
@@ -160,6 +166,7 @@ struct PeekedMessage {
   std::optional<LetterCause> letter;  // of a dead letter, if it is known
   MessageId first_id = 0;             // likewise
   std::string error;                  // likewise, and only with its body or on request
+  std::string key, traceparent;       // only with its body, or if errors are requested
 };
 struct PeekDone {
   WaiterId waiter = WaiterId::none;

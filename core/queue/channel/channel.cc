@@ -40,6 +40,7 @@ void Channel::State::advance() {
     }
   }
   cursor = std::max(cursor, floor + 1);
+  if (keys) keys->erase_through(floor);
 }
 
 void Channel::State::acknowledge(storage::Range positions) {
@@ -61,7 +62,7 @@ void Channel::State::finish_through(Position through, std::vector<Released>& rel
   while (Outstanding::Entry* entry = outstanding.lowest()) {
     if (entry->position() > through) break;
     if (entry->state == Outstanding::State::in_flight) released.push_back({entry->owner->id, entry->id});
-    outstanding.erase(*entry);
+    erase(*entry);
   }
   floor = std::max(floor, through);
   acks.erase_through(floor);
@@ -152,7 +153,7 @@ Held Channel::finish(ConsumerId owner, MessageId id, std::optional<storage::WalC
   if (entry->owner->id != owner) return Held::not_owner;
   const Position position = entry->position();
   if (s.records()) out = storage::WalCommand{.kind = Kind::finish, .position = position, .id = id};
-  s.outstanding.erase(*entry);
+  s.erase(*entry);
   s.acknowledge({position, position});
   return Held::ok;
 }
@@ -201,6 +202,7 @@ Held Channel::requeue(ConsumerId owner, MessageId id, std::int64_t delay_ms, Now
     s.outstanding.wait(*entry, {wall_of_ms(target_ms), now.mono + delay_ns});
   }
   entry->target_ms = stored_ms;
+  entry->expiries = 0;
   s.set_aside_if_spent(*entry);
   return Held::ok;
 }
@@ -247,7 +249,7 @@ bool Channel::finish_position(Position position, MessageId id, std::optional<sto
   State& s = *state_;
   if (s.is_finished(position)) return false;
   s.batches.single_out(id);
-  if (Outstanding::Entry* entry = s.outstanding.at(position)) s.outstanding.erase(*entry);
+  if (Outstanding::Entry* entry = s.outstanding.at(position)) s.erase(*entry);
   if (s.records()) out = storage::WalCommand{.kind = Kind::finish, .position = position, .id = id};
   s.acknowledge({position, position});
   return true;
@@ -271,6 +273,7 @@ std::size_t Channel::expire(Now now, std::vector<Released>& released, std::optio
     Outstanding::Entry* entry = s.outstanding.earliest_in_flight();
     if (entry == nullptr || entry->deadline() > now.mono) return nullptr;
     if (entry->timestamp_ns > ttl_cutoff_ns) ++count;
+    if (entry->expiries < 2) ++entry->expiries;
     released.push_back({entry->owner->id, entry->id, s.is_spent(*entry), entry->deadline() - entry->delivered});
     return entry;
   });

@@ -108,6 +108,7 @@ class Channel {
   std::uint16_t attempts_in_flight(MessageId id) const;                 // 0 unless it is in flight
   std::optional<std::int64_t> timestamp_in_flight(MessageId id) const;  // nanoseconds
   std::optional<Instant> lease_end(MessageId id) const;                 // of a message in flight
+  bool expired_twice(MessageId id) const;  // It is in flight, and its last two leases in this process have expired.
   // Finish by position for the Broker's own finishes (sampling). False if already finished.
   bool finish_position(Position position, MessageId id, std::optional<storage::WalCommand>& out);
 
@@ -121,6 +122,7 @@ class Channel {
   // allowed delivery has ended without a FIN.
   void allow_deliveries(std::uint64_t most);  // Dead messages with fewer attempts are offered again.
   bool limits_deliveries() const;
+  bool is_last_attempt(std::uint16_t attempts) const;
   void set_aside(const Reservation& reservation);  // It is too old for its hand-over, so its attempt does not count.
   std::uint64_t dead_count() const;
   std::uint64_t aged_count() const;  // those of set_aside()
@@ -131,6 +133,21 @@ class Channel {
   bool was_revived(Position position) const;  // by this process
   // Every unfinished message below this position is dead. The search gives up after `steps` dead ones.
   Position only_dead_below(std::size_t steps) const;
+
+  // --- max_running_per_key (R62). A job holds a slot of its key from its first reservation until its finish is durable.
+  void limit_keys(std::uint64_t slots);         // 0 means no limit.
+  void look_ahead(MessageView& view, Now now);  // It lines up the jobs at the cursor that have keys, for one slice.
+  std::uint64_t keyed_finishes() const;         // so far
+  void free_slots(std::uint64_t durable_finishes);
+  bool slots_wait_for_fsync() const;
+  std::uint64_t waiting_for_key() const;  // Cancelled jobs may still count.
+  // Of the jobs that keep failing, the one with the most others behind it.
+  struct KeyBlocker {
+    MessageId id = 0;
+    std::uint16_t attempts = 0;
+    std::uint64_t waiting = 0;
+  };
+  std::optional<KeyBlocker> key_blocker() const;
 
   // --- time. Settles every overdue in-flight entry (steady clock). `released` gets one (owner, id) per entry. At feature level
   // >= 2 `out` holds the cumulative Timeout command when anything timed out.

@@ -34,6 +34,7 @@ std::optional<Position> Channel::lowest_waiting(const MessageView& view, Now now
        {s.outstanding.lowest_ready(), s.outstanding.first_requeued(), s.outstanding.first_released()})
     if (entry != nullptr) lowest = std::min(lowest, entry->position());
   if (const std::optional<Position> ripe = s.ripe(now)) lowest = std::min(lowest, *ripe);
+  lowest = std::min(lowest, s.lowest_in_line().value_or(lowest));
   return lowest <= view.deliverable() ? std::optional(lowest) : std::nullopt;
 }
 
@@ -48,6 +49,7 @@ WallTime Channel::waiting_since(const storage::MessageLog& log, Now now) {
       since = std::min(since, std::max(entry->due.wall, log.first_due({entry->position(), entry->position()})));
   if (const std::optional<Position> ripe = s.ripe(now); ripe && s.is_fresh(*ripe))
     since = std::min(since, log.first_due({*ripe, *ripe}));
+  if (const std::optional<Position> keyed = s.lowest_in_line()) since = std::min(since, log.first_due({*keyed, *keyed}));
   // After a restart, finished and returned messages lie ahead of the cursor.
   Position first = next_unfinished(s.cursor);
   for (std::size_t runs = 0; runs < kWaitingRunsMax && first < std::max(untouched_from(), s.acks.highest()); ++runs) {
@@ -80,12 +82,7 @@ bool Channel::is_fresh(Position position) const { return state_->is_fresh(positi
 
 bool Channel::is_finished(Position position) const { return state_->is_finished(position); }
 
-Position Channel::next_unfinished(Position from) const {
-  const State& s = *state_;
-  Position position = std::max(from, s.floor + 1);
-  while (s.is_finished(position)) position = s.gaps.next_clear(s.acks.next_clear(position));
-  return position;
-}
+Position Channel::next_unfinished(Position from) const { return state_->next_unfinished(from); }
 
 Position Channel::next_finished(Position from) const {
   if (from <= state_->floor) return from;
@@ -208,6 +205,7 @@ void Channel::digest(Hasher& hasher) const {
       hasher.add(value);
   });
   s.deferred.digest(hasher);
+  if (s.keys) s.keys->digest(hasher);
 }
 
 void Channel::check_invariants(const MessageView& view) const {
@@ -236,13 +234,21 @@ void Channel::check_invariants(const MessageView& view) const {
     RQ_CHECK(position < s.cursor && !s.is_finished(position) && !s.outstanding.contains(position) && token <= s.tokens);
   });
 
-  // R20: nothing unfinished is lost between the sets. Below the cursor and fresh means delayed and remembered.
-  storage::PositionSet deferred;
-  for (const storage::Range& run : s.deferred.remembered()) deferred.insert(run);
+  std::map<KeyLines::Key, std::uint64_t> started;
+  s.outstanding.for_each([&](const Outstanding::Entry& entry) {
+    if (entry.key != 0) ++started[entry.key];
+  });
+  RQ_CHECK(s.keys || started.empty());
+  if (s.keys) s.keys->check_invariants(std::move(started));
+
+  // R20: nothing unfinished is lost between the sets. Below the cursor and fresh means delayed or in a key's line.
+  storage::PositionSet remembered;
+  for (const storage::Range& run : s.deferred.remembered()) remembered.insert(run);
+  if (s.keys) s.keys->add_waiting_to(remembered);
   const Position last = std::min(s.cursor - 1, view.deliverable());
   for (Position position = view.next_present(s.floor + 1); position <= last;
        position = view.next_present(s.acks.next_clear(position + 1)))
-    RQ_CHECK(!s.is_fresh(position) || deferred.contains(position));
+    RQ_CHECK(!s.is_fresh(position) || remembered.contains(position));
 }
 
 }  // namespace rq::queue

@@ -59,7 +59,8 @@ bool Channel::was_revived(Position position) const {
 // Unless something else waits below the cursor, the dead messages there cost no steps.
 Position Channel::only_dead_below(std::size_t steps) const {
   State& s = *state_;
-  const bool none_waits = s.outstanding.returned() == s.outstanding.dead() && s.deferred.run_count() == 0;
+  const bool none_waits =
+      s.outstanding.returned() == s.outstanding.dead() && s.deferred.run_count() == 0 && !(s.keys && s.keys->oldest());
   Position position = next_unfinished(none_waits ? std::min(s.cursor, lowest_in_flight().value_or(s.cursor)) : 0);
   for (; steps > 0; --steps, position = next_unfinished(position + 1)) {
     const Outstanding::Entry* dead = s.outstanding.next_dead(position);
@@ -69,6 +70,7 @@ Position Channel::only_dead_below(std::size_t steps) const {
 }
 
 bool Channel::limits_deliveries() const { return state_->deliveries_max != UINT64_MAX; }
+bool Channel::is_last_attempt(std::uint16_t attempts) const { return attempts >= state_->deliveries_max; }
 std::uint64_t Channel::dead_count() const { return state_->outstanding.dead(); }
 std::uint64_t Channel::aged_count() const { return state_->outstanding.aged(); }
 
@@ -82,7 +84,7 @@ Lookup Channel::next_dead(MessageView& view, Position from, MessageMeta& out) {
   while (Outstanding::Entry* entry = s.outstanding.next_dead(from)) {
     const Position position = entry->position();
     if (const Lookup lookup = view.find_alone(position, out); lookup != Lookup::absent) return lookup;
-    s.outstanding.erase(*entry);
+    s.erase(*entry);
     s.add_gap(position, position);
   }
   return Lookup::absent;

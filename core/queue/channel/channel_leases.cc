@@ -12,10 +12,17 @@ std::optional<Instant> Channel::lease_end(MessageId id) const {
   return state_->batches.deadline_of(id);
 }
 
+bool Channel::expired_twice(MessageId id) const {
+  const Outstanding::Entry* entry = state_->outstanding.in_flight_by_id(id);
+  return entry != nullptr && entry->expiries == 2;
+}
+
 Held Channel::give_back(ConsumerId owner, MessageId id, std::int64_t delay_ms, Now now, std::optional<storage::WalCommand>& out) {
   State& s = *state_;
   Outstanding::Entry* entry = s.entry_of(id);
+  const std::uint8_t expiries = entry != nullptr ? entry->expiries : 0;
   if (const Held held = requeue(owner, id, delay_ms, now, out); held != Held::ok) return held;
+  entry->expiries = expiries;
   if (!entry->attempts_capped) --entry->attempts;
   if (out) out->attempts = entry->attempts;
   if (entry->dead() && !s.is_spent(*entry)) s.outstanding.wait(*entry, entry->due);

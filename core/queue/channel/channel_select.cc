@@ -4,6 +4,7 @@
 //  2. A requeued message that is due, unless the last delivery was one too.
 //  3. Messages that a timeout or a disconnect released, once they have waited for `released_wait` first deliveries.
 //  4. Deferred messages that are due, then fresh ones, lowest position first, within the ack window and the gap limit (R23).
+//     Under a limit for each key, those with a key start in their keys' turns instead (channel_keys.cc).
 //  5. The other released messages, and then the other requeued ones.
 //
 // Requeued and released messages each go in the order of their return. So a message that always fails holds up no other, and a
@@ -16,7 +17,6 @@
 
 namespace rq::queue {
 namespace {
-constexpr std::size_t kScanStepsMax = 16'384;  // of the cursor in one call, over messages that it cannot deliver
 
 // Messages that return lie far apart, so each needs a read of the index. Those reads overlap with the one that `first` waits for.
 void read_line_ahead(const Outstanding& outstanding, const Outstanding::Entry& first, MessageView& view) {
@@ -30,14 +30,15 @@ void read_line_ahead(const Outstanding& outstanding, const Outstanding::Entry& f
 Reserve Channel::reserve(MessageView& view, Now now, ConsumerId owner, std::int64_t lease_ns, Reservation& out) {
   State& s = *state_;
   if (s.paused) return Reserve::none;
+  if (s.keys && !s.look_up_keys(view)) return s.scan_goes_on ? Reserve::none : Reserve::loading;
   s.wake(now);
   using Line = State::Line;
   const auto take = [&](Line line) { return s.take_returned(line, view, now, owner, lease_ns, out); };
   Reserve result = take(Line::ready);
   if (result == Reserve::none && s.requeued_in_a_row < s.settings.requeued_in_a_row) result = take(Line::requeued);
   if (result == Reserve::none) result = take(Line::overdue);
-  if (result == Reserve::none) result = s.take_ripe(view, now, owner, lease_ns, out);
-  if (result == Reserve::none) result = s.take_fresh(view, now, owner, lease_ns, out);
+  if (result == Reserve::none)
+    result = s.keys ? s.take_in_turn(view, now, owner, lease_ns, out) : s.take_new(view, now, owner, lease_ns, out);
   if (result == Reserve::none) result = take(Line::released);
   if (result == Reserve::none) result = take(Line::requeued);
   return result;
@@ -47,6 +48,7 @@ std::size_t Channel::reserve_batch(MessageView& view, Now now, ConsumerId owner,
                                    std::span<Reservation> out) {
   State& s = *state_;
   if (s.paused || out.size() < 2 || s.cursor >= view.deliverable()) return 0;  // one alone is cheaper as an entry
+  if (s.keys && (s.keys_unknown_from || s.keys->has_turn())) return 0;
   s.wake(now);
   for (const State::Line line : {State::Line::ready, State::Line::requeued, State::Line::overdue})
     if (s.first_in(line) != nullptr) return 0;
@@ -58,7 +60,7 @@ std::size_t Channel::reserve_batch(MessageView& view, Now now, ConsumerId owner,
   std::size_t count = 0;
   for (; s.cursor + count < end; ++count) {
     MessageMeta& message = out[count].message;
-    if (view.find(s.cursor + count, message) != Lookup::found) break;
+    if (view.find(s.cursor + count, message) != Lookup::found || s.needs_turn(message)) break;
     if (message.id <= highest || message.body_bytes > bytes_max || !view.due(message).reached(now)) break;
     highest = message.id;
     bytes_max -= message.body_bytes;
@@ -106,7 +108,7 @@ Reserve Channel::State::take_returned(Line line, MessageView& view, Now now, Con
         read_line_ahead(outstanding, *entry, view);
         return Reserve::loading;
       case Lookup::absent:
-        outstanding.erase(*entry);
+        erase(*entry);
         add_gap(position, position);
         continue;
       case Lookup::found:
@@ -124,16 +126,31 @@ Reserve Channel::State::take_returned(Line line, MessageView& view, Now now, Con
   return Reserve::none;
 }
 
-void Channel::State::reserve_fresh(const MessageMeta& meta, Now now, ConsumerId owner, std::int64_t lease_ns, Reservation& out) {
+Reserve Channel::State::take_new(MessageView& view, Now now, ConsumerId owner, std::int64_t lease_ns, Reservation& out) {
+  MessageMeta meta;
+  Reserve result = find_ripe(view, now, meta);
+  if (result == Reserve::reserved) {
+    RQ_SOMETIMES(true, "channel: a delayed message came due");
+    deferred.take_ripe();
+  } else if (result == Reserve::none && (result = find_fresh(view, now, meta)) == Reserve::reserved) {
+    ++cursor;
+  }
+  if (result == Reserve::reserved) reserve_fresh(meta, now, owner, lease_ns, out);
+  return result;
+}
+
+Outstanding::Entry& Channel::State::reserve_fresh(const MessageMeta& meta, Now now, ConsumerId owner, std::int64_t lease_ns,
+                                                  Reservation& out) {
   const Token token = ++tokens;
   ++first_deliveries;
   requeued_in_a_row = 0;
-  outstanding.take_fresh(meta, token, owner, now.mono, now.mono + lease_ns, lease_ns);
   out = Reservation{meta, token, 1};
+  return outstanding.take_fresh(meta, token, owner, now.mono, now.mono + lease_ns, lease_ns);
 }
 
 // Deferred messages below the cursor whose time has come. Their neighbours in a ripe run may have to wait on.
-Reserve Channel::State::take_ripe(MessageView& view, Now now, ConsumerId owner, std::int64_t lease_ns, Reservation& out) {
+Reserve Channel::State::find_ripe(MessageView& view, Now now, MessageMeta& out) {
+  if (keys && scan_goes_on) return Reserve::none;  // Each job of a batch would otherwise start another slice.
   for (std::size_t steps = 0; const std::optional<Position> position = ripe(now); ++steps) {
     if (steps == kScanStepsMax) {
       scan_goes_on = true;
@@ -153,18 +170,22 @@ Reserve Channel::State::take_ripe(MessageView& view, Now now, ConsumerId owner, 
       if (lookup == Lookup::absent) add_gap(*position, *position);
     } else if (const MessageView::Due due = view.due(meta); !due.reached(now)) {
       deferred.put_back(due);
-    } else {
-      if (room_at(*position) == 0) return Reserve::none;
+    } else if (room_at(*position) == 0) {
+      return Reserve::none;
+    } else if (needs_turn(meta)) {
       deferred.take_ripe();
-      RQ_SOMETIMES(true, "channel: a delayed message came due");
-      reserve_fresh(meta, now, owner, lease_ns, out);
+      join_line(meta);
+    } else {
+      out = meta;
       return Reserve::reserved;
     }
   }
   return Reserve::none;
 }
 
-Reserve Channel::State::take_fresh(MessageView& view, Now now, ConsumerId owner, std::int64_t lease_ns, Reservation& out) {
+Reserve Channel::State::find_fresh(MessageView& view, Now now, MessageMeta& out) {
+  plain_ahead = false;
+  if (keys && scan_goes_on) return Reserve::none;
   const Position last = view.deliverable();
   for (std::size_t steps = 0; cursor <= last; ++steps) {
     if (steps == kScanStepsMax) {
@@ -203,8 +224,14 @@ Reserve Channel::State::take_fresh(MessageView& view, Now now, ConsumerId owner,
       ++cursor;
       continue;
     }
-    reserve_fresh(meta, now, owner, lease_ns, out);
-    ++cursor;
+    if (needs_turn(meta)) {
+      if (lines_are_long_enough()) return Reserve::none;
+      join_line(meta);
+      ++cursor;
+      continue;
+    }
+    out = meta;
+    plain_ahead = true;
     return Reserve::reserved;
   }
   return Reserve::none;
@@ -225,14 +252,16 @@ std::uint64_t Channel::offerable(const MessageView& view, Now now) {
   State& s = *state_;
   s.wake(now);
   const Position end = view.deliverable() + 1;
-  const std::uint64_t fresh = blocked_by_ack_window(view) ? 0 : end - std::min(end, s.cursor);
+  const std::uint64_t fresh = blocked_by_ack_window(view) || (s.keys && !s.plain_ahead) ? 0 : end - std::min(end, s.cursor);
+  const std::uint64_t keyed = s.keys ? s.keys->startable() : 0;
   s.ripe(now);
-  return s.outstanding.returned() - s.outstanding.waiting_at(now, 0) + s.deferred.ripe_count() + fresh;
+  return s.outstanding.returned() - s.outstanding.waiting_at(now, 0) + s.deferred.ripe_count() + fresh + keyed;
 }
 
 bool Channel::blocked_by_ack_window(const MessageView& view) const {
   const State& s = *state_;
   if (const std::optional<Position> ripe = s.deferred.lowest_ripe(); ripe && s.room_at(*ripe) == 0) return true;
+  if (s.keys && s.keys->has_turn()) return s.room_at(s.keys->first_turn().value().position) == 0;
   return (s.window_full() || s.room_at(s.cursor) == 0) && view.next_present(s.cursor) <= view.deliverable();
 }
 

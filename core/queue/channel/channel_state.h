@@ -1,6 +1,6 @@
-// The state of a Channel and the small steps that its commands (channel.cc), its selection (channel_select.cc), its dead
-// messages (channel_dead.cc), its leases (channel_leases.cc) and its audit (channel_audit.cc) share. Included by those files
-// only.
+// The state of a Channel and the small steps that its commands (channel.cc), its selection (channel_select.cc and
+// channel_keys.cc), its dead messages (channel_dead.cc), its leases (channel_leases.cc) and its audit (channel_audit.cc) share.
+// Included by those files only.
 #pragma once
 
 #include <algorithm>
@@ -11,12 +11,15 @@
 #include "core/queue/channel/deferred_scan.h"
 #include "core/queue/channel/gap_limit.h"
 #include "core/queue/channel/gap_list.h"
+#include "core/queue/channel/key_lines.h"
 #include "core/queue/channel/outstanding.h"
 #include "core/storage/format/position_set.h"
 
 namespace rq::queue {
 
 struct Channel::State {
+  static constexpr std::size_t kScanStepsMax = 16'384;  // of the cursor in one call, over messages that it cannot deliver
+
   State(const ChannelSettings& given, Token& process_tokens)
       : settings(given), tokens(process_tokens), deferred(given.deferred_run), limit(given.checkpoint_bytes, given.gap_budget) {}
 
@@ -42,6 +45,13 @@ struct Channel::State {
   std::size_t woken = 0;                // in the turn at `woken_at`
   Instant woken_at{};
 
+  std::unique_ptr<KeyLines> keys;             // while there is a limit for each key; its jobs are all below the cursor
+  std::optional<Position> keys_unknown_from;  // Entries from here on have yet to be looked up.
+  std::uint64_t keyed_finishes = 0;
+  Position last_turn = 0;
+  bool keys_go_first = true;
+  bool plain_ahead = false;  // The cursor last stopped at a job without a key.
+
   std::uint64_t requeue_count = 0;
   std::uint64_t timeout_count = 0;
   Position checked_floor = 0;              // by check_invariants
@@ -56,6 +66,11 @@ struct Channel::State {
   bool is_fresh(Position position) const {
     return !is_finished(position) && !outstanding.contains(position) && !batches.contains(position);
   }
+  Position next_unfinished(Position from) const {
+    Position position = std::max(from, floor + 1);
+    while (is_finished(position)) position = gaps.next_clear(acks.next_clear(position));
+    return position;
+  }
   // Null unless it is in flight.
   Outstanding::Entry* entry_of(MessageId id) {
     Outstanding::Entry* entry = outstanding.in_flight_by_id(id);
@@ -69,6 +84,10 @@ struct Channel::State {
     if (is_spent(entry)) outstanding.set_aside(entry, Outstanding::State::spent);
   }
 
+  void erase(Outstanding::Entry& entry) {
+    if (entry.key != 0) keys->finish(entry.key, ++keyed_finishes);
+    outstanding.erase(entry);
+  }
   // They have no entry (any more) and are finished from now on.
   void acknowledge(storage::Range positions);
   // Raises the floor over finished and absent positions, and the cursor above it.
@@ -102,7 +121,8 @@ struct Channel::State {
             .returned = outstanding.returned(),
             .ranges = acks.range_count() + gaps.ranges().size(),
             .deferred_runs = deferred.run_count(),
-            .highest = frontier() + kBatchMax};
+            .highest = frontier() + kBatchMax,
+            .key_bytes = keys ? keys->memory_bytes() : 0};
   }
   // How many first deliveries the gap limit admits, from `position` on.
   std::uint64_t room_at(Position position) const;
@@ -112,10 +132,22 @@ struct Channel::State {
   enum class Line : std::uint8_t { ready, requeued, overdue, released };
   Outstanding::Entry* first_in(Line line);
   Reserve take_returned(Line line, MessageView& view, Now now, ConsumerId owner, std::int64_t lease_ns, Reservation& out);
-  Reserve take_ripe(MessageView& view, Now now, ConsumerId owner, std::int64_t lease_ns, Reservation& out);
-  Reserve take_fresh(MessageView& view, Now now, ConsumerId owner, std::int64_t lease_ns, Reservation& out);
-  void reserve_fresh(const MessageMeta& meta, Now now, ConsumerId owner, std::int64_t lease_ns, Reservation& out);
+  // These two take nothing. `reserved` means that `out` may be delivered for the first time.
+  Reserve find_ripe(MessageView& view, Now now, MessageMeta& out);
+  Reserve find_fresh(MessageView& view, Now now, MessageMeta& out);
+  Reserve take_new(MessageView& view, Now now, ConsumerId owner, std::int64_t lease_ns, Reservation& out);
+  Outstanding::Entry& reserve_fresh(const MessageMeta& meta, Now now, ConsumerId owner, std::int64_t lease_ns, Reservation& out);
   void skip_absent(const MessageView& view);
+
+  // Selection by key.
+  bool needs_turn(const MessageMeta& message) const { return message.key_hash != 0 && keys; }
+  void join_line(const MessageMeta& message) { keys->join({static_cast<KeyLines::Key>(message.key_hash), message.position}); }
+  bool look_up_keys(MessageView& view);  // False: it waits for a page, or for the next slice.
+  bool lines_are_long_enough() const;
+  Reserve take_in_turn(MessageView& view, Now now, ConsumerId owner, std::int64_t lease_ns, Reservation& out);
+  std::optional<KeyLines::Job> next_turn() const;
+  Reserve take_keyed(MessageView& view, Now now, ConsumerId owner, std::int64_t lease_ns, Reservation& out);
+  std::optional<Position> lowest_in_line();
 };
 
 }  // namespace rq::queue

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/nsq/names.h"
+#include "core/storage/format/format_files.h"
 #include "core/storage/format/record.h"
 
 namespace rq::queue {
@@ -32,6 +33,7 @@ std::uint64_t deliveries_allowed(const DeadLetterSettings& settings, std::string
 }
 
 std::uint64_t dead_letter_body_max(std::uint32_t feature_level) {
+  if (feature_level >= storage::kKeyLevel) return (100ull << 20) + storage::kEnvelopeBytesMax;
   return feature_level >= 2 ? 100ull << 20 : storage::kPayloadBytesMaxLevel1 - 24;
 }
 

@@ -40,6 +40,8 @@ Outstanding::Entry& Outstanding::allocate(Position position) {
   entry.attempts = 0;
   entry.attempts_capped = false;
   entry.revived = false;
+  entry.key = 0;
+  entry.expiries = 0;
   entry.due = {};
   entry.target_ms.reset();
   return entry;
@@ -346,6 +348,13 @@ void Outstanding::set_aside(Entry& entry, State state) {
 void Outstanding::erase(Entry& entry) {
   leave(entry);
   free(entry);
+}
+
+void Outstanding::forget_keys() {
+  walk(0, [](Entry& entry) {
+    entry.key = 0;
+    return true;
+  });
 }
 
 std::size_t Outstanding::wake(Now now, std::size_t most) {

@@ -48,7 +48,7 @@ class Outstanding {
     bool rejected() const { return target_ms && *target_ms < 0 && *target_ms != INT64_MIN; }
 
     Position place = 0;
-    MessageId id = 0;               // in flight
+    MessageId id = 0;               // in flight, or with a key
     std::int64_t timestamp_ns = 0;  // in flight
     Token token = 0;                // in flight
     Owner* owner = nullptr;
@@ -58,9 +58,11 @@ class Outstanding {
     // Explicit REQ target; stays until the next reservation, also when it has been reached. A rejection stores it negated, which
     // older releases read as a requeue that is overdue.
     std::optional<std::int64_t> target_ms;
+    std::uint32_t key = 0;             // whose slot it holds; 0: none
     std::uint16_t attempts = 0;        // 0: none recorded
     bool attempts_capped : 1 = false;  // the last reservation could not count
     bool revived : 1 = false;
+    std::uint8_t expiries : 2 = 0;  // of its latest leases in a row, up to 2
     State state = State::free;
 
    private:
@@ -128,6 +130,7 @@ class Outstanding {
   void wait(Entry& entry, const MessageView::Due& due);
   void set_aside(Entry& entry, State state);
   void erase(Entry& entry);
+  void forget_keys();
   // in_flight -> released for every entry that `next()` gives before null. They queue behind those that were released earlier,
   // lowest position first. Those that have had `deliveries_max` attempts are spent instead. Returns how many there were.
   template <class Next>

@@ -126,7 +126,7 @@ bool Compaction::write() {
   const std::string& name = task.topic->name();
   if (!task.copy)
     task.copy.emplace(shared_.paths.segment(name, task.segment.base), shared_.paths.sidecar(name, task.segment.base),
-                      task.segment, task.size);
+                      task.segment, task.size, shared_.has_keys());
   std::vector<Slice> bodies = reader_.take_bodies();
   for (std::size_t i = 0; i < bodies.size(); ++i) task.copy->add(reader_.messages()[i], std::move(bodies[i]));
   task.step = Step::copying;

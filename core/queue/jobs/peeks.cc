@@ -10,6 +10,16 @@ namespace {
 
 std::int64_t wall_ms_of(Instant instant, Now now) { return now.wall.ms() + (instant - now.mono) / kMillisecond; }
 
+void add_body(PeekedMessage& row, Slice stored, const PeekRequest& request, bool has_keys) {
+  const Slice envelope = has_keys ? storage::take_envelope(stored) : Slice();
+  row.size -= envelope.size();
+  row.body = stored.sub(0, std::min(stored.size(), request.body_bytes));
+  if (request.body_bytes == 0 && !request.errors) return;
+  const Attributes attributes = storage::attributes_in(envelope.bytes());
+  row.key = attributes.key;
+  row.traceparent = attributes.traceparent;
+}
+
 }  // namespace
 
 PeekedMessage describe_message(const Backlog& backlog, const MessageMeta& message, Now now) {
@@ -109,12 +119,14 @@ bool Peeks::step(Now now) {
       task.selected.erase(task.selected.begin());
       task.done.messages.erase(task.done.messages.begin());
     }
-    reader_.start(found->topic(), std::move(task.selected), task.request.body_bytes);
+    const std::uint32_t for_envelope = shared_.has_keys() ? storage::kEnvelopeBytesMax + 1 : 0;
+    reader_.start(found->topic(), std::move(task.selected), task.request.body_bytes + for_envelope);
     task.reading = true;
   }
   if (!reader_.advance()) return false;
   std::vector<Slice> bodies = reader_.take_bodies();
-  for (std::size_t i = 0; i < bodies.size(); ++i) task.done.messages[i].body = std::move(bodies[i]);
+  for (std::size_t i = 0; i < bodies.size(); ++i)
+    add_body(task.done.messages[i], std::move(bodies[i]), task.request, shared_.has_keys());
   return true;
 }
 

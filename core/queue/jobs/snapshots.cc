@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <limits>
 
+#include "core/base/hex.h"
 #include "core/queue/jobs/backlog_cost.h"
 #include "core/queue/jobs/progress.h"
 
@@ -64,6 +65,15 @@ void add_known_deferred(Topic& topic, ChannelStats& row, Now now) {
   std::uint64_t deferred = known.messages;
   if (lane != nullptr) deferred += lane->channel().requeued_future_count(now);
   row.deferred_count = std::min(deferred, row.depth - std::min(row.depth, row.in_flight_count));
+}
+
+void add_key_waits(const Channel& channel, ChannelStats& row) {
+  row.waiting_for_key = std::min(channel.waiting_for_key(), row.waiting());
+  const std::optional<Channel::KeyBlocker> blocker = row.waiting_for_key > 0 ? channel.key_blocker() : std::nullopt;
+  if (!blocker) return;
+  row.key_blocker_id = hex16(blocker->id);
+  row.key_blocker_attempts = blocker->attempts;
+  row.key_blocker_waiting = std::min(blocker->waiting, row.waiting_for_key);
 }
 
 // Requeued messages that are due count as deferred until they are woken. False: the turn's looks are used up.
@@ -182,6 +192,7 @@ void Snapshots::count_deferred(TopicStats& stats, Topic& topic, const DeferredCo
     row.deferred_counted = true;
     row.held_deferred = std::min(figures.held, row.deferred_count);
     if (lane != nullptr && row.waiting() > 0) row.limited_by = topic.dispatcher.limited_by(*lane, now);
+    if (lane != nullptr) add_key_waits(lane->channel(), row);
   }
 }
 

@@ -163,7 +163,8 @@ struct Shared {
   std::uint32_t early_rotations = 0;                             // that are due or running
 
   bool serving() const { return state == EngineState::open && !fault; }
-  Outcome check_open() const;  // why no call is accepted now
+  bool has_keys() const { return logs.has_keys; }  // Stored bodies may have envelopes.
+  Outcome check_open() const;                      // why no call is accepted now
   const declared::Entry* entry_of(std::string_view topic) const { return declarations.find(topic, options.dead_letters.suffix); }
   // How long an HTTP worker may hold a job of a Topic with this entry, which may be null.
   struct LongestLease {

@@ -54,10 +54,11 @@ void ChannelLane::Kept::raise(const Kept& other) {
   floor = std::max(floor, other.floor);
   requeues = std::max(requeues, other.requeues);
   timeouts = std::max(timeouts, other.timeouts);
+  keyed_finishes = std::max(keyed_finishes, other.keyed_finishes);
 }
 
 ChannelLane::Kept ChannelLane::now_kept() const {
-  return {channel_.ack_floor(), channel_.requeue_count(), channel_.timeout_count()};
+  return {channel_.ack_floor(), channel_.requeue_count(), channel_.timeout_count(), channel_.keyed_finishes()};
 }
 
 bool ChannelLane::idle() const {
@@ -143,6 +144,7 @@ void ChannelLane::append_group(Now now) {
   for (; end != pending_.cend() && group_commands_ + end->done.count <= most; ++end, ++group_) group_commands_ += end->done.count;
   bool urgent = group_commands_ == kGroupMax || end != pending_.cend();  // the group is full
   if (group_ == 0 || (run == end && !urgent)) return;
+  urgent = urgent || channel_.slots_wait_for_fsync();
   for (auto at = run; at != end; ++at) {
     shared_.metrics.channel_wait_us.add_us(microseconds_since(at->since, now), at->done.count);
     urgent = urgent || holds_up(at->done);
@@ -434,35 +436,6 @@ void ChannelLane::add_retirement(storage::Script& script) {
   if (!in_memory()) script.retire(shared_.committer, wal_);
 }
 
-void ChannelLane::declare(const declared::Channel* listed) {
-  max_deliveries = listed != nullptr ? listed->max_deliveries : std::nullopt;
-  limit_deliveries();
-  const bool limited = listed != nullptr && (listed->rate.runs > 0 || listed->max_running > 0);
-  if (limited && !start_limit) start_limit = std::make_unique<StartLimit>();
-  if (start_limit && !consumers.empty()) mark();  // A higher limit, or none, may let waiting messages start.
-  limited ? start_limit->set(listed->rate, listed->max_running) : start_limit.reset();
-}
-
-// A Topic with a TTL has no dead letters (R49).
-void ChannelLane::limit_deliveries() {
-  const std::uint64_t dead_before = channel_.dead_count();
-  channel_.allow_deliveries(
-      topic_.policy().ttl_discard ? UINT64_MAX : deliveries_allowed(shared_.options.dead_letters, topic_.name(), max_deliveries));
-  if (dead_before + channel_.dead_count() > 0) mark();
-}
-
-// Without dead letters, a rejected message would come back indefinitely. A declared limit is the user's own word on when a
-// message becomes one.
-bool ChannelLane::takes_for_discard(const Consumer& consumer, MessageId id) const {
-  return consumer.library.may_discard() && discards.is_discard(consumer.library, channel_.attempts_in_flight(id)) &&
-         channel_.holder(id) == consumer.id && !max_deliveries && channel_.limits_deliveries();
-}
-
-void ChannelLane::note_handled(const Consumer& consumer, MessageId id) {
-  if (consumer.library.may_discard() && channel_.holder(id) == consumer.id)
-    discards.note_handled(consumer.library, channel_.attempts_in_flight(id));
-}
-
 void ChannelLane::prefetch() const {
   prefetch_object(this);
   prefetch_object(consumers.data());
@@ -496,6 +469,7 @@ void ChannelLane::reschedule(Now now) {
     next = std::min(next, last_checkpoint_ + kCounterCheckpointNs);
   if (delivers_from > now.mono) next = std::min(next, delivers_from);
   if (start_limit) next = std::min(next, start_limit->next_deadline(now.mono));
+  if (channel_.slots_wait_for_fsync() && pending_.empty() && !shared_.fault) next = now.mono;
   // Each delivery and each FIN moves the deadline. One look that comes too early costs less than following that.
   if (next == Instant::never() || (is_scheduled_ && scheduled_ <= next.ns)) return;
   unschedule();

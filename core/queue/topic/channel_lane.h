@@ -139,6 +139,10 @@ class ChannelLane {
   std::unique_ptr<StartLimit> start_limit;      // while it has a rate or max_running
   void declare(const declared::Channel* listed);
   void limit_deliveries();  // Call it when the Topic's policy has changed.
+  void free_key_slots();    // those whose finishes are durable
+  // Jobs wait, and each of them waits for its key. Since a busy key frees a slot all the time, the last such moment counts too.
+  bool only_keys_wait = false;
+  std::optional<Instant> only_keys_waited_at;
 
   LibraryDiscards discards;
   bool takes_for_discard(const Consumer& consumer, MessageId id) const;  // Its FIN of this message is then a rejection.
@@ -176,7 +180,7 @@ class ChannelLane {
   // What no crash takes back: collection decides from the floor alone (R02), /stats shows these counters.
   struct Kept {
     Position floor = 0;
-    std::uint64_t requeues = 0, timeouts = 0;
+    std::uint64_t requeues = 0, timeouts = 0, keyed_finishes = 0;
     void raise(const Kept& other);
   };
   const Kept& kept() const { return kept_; }
@@ -247,6 +251,7 @@ class ChannelLane {
   std::uint64_t serial_;
   Channel channel_;
   bool ephemeral_;
+  std::uint64_t key_slots_ = 0;
   storage::Committer::LogId wal_ = storage::Committer::kNoLog;
   Queue pending_;  // not answered yet; the first one has a command
   std::uint64_t answered_commands_ = 0;

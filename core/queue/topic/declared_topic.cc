@@ -137,6 +137,7 @@ void DeclaredTopic::add_stats(TopicStats& stats) const {
     if (listed == nullptr) continue;
     row.max_deliveries = listed->max_deliveries;
     row.max_running = listed->max_running;
+    row.max_running_per_key = listed->max_running_per_key;
     if (listed->rate.runs > 0) row.rate = rate_text(listed->rate);
   }
 }

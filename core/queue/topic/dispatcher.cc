@@ -124,9 +124,14 @@ std::uint64_t Dispatcher::supply(ChannelLane& lane, Now now) const {
 }
 
 std::string_view Dispatcher::limited_by(const ChannelLane& lane, Now now) const {
-  if (!lane.start_limit || lane.channel().paused() || topic_.paused()) return {};
+  if (lane.channel().paused() || topic_.paused()) return {};
   const auto is_ready = [this](ConsumerId id) { return shared_.consumers.find(id)->ready(); };
-  return lane.start_limit->limited_by(lane.pulls.watched || std::ranges::any_of(lane.consumers, is_ready), now.mono);
+  const std::string_view limit =
+      lane.start_limit
+          ? lane.start_limit->limited_by(lane.pulls.watched || std::ranges::any_of(lane.consumers, is_ready), now.mono)
+          : "";
+  const bool keys_waited = lane.only_keys_waited_at && now.mono - *lane.only_keys_waited_at < kSecond;
+  return limit.empty() && (lane.only_keys_wait || keys_waited) ? wire::kLimitedByKeys : limit;
 }
 
 // The most messages that one batch may have: those that may start, divided by the ready consumers. Otherwise one consumer works
@@ -148,9 +153,11 @@ void Dispatcher::dispatch(ChannelLane& lane, Now now) {
   // The wait for a catch-up must not let a message expire, become a dead letter, or meet a size limit.
   const bool begun = now.mono >= lane.delivers_from || topic_.policy().ttl_discard ||
                      shared_.options.dead_letters.message_retention_seconds > 0 || topic_.limit.meter() != nullptr;
+  lane.free_key_slots();
   if (topic_.live() && access != Code::ok && !lane.removing) {
     refuse_consumers(lane, access);
   } else if (settled && topic_.live() && !lane.removing && topic_.delivers(lane) && begun) {
+    lane.channel().look_ahead(*topic_.log(), now);
     Consumer* consumer = next_ready(lane);
     const std::uint64_t share = consumer != nullptr ? fair_share(lane, now) : 0;
     while (consumer != nullptr && fill(lane, *consumer, share, now)) consumer = next_ready(lane);
@@ -158,6 +165,9 @@ void Dispatcher::dispatch(ChannelLane& lane, Now now) {
   if (lane.pulls.watched && settled && begun && topic_.live() && !lane.removing)
     report_supply(lane, access == Code::ok && topic_.delivers(lane) && starts_left(lane, now) > 0, now);
   if (lane.start_limit) lane.start_limit->note_in_flight(lane.channel().in_flight_count(), now.mono);
+  if (lane.only_keys_wait) lane.only_keys_waited_at = now.mono;
+  lane.only_keys_wait =
+      !lane.removing && lane.channel().waiting_for_key() > 0 && lane.channel().offerable(*topic_.log(), now) == 0;
   if (lane.channel().dead_count() > 0) topic_.listeners().letters->on_dead(lane, now);
   topic_.memory.let_go_of_finished(lane);
   note_window(lane, now);

@@ -26,7 +26,7 @@ class Dispatcher {
   void open_lease(const Consumer& lease);                     // It has its messages, and takes no more turns.
   std::int64_t lease_cap_ns(const Consumer& consumer) const;  // how long it may hold a message, with all extensions
 
-  // --- the Channel's rate and max_running
+  // --- the Channel's limits
   std::uint64_t supply(ChannelLane& lane, Now now) const;  // the most messages that its consumers could get now
   std::string_view limited_by(const ChannelLane& lane, Now now) const;
 
@@ -63,7 +63,9 @@ class Dispatcher {
   void note_fetch(std::uint64_t messages, std::uint64_t bytes, bool reads);
   bool set_aside_if_dead(ChannelLane& lane, const Reservation& reservation, Now now);
   bool sampled_out(ChannelLane& lane, Consumer& consumer, const Reservation& reservation, Now now);
-  void hand_over(ChannelLane& lane, ConsumerId consumer, const Reservation& reservation, Slice body, Now now);
+  // Returns the part of the charge that was for the envelope, which no receiver pays back.
+  [[nodiscard]] std::uint64_t hand_over(ChannelLane& lane, ConsumerId consumer, const Reservation& reservation, Slice body,
+                                        Now now);
   bool limit_lease(ChannelLane& lane, const MessageMeta& message, Now now);
   bool must_cancel(const Fetch& fetch, Now now);
   void put_back(Fetch& fetch);

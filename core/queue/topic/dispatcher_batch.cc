@@ -127,7 +127,9 @@ void Dispatcher::pass_on(ChannelLane& lane, Consumer& consumer, Batch& batch, co
   if (!body.empty()) ++shared_.metrics.payload_cache_hits;
   if (!batch.fetch && !body.empty() && shared_.holds.take(held, Shared::size_of(body.size()))) {
     consumer.held_bytes += held;
-    return hand_over(lane, consumer.id, reservation, std::move(body), now);
+    if (const std::uint64_t spare = hand_over(lane, consumer.id, reservation, std::move(body), now))
+      shared_.give_back_bytes(consumer, spare);
+    return;
   }
   // A lease gets its messages together. Those that it has must not wait for the disk or the budget, so the batch ends here.
   if (consumer.is_lease() && !batch.fetch && consumer.outstanding > 1) {
@@ -181,11 +183,17 @@ bool Dispatcher::sampled_out(ChannelLane& lane, Consumer& consumer, const Reserv
   return true;
 }
 
-void Dispatcher::hand_over(ChannelLane& lane, ConsumerId consumer, const Reservation& reservation, Slice body, Now now) {
+std::uint64_t Dispatcher::hand_over(ChannelLane& lane, ConsumerId consumer, const Reservation& reservation, Slice body, Now now) {
   if (lane.start_limit) lane.start_limit->start(now.mono);
   const MessageMeta& message = reservation.message;
   shared_.events.deliveries.push_back({consumer, message.id, reservation.token, message.timestamp_ns, reservation.attempts,
                                        std::move(body), WallTime{topic_.expiry.time_of(message.timestamp_ns)}});
+  Delivery& delivery = shared_.events.deliveries.back();
+  delivery.is_last_attempt = lane.channel().is_last_attempt(reservation.attempts);
+  delivery.expired_twice = reservation.attempts > 2 && lane.channel().expired_twice(message.id);
+  if (!shared_.has_keys() || !storage::begins_with_marker(delivery.body.bytes())) return 0;
+  delivery.envelope = storage::take_envelope(delivery.body);
+  return 2 * std::uint64_t{delivery.envelope.size()};
 }
 
 // The lease ends with the message at the latest. False: it has expired.
@@ -255,7 +263,7 @@ void Dispatcher::fetch_done(Fetch& fetch, Now now) {
       continue;
     }
     if (topic_.policy().ttl_discard) limit_lease(lane, reservation.message, now);
-    hand_over(lane, consumer->id, reservation, std::move(item.body), now);
+    not_handed += hand_over(lane, consumer->id, reservation, std::move(item.body), now);
   }
   copy_sparse_bodies(std::span(shared_.events.deliveries).subspan(handed_before));
   consumer->held_bytes += fetch.pass_on();

@@ -18,6 +18,7 @@ using Decoded = tl::expected<T, std::string>;
 inline constexpr std::uint64_t kFormatBytesMax = 65'536;  // FORMAT and COMPATIBILITY, on read
 inline constexpr std::uint32_t kFeatureLevelMin = 1;
 inline constexpr std::uint32_t kJournalLevel = 3;  // It adds the journal, compaction, and ranges in WALs.
+inline constexpr std::uint32_t kKeyLevel = 4;      // It adds envelopes, and key hashes in sidecars.
 
 std::string encode_format();                                // {"version":7}, pretty-printed
 std::optional<std::string> check_format(ConstBuf content);  // null, or what is wrong

@@ -1,7 +1,7 @@
 #include "core/storage/format/level_limit.h"
 
 #ifndef RQ_FEATURE_LEVEL_MAX
-#define RQ_FEATURE_LEVEL_MAX 3
+#define RQ_FEATURE_LEVEL_MAX 4
 #endif
 
 namespace rq::storage {

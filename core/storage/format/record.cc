@@ -75,7 +75,7 @@ EncodedBatch put_batch_frame(std::string& out, const BatchFields& fields, std::s
     payload_crc = combine ? crc32c_combine(payload_crc, body_crc, body.size()) : crc32c(body.bytes(), payload_crc);
     if (metas != nullptr)
       metas->push_back({fields.first_position + i, fields.first_id + i, fields.timestamp_ns, fields.available_at_ms, fields.index,
-                        offset, body.size(), body_crc});
+                        offset, stored_key_hash(body.bytes()), body.size(), body_crc});
     offset += body.size();
   }
   const std::uint32_t header_crc = crc32c({at(out, start), kRecordCrcOffset});
@@ -180,6 +180,11 @@ std::size_t BatchParser::take_field(ConstBuf bytes) {
 std::size_t BatchParser::take_body(ConstBuf bytes) {
   const std::size_t taken = std::min<std::size_t>(body_left_, bytes.size());
   item_.body_crc = crc32c(bytes.first(taken), item_.body_crc);
+  if (const std::size_t seen = item_.body_bytes - body_left_; seen < kEnvelopeHeaderBytes) {
+    const std::size_t more = std::min(taken, kEnvelopeHeaderBytes - seen);
+    std::memcpy(body_start_ + seen, bytes.data(), more);
+    item_.key_hash = stored_key_hash({body_start_, seen + more});
+  }
   body_left_ -= static_cast<std::uint32_t>(taken);
   offset_ += taken;
   return taken;

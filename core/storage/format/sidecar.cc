@@ -16,7 +16,7 @@ constexpr std::uint32_t kEntryCrcOffset = 56;
 
 }  // namespace
 
-SidecarPieces::SidecarPieces(std::uint64_t records, std::uint64_t messages) {
+SidecarPieces::SidecarPieces(std::uint64_t records, std::uint64_t messages, bool has_keys) : has_keys_(has_keys) {
   RQ_CHECK(sidecar_bytes(records, messages) <= kSidecarBytesMax);
   header_.location_count = static_cast<std::uint32_t>(records);
   header_.metadata_bytes = static_cast<std::uint32_t>(kMetadataHeaderBytes + kMetadataEntryBytes * messages);
@@ -45,7 +45,8 @@ void SidecarPieces::add_message(const MessageMeta& message) {
   store64(at + 16, static_cast<std::uint64_t>(message.timestamp_ns));
   store64(at + 24, static_cast<std::uint64_t>(message.available_at_ms));
   store64(at + 32, message.log_index);
-  store64(at + 40, message.body_offset);
+  const std::uint64_t key_hash = has_keys_ ? message.key_hash : 0;
+  store64(at + 40, key_hash << kBodyOffsetBits | message.body_offset);
   store32(at + 48, message.body_bytes);
   store32(at + 52, message.body_crc);
   store32(at + kEntryCrcOffset, crc32c(ConstBuf(entry).first(kEntryCrcOffset)));
@@ -85,7 +86,7 @@ std::string SidecarPieces::header(std::uint64_t segment_bytes, std::uint32_t seg
 }
 
 std::string encode_sidecar(const ActiveSegment& segment) {
-  SidecarPieces pieces(segment.records.size(), segment.messages.size());
+  SidecarPieces pieces(segment.records.size(), segment.messages.size(), true);
   for (const RecordIndex& record : segment.records) pieces.add_record(record);
   for (const MessageMeta& message : segment.messages) pieces.add_message(message);
   std::string out(sidecar_bytes(segment.records.size(), segment.messages.size()), '\0');
@@ -135,7 +136,8 @@ const char* decode_metadata_entry(ConstBuf bytes, std::uint64_t segment_bytes, M
   out.timestamp_ns = static_cast<std::int64_t>(load64(at + 16));
   out.available_at_ms = static_cast<std::int64_t>(load64(at + 24));
   out.log_index = load64(at + 32);
-  out.body_offset = load64(at + 40);
+  out.body_offset = load64(at + 40) % kSegmentBytesMax;
+  out.key_hash = load64(at + 40) >> kBodyOffsetBits;
   out.body_bytes = load32(at + 48);
   out.body_crc = load32(at + 52);
   if (out.position == 0 || out.id == 0 || out.body_bytes == 0) return "metadata entry with a zero field";

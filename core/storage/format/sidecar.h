@@ -6,7 +6,8 @@
 //   location | 0 record index u64 | 8 offset u64 | 16 encoded length u64 | 24 |                       once per record
 //   metadata | 0 magic "RQTM" | 4 version u32 2 | 8 message count u32 | 12 |
 //   entry    | 0 position u64 | 8 id u64 | 16 timestamp ns i64 | 24 available-at ms i64 | 32 record index u64
-//            | 40 body offset u64 | 48 body length u32 | 52 body CRC u32 | 56 CRC of bytes 0..55 u32 | 60 |   once per message
+//            | 40 key hash u24 | 43 body offset u40 | 48 body length u32 | 52 body CRC u32 | 56 CRC of bytes 0..55 u32 | 60 |
+//            once per message. Below feature level 4 the key hash is 0, because older readers take it for a part of the offset.
 #pragma once
 
 #include <cstdint>
@@ -50,7 +51,7 @@ class SidecarPieces {
   // Enough for a back end to begin with write-back, so that little is left for the barrier at the end.
   static constexpr std::uint64_t kPieceBytes = 1 << 20;
 
-  SidecarPieces(std::uint64_t records, std::uint64_t messages);
+  SidecarPieces(std::uint64_t records, std::uint64_t messages, bool has_keys);
   void add_record(const RecordIndex& record);
   void add_message(const MessageMeta& message);
   std::uint64_t pending_bytes() const { return locations_.size() + entries_.size(); }
@@ -61,6 +62,7 @@ class SidecarPieces {
 
  private:
   SidecarHeader header_;
+  bool has_keys_;
   std::string locations_, entries_;  // added, not taken
   std::uint64_t locations_at_, entries_at_;
   std::uint32_t locations_crc_ = 0, entries_crc_ = 0;

@@ -30,6 +30,8 @@ inline constexpr std::uint32_t kChannelsMax = 1'024;
 inline constexpr std::uint64_t kSequenceBlock = 1ull << 20;
 inline constexpr std::uint64_t kSequenceEnd = 1ull << 48;  // exclusive
 inline constexpr std::uint64_t kJsonBytesMax = 64ull << 20;
+inline constexpr std::uint32_t kBodyOffsetBits = 40;
+inline constexpr std::uint64_t kSegmentBytesMax = 1ull << kBodyOffsetBits;
 
 // One stored message, without its body.
 struct MessageMeta {
@@ -38,11 +40,13 @@ struct MessageMeta {
   std::int64_t timestamp_ns = 0;
   std::int64_t available_at_ms = 0;
   LogIndex log_index = 0;
-  std::uint64_t body_offset = 0;  // in the segment file
+  std::uint64_t body_offset : kBodyOffsetBits = 0;    // in the segment file
+  std::uint64_t key_hash : 64 - kBodyOffsetBits = 0;  // of its envelope; 0 without a key
   std::uint32_t body_bytes = 0;
   std::uint32_t body_crc = 0;
   bool operator==(const MessageMeta&) const = default;
 };
+static_assert(sizeof(MessageMeta) == 56);
 
 // Why opening, verifying or a running operation failed: the file, where it is known the offset of the record or frame, and what
 // is wrong there. The text of message() names file and offset in decimal.

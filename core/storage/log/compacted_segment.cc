@@ -22,11 +22,11 @@ bool CompactedSize::add(const MessageMeta& message) {
 }
 
 CompactedSegment::CompactedSegment(const std::string& segment_path, const std::string& sidecar_path, const SegmentInfo& old,
-                                   const CompactedSize& size)
+                                   const CompactedSize& size, bool has_keys)
     : segment_path_(temporary_of(segment_path)),
       sidecar_path_(temporary_of(sidecar_path)),
       messages_(size.messages),
-      pieces_(size.records, size.messages) {
+      pieces_(size.records, size.messages, has_keys) {
   info_.base = old.base;
   info_.first_index = old.first_index;
 }

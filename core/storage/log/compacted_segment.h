@@ -32,7 +32,7 @@ class CompactedSegment {
  public:
   // `size` is that of exactly the messages that will be added.
   CompactedSegment(const std::string& segment_path, const std::string& sidecar_path, const SegmentInfo& old,
-                   const CompactedSize& size);
+                   const CompactedSize& size, bool has_keys);
 
   void add(const MessageMeta& message, Slice body);
   bool complete() const { return added_.messages == messages_; }

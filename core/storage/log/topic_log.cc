@@ -47,7 +47,7 @@ TopicLog::TopicLog(LogShared& shared, std::uint64_t owner, TopicImage& image, vo
     add_record(record.offset, first.id, first.timestamp_ns, first.available_at_ms);
     for (; message < image.active.messages.size() && image.active.messages[message].log_index == record.index; ++message) {
       const MessageMeta& meta = image.active.messages[message];
-      index_.messages.push_back({static_cast<std::uint32_t>(meta.body_offset - record.offset), meta.body_bytes, meta.body_crc});
+      index_.messages.push_back(Message::of(meta, record.offset));
       if (meta.available_at_ms > meta.timestamp_ns / kMillisecond) note_delayed(meta.position, meta.position);
     }
   }
@@ -219,6 +219,7 @@ void TopicLog::Index::meta_in_record(const SegmentInfo& segment, std::size_t at,
   out.available_at_ms = available_at_ms(at);
   out.log_index = segment.first_index + at;
   out.body_offset = record.offset + message.offset;
+  out.key_hash = message.key_hash;
   out.body_bytes = message.bytes;
   out.body_crc = message.crc;
 }

@@ -44,6 +44,7 @@ struct LogShared {
   Arena& arena;  // for what goes once it is written
   const DataPaths& paths;
   std::uint64_t max_segment_bytes;
+  bool has_keys = false;  // The directory is at kKeyLevel.
   std::uint64_t next_serial = 1;
   std::uint64_t metadata_reads = 0;
   boost::unordered_flat_map<std::uint64_t, class TopicLog*> logs;  // by serial
@@ -194,6 +195,12 @@ class TopicLog final : public MessageLog {
     std::uint32_t offset;  // of the body, from the start of its record
     std::uint32_t bytes;
     std::uint32_t crc;
+    std::uint32_t key_hash;
+
+    static Message of(const MessageMeta& meta, std::uint64_t record_offset) {
+      return {static_cast<std::uint32_t>(meta.body_offset - record_offset), meta.body_bytes, meta.body_crc,
+              static_cast<std::uint32_t>(meta.key_hash)};
+    }
   };
   void add_record(std::uint64_t offset, MessageId first_id, std::int64_t timestamp_ns, std::int64_t available_at_ms);
   // What the sidecar of a segment will say.

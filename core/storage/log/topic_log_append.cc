@@ -35,7 +35,7 @@ void TopicLog::prefetch() const {
 
 bool TopicLog::needs_rotation(std::uint64_t encoded) const {
   if (active_.message_count == 0) return false;  // an empty file, or one without messages, is never rotated away
-  if (active_.bytes + encoded > shared_.max_segment_bytes) return true;
+  if (active_.bytes + encoded > std::min(shared_.max_segment_bytes, kSegmentBytesMax)) return true;
   // The sidecar stays below 512 MiB: no reader takes a larger one.
   const std::uint64_t records = index_.records.size() + 1;
   const std::uint64_t messages = index_.messages.size() + kBatchMessagesMax;
@@ -73,8 +73,7 @@ TopicLog::Appended TopicLog::append(const std::vector<Slice>& bodies, MessageId 
   const EncodedBatch encoded = put_batch_frame(shared_.frame, {next_index_, timestamp, first_id, available_at, first, flags},
                                                bodies, offset, &shared_.metas);
   RQ_CHECK(encoded.encoded_bytes == bytes);
-  for (const MessageMeta& meta : shared_.metas)
-    index_.messages.push_back({static_cast<std::uint32_t>(meta.body_offset - offset), meta.body_bytes, meta.body_crc});
+  for (const MessageMeta& meta : shared_.metas) index_.messages.push_back(Message::of(meta, offset));
   active_.crc = crc32c_combine(active_.crc, encoded.crc, bytes);
   if (bytes / count >= kReferenceBytes) {
     write_referenced(bodies);

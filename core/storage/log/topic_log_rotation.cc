@@ -10,13 +10,17 @@ namespace rq::storage {
 // The index of the log does not change while the script runs.
 class TopicLog::SidecarContent final : public ScriptContent {
  public:
-  SidecarContent(const SegmentInfo& segment, const Index& index, bool paced)
-      : segment_(segment), index_(index), paced_(paced), pieces_(index.records.size(), index.messages.size()) {}
+  SidecarContent(const SegmentInfo& segment, const Index& index, bool has_keys, bool paced)
+      : segment_(segment),
+        index_(index),
+        has_keys_(has_keys),
+        paced_(paced),
+        pieces_(index.records.size(), index.messages.size(), has_keys) {}
 
   bool syncs_each_piece() const override { return paced_; }
 
   void begin_again() override {
-    pieces_ = SidecarPieces(index_.records.size(), index_.messages.size());
+    pieces_ = SidecarPieces(index_.records.size(), index_.messages.size(), has_keys_);
     record_ = message_ = holder_ = 0;
     has_header_ = false;
   }
@@ -47,7 +51,7 @@ class TopicLog::SidecarContent final : public ScriptContent {
 
   const SegmentInfo segment_;
   const Index& index_;
-  const bool paced_;
+  const bool has_keys_, paced_;
   SidecarPieces pieces_;
   std::size_t record_ = 0, message_ = 0;  // the next ones
   std::size_t holder_ = 0;                // the record of message_
@@ -63,7 +67,8 @@ void TopicLog::add_rotation(Script& script, bool sidecar_later) {
   if (handle != io::FileId::none && script.empty()) script.barrier(handle);  // An idle handle may close before a later step.
   script.retire(shared_.committer, log_);
   if (!sidecar_later)
-    script.replace_file(shared_.paths.sidecar(name_, active_.base), std::make_unique<SidecarContent>(active_, index_, false));
+    script.replace_file(shared_.paths.sidecar(name_, active_.base),
+                        std::make_unique<SidecarContent>(active_, index_, shared_.has_keys, false));
   const std::string next = shared_.paths.segment(name_, next_base());
   script.create_new(next);
   script.sync_dir(parent_of(next));
@@ -84,7 +89,7 @@ std::uint64_t TopicLog::active_sidecar_bytes() const { return sidecar_bytes(inde
 void TopicLog::add_late_sidecar(Script& script) {
   RQ_SOMETIMES(true, "log: a sidecar is written after its rotation");
   script.replace_file(shared_.paths.sidecar(name_, sealed_.back().base),
-                      std::make_unique<SidecarContent>(sealed_.back(), *late_index_, true));
+                      std::make_unique<SidecarContent>(sealed_.back(), *late_index_, shared_.has_keys, true));
 }
 
 }  // namespace rq::storage

@@ -1,4 +1,5 @@
-// The part of the opener that handles the journal: reading it, replaying it, a new epoch or a new file, and feature level 3.
+// The part of the opener that handles the journal: reading it, replaying it, a new epoch or a new file, and the levels that need
+// it.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -116,13 +117,13 @@ Progress Opener::Impl::go_without_room() {
 }
 
 Progress Opener::Impl::raise_to_journal_level() {
-  if (!wants_journal() || lacks_room_ || compatibility_.active_writer_level >= kJournalLevel) return Progress::next;
+  if (!wants_journal() || lacks_room_ || compatibility_.active_writer_level >= options_.feature_level) return Progress::next;
   add_level(new_script());
   return run_script();
 }
 
 void Opener::Impl::add_level(Script& script) {
-  compatibility_ = raise_level(compatibility_, kJournalLevel).value();
+  compatibility_ = raise_level(compatibility_, options_.feature_level).value();
   add_marker(script, paths_.compatibility(), encode_compatibility(compatibility_));
 }
 

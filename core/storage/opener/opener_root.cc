@@ -150,7 +150,7 @@ Progress Opener::Impl::take_broker_meta() {
   return Progress::next;
 }
 
-// A raise to level 3 is left to the step that follows the creation of the journal.
+// A raise from below level 3 is left to the step that follows the creation of the journal.
 Progress Opener::Impl::settle_level() {
   if (options_.read_only) return Progress::next;
   const Decoded<Compatibility> raised = raise_level(compatibility_, options_.feature_level);

@@ -106,7 +106,8 @@ bool Opener::Impl::give_repair(Lane& lane) {
   std::size_t& at = scratch_.at;
   while (at < plans_.size() && !(opens(plans_[at]) && (!clean_ || needs_repair(plans_[at])))) ++at;
   if (at == plans_.size() || (lane.is_extra() && !plans_[at].sidecars.empty())) return false;
-  lane.repair = std::make_unique<TopicRepair>(host_, retries_, plans_[at++], !clean_, &lane, &Impl::on_repair);
+  const bool has_keys = options_.feature_level >= kKeyLevel && compatibility_.has_journal();
+  lane.repair = std::make_unique<TopicRepair>(host_, retries_, plans_[at++], !clean_, has_keys, &lane, &Impl::on_repair);
   lane.repair->start();
   return true;
 }

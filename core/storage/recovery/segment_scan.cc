@@ -143,9 +143,9 @@ void SegmentScan::on_item(const BatchItem& item) {
     item_defect_ = "message id below the one before";
   }
   if (item_defect_ != nullptr) return;
-  const MessageMeta message{item.position,           item.id,       header_.timestamp_ns,
-                            header_.available_at_ms, header_.index, record_offset_ + kRecordHeaderBytes + item.payload_offset,
-                            item.body_bytes,         item.body_crc};
+  const MessageMeta message{item.position,           item.id,         header_.timestamp_ns,
+                            header_.available_at_ms, header_.index,   record_offset_ + kRecordHeaderBytes + item.payload_offset,
+                            item.key_hash,           item.body_bytes, item.body_crc};
   info_.add_message(message);
   if (visitor_ != nullptr) visitor_->on_message(message);
 }

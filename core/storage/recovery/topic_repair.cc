@@ -56,8 +56,9 @@ std::vector<RepairLine> repair_lines(const TopicPlan& plan) {
   return lines;
 }
 
-TopicRepair::TopicRepair(io::Host& host, ScriptRetries& retries, const TopicPlan& plan, bool sync_dirs, void* self, Done done)
-    : host_(host), retries_(retries), plan_(plan), sync_dirs_(sync_dirs), self_(self), done_(done) {
+TopicRepair::TopicRepair(io::Host& host, ScriptRetries& retries, const TopicPlan& plan, bool sync_dirs, bool has_keys, void* self,
+                         Done done)
+    : host_(host), retries_(retries), plan_(plan), sync_dirs_(sync_dirs), has_keys_(has_keys), self_(self), done_(done) {
   io::bind<&TopicRepair::on_scan>(scan_op_, this);
   io::bind<&TopicRepair::on_write>(write_op_, this);
   space_.self = this;
@@ -109,7 +110,7 @@ void TopicRepair::next() {
   const SegmentInfo& info = segment();
   if (sidecar_bytes(info.record_count, info.message_count) > kSidecarBytesMax)
     return fail({sidecar_path(), std::nullopt, "sidecar would be above 512 MiB"});
-  pieces_.emplace(info.record_count, info.message_count);
+  pieces_.emplace(info.record_count, info.message_count, has_keys_);
   scanned_ = has_header_ = false;
   scan_.begin(plan_.dir + "/segments/" + segment_file_name(info.base), info.bytes, info.base, false, this);
   run(&TopicRepair::add_new_sidecar);

@@ -27,7 +27,8 @@ class TopicRepair final : private SegmentVisitor {
  public:
   using Done = void (*)(void* self);
   // `sync_dirs`: also makes the Topic's directories durable, after an unclean stop.
-  TopicRepair(io::Host& host, ScriptRetries& retries, const TopicPlan& plan, bool sync_dirs, void* self, Done done);
+  TopicRepair(io::Host& host, ScriptRetries& retries, const TopicPlan& plan, bool sync_dirs, bool has_keys, void* self,
+              Done done);
 
   void start();                                                 // `done` runs at depth 0 of a later turn
   const std::optional<Fault>& fault() const { return fault_; }  // with the full path
@@ -55,7 +56,7 @@ class TopicRepair final : private SegmentVisitor {
   io::Host& host_;
   ScriptRetries& retries_;
   const TopicPlan& plan_;
-  bool sync_dirs_;
+  bool sync_dirs_, has_keys_;
   void* self_;
   Done done_;
   io::Op scan_op_, write_op_;

@@ -1,0 +1,62 @@
+#include "core/base/attributes.h"
+
+#include "core/base/check.h"
+#include "core/base/utf8.h"
+
+namespace rq {
+namespace {
+
+bool is_printable(std::string_view text) {
+  while (!text.empty()) {
+    const Character next = first_character(text);
+    if (!next.valid || is_control(next.code)) return false;
+    text.remove_prefix(next.bytes);
+  }
+  return true;
+}
+
+bool is_lower_hex(std::string_view text) { return text.find_first_not_of("0123456789abcdef") == text.npos; }
+bool is_trace_id(std::string_view text) { return is_lower_hex(text) && text.find_first_not_of('0') != text.npos; }
+
+std::optional<std::string_view> take_short_text(std::string_view& rest) {
+  if (rest.empty() || static_cast<unsigned char>(rest[0]) >= rest.size()) return std::nullopt;
+  const std::string_view text = rest.substr(1, static_cast<unsigned char>(rest[0]));
+  rest.remove_prefix(1 + text.size());
+  return text;
+}
+
+}  // namespace
+
+std::string_view defect_of_key(std::string_view text) {
+  const bool valid = !text.empty() && text.size() <= Attributes::kKeyBytesMax && is_printable(text);
+  return valid ? "" : "key must be 1 to 128 bytes of UTF-8 without control characters";
+}
+
+// W3C Trace Context, section 3.2: the version, the trace's ID, the parent's ID and the flags.
+std::string_view defect_of_traceparent(std::string_view text) {
+  const bool valid = text.size() == Attributes::kTraceparentBytes && text[2] == '-' && text[35] == '-' && text[52] == '-' &&
+                     is_lower_hex(text.substr(0, 2)) && !text.starts_with("ff") && is_trace_id(text.substr(3, 32)) &&
+                     is_trace_id(text.substr(36, 16)) && is_lower_hex(text.substr(53));
+  return valid ? "" : "traceparent must have the W3C form, such as 00-0123456789abcdef0123456789abcdef-0123456789abcdef-01";
+}
+
+std::string_view defect_of(const Attributes& attributes) {
+  const std::string_view defect = attributes.key.empty() ? "" : defect_of_key(attributes.key);
+  return !defect.empty() || attributes.traceparent.empty() ? defect : defect_of_traceparent(attributes.traceparent);
+}
+
+void put_attributes(std::string& out, const Attributes& attributes) {
+  for (const std::string_view text : {attributes.key, attributes.traceparent}) {
+    RQ_CHECK(text.size() <= Attributes::kKeyBytesMax);
+    out += static_cast<char>(text.size());
+    out += text;
+  }
+}
+
+std::optional<Attributes> take_attributes(std::string_view& message) {
+  const std::optional<std::string_view> key = take_short_text(message);
+  const std::optional<std::string_view> traceparent = key ? take_short_text(message) : std::nullopt;
+  return traceparent ? std::optional(Attributes{*key, *traceparent}) : std::nullopt;
+}
+
+}  // namespace rq
