@@ -1,9 +1,15 @@
 """An HTTP relay between a library and the queue. It records every request, and can mistreat any of them."""
 import contextlib, dataclasses, http.client, http.server, itertools, json, socket, threading, time, urllib.parse
 
-# What `Relay.fault` can return, besides None to pass the request on, and a status to refuse it with.
+# What `Relay.fault` can return, besides None to pass the request on, and a status or a `Foreign` to refuse it with.
 CUT, HANG, LOSE_RESPONSE = "cut", "hang", "lose the response"
 CODES = {401: "E_UNAUTHORIZED", 403: "E_FORBIDDEN", 429: "E_THROTTLED"}
+
+
+@dataclasses.dataclass
+class Foreign:
+    """A refusal by something in front of the queue, such as an ingress or a firewall."""
+    status: int
 
 
 @dataclasses.dataclass
@@ -29,7 +35,7 @@ class Relay:
         self.replaced_headers = {}
         self.numbers = itertools.count()
         self.server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Connection, bind_and_activate=False)
-        self.server.relay, self.server.request_queue_size = self, 128
+        self.server.relay, self.server.request_queue_size = self, 1024
         self.server.server_bind()
         self.server.server_activate()
         self.url = f"http://127.0.0.1:{self.server.server_address[1]}"
@@ -72,7 +78,7 @@ class Connection(http.server.BaseHTTPRequestHandler):
 
     def do_POST(self):
         target = urllib.parse.urlsplit(self.path)
-        body = self.rfile.read(int(self.headers["Content-Length"]))
+        body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
         request = Request(target.path.rpartition("/")[2], dict(urllib.parse.parse_qsl(target.query)), self.headers, body,
                           self.number, time.monotonic())
         self.relay.log.append(request)
@@ -90,14 +96,18 @@ class Connection(http.server.BaseHTTPRequestHandler):
         self.end_headers()
         self.wfile.write(content)
 
+    do_GET = do_POST
+
     def treat(self, request, fault):
         if fault == HANG:
             self.rfile.read(1)
         if fault in (CUT, HANG):
             return None
+        if isinstance(fault, Foreign):
+            return fault.status, {"Content-Type": "text/html"}, b"<html>Refused</html>"
         if isinstance(fault, int):
             return fault, {"Content-Type": "application/json"}, json.dumps({"message": CODES.get(fault, "E_UNAVAILABLE")}).encode()
-        self.onward.request("POST", self.path, request.body, dict(self.headers))
+        self.onward.request(self.command, self.path, request.body, dict(self.headers))
         reply = self.onward.getresponse()
         content = reply.read()
         headers = {name: value for name, value in reply.headers.items() if name not in ("Content-Length", "Transfer-Encoding")}
