@@ -31,9 +31,9 @@ def plan(options):
 
 
 @contextlib.contextmanager
-def fresh(program):
+def fresh(program, level=None):
     """Its directory is large, so it is removed at once."""
-    with tempfile.TemporaryDirectory(prefix="rustqueue-gaps-") as folder, Queue(program, folder) as broker:
+    with tempfile.TemporaryDirectory(prefix="rustqueue-gaps-") as folder, Queue(program, folder, level) as broker:
         broker.wait_ready().wait_healthy().create("t", "c")
         yield broker
 
@@ -116,7 +116,7 @@ def test_growth(plan):
 def test_requeue_until_paused(plan):
     messages, notes = 2_000_000 if plan.full else 70_000, []
     for every in (1, 2) if plan.full else (1,):
-        with fresh(plan.program) as broker:
+        with fresh(plan.program, level=3 if plan.older else None) as broker:  # The previous release reads no higher one.
             broker.fill(messages)
             consumer = Consumer(broker, messages, every)
             consumer.take_until_paused()

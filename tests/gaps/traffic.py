@@ -14,8 +14,8 @@ HEARTBEAT = struct.pack(">II", 15, 0) + b"_heartbeat_"
 class Queue(Broker):
     """It sets max_ack_gap as every released example does. Message 0 is the deferred one, and the others count from 1."""
 
-    def __init__(self, program, folder):
-        super().__init__(program, os.path.join(folder, "data"), {"queue": {"max_ack_gap": 65536}})
+    def __init__(self, program, folder, level=None):
+        super().__init__(program, os.path.join(folder, "data"), {"queue": {"max_ack_gap": 65536}}, level=level)
         self.published = 0
 
     def reopen(self, program):

@@ -65,7 +65,7 @@ def wait_for(port, path, text=""):
 
 
 def compose(builder):
-    """A new volume gets level 3 and keeps it, and a volume of level 1 keeps that."""
+    """A new volume gets level 4 and keeps it, and a volume of level 1 keeps that."""
     root = pathlib.Path(builder("mount", builder.build("Dockerfile")))
     run(["mount", "-o", "bind,ro", root, root])
     for name in ("proc", "dev"):
@@ -78,7 +78,7 @@ def compose(builder):
     console += ["--address", "127.0.0.1:%d" % page]
     variables = {name: re.sub(r"\$\{\w+:-(.*)\}", r"\1", value) for name, value in services["rustqueue"]["environment"].items()}
     variables |= {"RUSTQUEUE_TCP_ADDRESS": "127.0.0.1:%d" % tcp, "RUSTQUEUE_HTTP_ADDRESS": "127.0.0.1:%d" % http}
-    for level in 3, 1:
+    for level in 4, 1:
         run(["mount", "-t", "tmpfs", "-o", "uid=65532,gid=65532,size=512m", "tmpfs", root / "data"])
         with running(root, broker, variables | ({"RUSTQUEUE_STORAGE_FEATURE_LEVEL": "1"} if level == 1 else {})):
             wait_for(http, "/v1/health")

@@ -4,7 +4,7 @@ from typing import Any
 
 from tests.k8s.kube import at, need
 
-HIGHEST_LEVEL = 3
+HIGHEST_LEVEL = 4
 
 
 def need_level(test: Any, level: int, brokers: int) -> None:

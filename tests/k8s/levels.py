@@ -1,6 +1,7 @@
 """Two installations of the previous release are upgraded under load and scaled up: one with the chart's defaults, and a secured one.
 
 Neither gets a higher storage feature level or pulling, and neither loses a job, a client or a protection.
+The secured one is then raised to level 4, still under load.
 """
 import json, subprocess
 from typing import Any
@@ -8,7 +9,7 @@ from typing import Any
 from tests.docs.sandbox import blocks
 from tests.k8s import manual
 from tests.k8s.brokers import need_level, need_pulling
-from tests.k8s.images import NEWER
+from tests.k8s.images import NEWER, RELEASED
 from tests.k8s.incidents import clear
 from tests.k8s.kube import need
 from tests.k8s.multi import ELIGIBLE, url
@@ -116,7 +117,7 @@ def install_secured(test: Any) -> None:
     test.ledger.start(secret="rustqueue-test", flags=["--tls-ca=/secret/ca.crt", "--auth-secret-file=/secret/auth"])
 
 
-@row("V6", "the manual's commands upgrade it, a third Broker is like the others, and nothing is missing", machine=True)
+@row("V6", "the manual's commands upgrade it, and a third Broker is like the others", machine=True)
 def upgraded_secured(test: Any) -> None:
     paste(test, "Upgrade")
     need("storageFeatureLevel" not in test.queue.object()["spec"], "the spec still has a level")
@@ -124,4 +125,30 @@ def upgraded_secured(test: Any) -> None:
     runs(test, NEWER)
     need_old_defaults(test, 3)
     need_protections(test)
+
+
+def need_keyed_publishes(test: Any, status: int) -> None:
+    token = test.queue.token("publish-token")
+    for http in ("http://rustqueue-proxy:4151", *(url(broker, "") for broker in test.queue.uids())):
+        found, said = test.clients.ask(http + "/pub?topic=keyed&key=42", "POST", token, "x")
+        need(found == status and (status == 200 or "queue.storageFeatureLevel" in str(said)), "%s: %d %s" % (http, found, said))
+
+
+@row("V7", "keys are refused until level 4 is switched on, and nothing is missing", machine=True)
+def raised(test: Any) -> None:
+    need_keyed_publishes(test, 409)
+    test.queue.run_helm("upgrade", "rustqueue", str(test.chart), "--reuse-values", "--set", "queue.storageFeatureLevel=4")
+    test.queue.wait("Ready", 420, activeStorageFeatureLevel=4, readyBrokers=3)
+    need_level(test, 4, 3)
+    need_keyed_publishes(test, 200)
     test.note("%(acknowledged)d acknowledged, %(missing)d missing" % test.ledger.finish())
+
+
+@row("V8", "a rollback to the previous release is then refused, and no Broker is touched", machine=True)
+def rollback_refused(test: Any) -> None:
+    before = test.queue.uids()
+    test.queue.ctl("rollout", "rollback", RELEASED)
+    test.note(test.queue.wait("PreflightBlocked")["message"])
+    need(test.queue.uids() == before, "Brokers were replaced")
+    test.queue.ctl("rollout", "forward")
+    test.queue.settled(3)

@@ -184,7 +184,7 @@ def canary(test):
     need(images == [LEVEL_2, LEVEL_2, NEWER], str(images))
     token = test.queue.token("registry-token")
     levels = [test.clients.ask(url(broker, "/v1/capabilities"), token=token)[1]["binary"]["maximum_writer_feature_level"] for broker in BROKERS]
-    need(levels == [2, 2, 3], "the programs do not differ: they write up to the levels %s" % levels)
+    need(levels == [2, 2, 4], "the programs do not differ: they write up to the levels %s" % levels)
     consume(test, "canary", bodies)
 
 

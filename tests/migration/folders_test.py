@@ -27,7 +27,7 @@ class Place:
 
     def broker(self):
         config = {"storage": {"nsqd_data_path": str(self.data)}, "queue": {"max_delivery_attempts": 0}}
-        return self.workspace.broker(config, data="imported", level=3)
+        return self.workspace.broker(config, data="imported", level=4)
 
     def files(self):
         return {path.name: (path.read_bytes(), path.stat().st_mtime_ns) for path in self.data.iterdir() if path.is_file()}
@@ -179,7 +179,7 @@ def test_without_a_broker(place):
     for arguments in (("--import-nsqd", place.data), ("--import-nsqd", place.data), ("--verify", place.folder / "imported")):
         done = run(*arguments)
         assert done.returncode == 0, done
-    broker = place.workspace.broker(data="imported", level=3)  # Without the key, new data gets that level.
+    broker = place.workspace.broker(data="imported", level=4)  # Without the key, new data gets that level.
     compare(place.of_a_copy(), backlogs(broker.wait_ready()))
 
 

@@ -19,7 +19,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     add("--seed", type=int, default=1, help="kill, power loss, applications, schedules: the seed of the random draws (1)")
     add("--rounds", type=int, help="kill, power loss, flood, applications, schedules: how many kills, cuts, measurements or draws")
     add("--messages", type=int, help="kill, cluster, scale, throughput: how many messages")
-    add("--level", type=int, default=3, help="power loss: the storage feature level (3)")
+    add("--level", type=int, default=4, help="power loss: the storage feature level (4)")
     add("--snapshots", action="store_true", help="power loss: keep unflushed writes, as a snapshot of the volume does")
     add("--seeds", default="1..40", help="disks: the simulator's seeds (1..40)")
     add("--profile", default="strict", help="fixtures: `reference` expects the behaviour of the reference implementation")

@@ -84,7 +84,7 @@ def test_a_new_installation_is_private_and_stays_so(machine):
     restart(machine)
     publish_jobs()
     upgrade(machine)
-    assert open_ports() == [] and pulls() and machine.level(DATA) == 3 and has_all_jobs()
+    assert open_ports() == [] and pulls() and machine.level(DATA) == 4 and has_all_jobs()
     assert machine.run(f"stat -c '%U %a' {DATA}; find {DATA} -perm /007") == "rustqueue 700\n"
 
 

@@ -13,7 +13,7 @@ def letters(server):
 
 def test_origins_and_errors_survive_a_rollback_and_the_next_upgrade(versions, workspace):
     def run(programs):
-        return workspace.broker(CONFIG, program=programs / "rustqueued").wait_ready()
+        return workspace.broker(CONFIG, program=programs / "rustqueued", level=3).wait_ready()
 
     def fail_once(server, error):
         ctl = [workspace.programs / "rustqueuectl", "--brokers", server.address]

@@ -31,7 +31,7 @@ def test_the_versions_poll_each_other_and_the_previous_one_opens_the_data_of_a_f
 def test_the_previous_release_opens_a_retained_volume_with_its_replay_window(versions, workspace):
     topics = workspace.file("topics.toml", '[[topics]]\nname = "orders"\nkeep_finished_seconds = "24h"\nchannels = ["billing"]\n')
     config = {"queue": {"topics_file": topics}}
-    with workspace.broker(config, program=versions.new / "rustqueued").wait_ready() as broker:
+    with workspace.broker(config, program=versions.new / "rustqueued", level=3).wait_ready() as broker:
         broker.publish("orders", ["a", "b", "c"])
         assert len(consume(broker.tcp, "orders", "billing", 3)) == 3
         broker.drain()

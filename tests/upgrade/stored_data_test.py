@@ -123,7 +123,7 @@ def test_directories_of_seeds(versions, workspace):
 
 def seeds_at(level, versions, workspace):
     old, new = versions.old / "rustqueued", versions.new / "rustqueued"
-    plan = "rot_ms=0 damages=0 policy_gap_ms=0 feature_level=2 journal=%d" % (level == 3)
+    plan = "rot_ms=0 damages=0 policy_gap_ms=0 feature_level=2 keyed=0 journal=%d" % (level == 3)
     subprocess.run([versions.new / "rustqueue-sim", "--seeds", "1..20", "--set", plan, "--export", workspace.folder], stdout=subprocess.DEVNULL, check=True)
     directories = sorted(workspace.folder.glob("*/data"))
     assert len(directories) == 40, "the simulator exported %d directories" % len(directories)

@@ -1,6 +1,6 @@
 """Cuts the power of a real file system under load, again and again, and restarts the Broker from what is left.
 
-    scripts/pytest tests/volume/power_loss_test.py [-k ext4] [--rounds 3] [--level 3] [--seed 1] [--snapshots]
+    scripts/pytest tests/volume/power_loss_test.py [-k ext4] [--rounds 3] [--level 4] [--seed 1] [--snapshots]
 
 The device stops answering, so nothing is acknowledged after the cut. It then forgets or tears each write that no flush had
 covered. With --snapshots it keeps all those writes, as an atomic snapshot of the volume does. The journal and the segments are
