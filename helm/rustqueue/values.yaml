@@ -149,6 +149,7 @@ queue:
   # Topics and Channels with their limits (docs/operations/topics.md). The first use restarts the Brokers, and later changes do not.
   #   - {name: orders, maxBacklogBytes: 10GiB, keepFinishedSeconds: 24h, channels: [{name: billing, maxDeliveries: 5}, audit]}
   #   - {name: webhooks, home: 1, channels: [{name: send, rate: 600/m, maxRunning: 50}]}
+  #   - {name: accounts, home: 1, channels: [{name: sync, maxRunningPerKey: 1}]}
   #   - {name: nightly, home: 1, schedule: "30 2 * * *", channels: [report]}
   #   - {name: "logs.*", maxBacklogBytes: 1GiB, overflow: drop_oldest}
   topics: []
