@@ -36,6 +36,8 @@ paths:
       parameters:
         - $ref: "#/components/parameters/Topic"
         - $ref: "#/components/parameters/Defer"
+        - $ref: "#/components/parameters/Key"
+        - $ref: "#/components/parameters/Traceparent"
         - $ref: "#/components/parameters/Ids"
       requestBody:
         description: The message, which must not be empty.
@@ -55,11 +57,13 @@ paths:
       parameters:
         - $ref: "#/components/parameters/Topic"
         - $ref: "#/components/parameters/Defer"
+        - $ref: "#/components/parameters/Key"
+        - $ref: "#/components/parameters/Traceparent"
         - name: binary
           in: query
           description: >-
             With true, the body is a message count followed by each message's size and bytes. Counts and sizes are 32-bit
-            big-endian.
+            big-endian. The value `attributes`, which gives each message its own key, is described in the HTTP API reference.
           schema: {type: boolean}
         - $ref: "#/components/parameters/Ids"
       requestBody:
@@ -113,6 +117,18 @@ paths:
             X-RustQueue-Timestamp:
               description: When a single message was published, in Unix nanoseconds.
               schema: {type: string, pattern: "^[0-9]+$", nullable: true}
+            X-RustQueue-Key:
+              description: The key of a single message that has one, percent-encoded.
+              schema: {type: string, nullable: true}
+            X-RustQueue-Traceparent:
+              description: The trace context of a single message that has one.
+              schema: {type: string, nullable: true}
+            X-RustQueue-Last-Attempt:
+              description: It is `true` if another failure makes a single message a dead letter, and absent otherwise.
+              schema: {type: string, nullable: true}
+            X-RustQueue-Run-Alone:
+              description: It is `true` if the last two leases of a single message have expired, and absent otherwise.
+              schema: {type: string, nullable: true}
             X-RustQueue-Broker:
               description: With `max`, receipts that came with the same value can share a request.
               schema: {type: string, nullable: true}
@@ -903,6 +919,18 @@ components:
       in: query
       description: The delay before delivery, in milliseconds.
       schema: {type: integer, format: int64}
+    Key:
+      name: key
+      in: query
+      description: >-
+        The key of every message, such as a customer's ID: 1 to 128 bytes of UTF-8 without control characters. Below storage
+        feature level 4, it gets 409 `E_FEATURE_LEVEL`.
+      schema: {type: string, minLength: 1, maxLength: 128}
+    Traceparent:
+      name: traceparent
+      in: query
+      description: The W3C trace context of every message. It needs the same feature level as `key`.
+      schema: {type: string, pattern: "^[0-9a-f]{2}-[0-9a-f]{32}-[0-9a-f]{16}-[0-9a-f]{2}$"}
     Ids:
       name: ids
       in: query
@@ -1032,6 +1060,10 @@ components:
         attempts: {type: integer}
         timestamp_ms: {type: integer, format: int64}
         lease_ms: {type: integer, format: int64}
+        key: {type: string}
+        traceparent: {type: string}
+        last_attempt: {type: boolean, description: Another failure makes it a dead letter. Absent if false.}
+        run_alone: {type: boolean, description: "Its last two leases have expired, so it may kill its worker. Absent if false."}
         body: {type: string, description: UTF-8 whose only control characters are tabs and line ends.}
         body_base64: {type: string, description: Any other body.}
     ReceiptResults:
@@ -1172,6 +1204,8 @@ components:
         deliveries: {type: integer, format: int64, description: "Of a dead letter: how often its Channel had delivered it."}
         first_id: {$ref: "#/components/schemas/MessageId"}
         error: {type: string, description: "Of a dead letter: what the worker said of its last delivery."}
+        key: {type: string, description: It is shown only with bodies.}
+        traceparent: {type: string, description: It is shown only with bodies.}
         due_at_ms: {type: integer, format: int64, description: "When a deferred message is due, or one in flight times out."}
         holder: {$ref: "#/components/schemas/Holder"}
         truncated: {type: boolean}
@@ -1320,7 +1354,12 @@ components:
         max_deliveries: {type: integer, format: int64}
         rate: {type: string, description: 'As declared, such as 500/m.'}
         max_running: {type: integer, format: int64}
-        limited_by: {type: string, description: '`rate` or `max_running`, while messages wait behind that limit.'}
+        max_running_per_key: {type: integer, format: int64}
+        limited_by: {type: string, description: '`rate`, `max_running` or `max_running_per_key`, while messages wait behind it.'}
+        waiting_for_key: {type: integer, format: int64, description: Waiting messages whose key has no free slot.}
+        key_blocker_id: {$ref: "#/components/schemas/MessageId"}
+        key_blocker_attempts: {type: integer, format: int64}
+        key_blocker_waiting: {type: integer, format: int64, description: The messages behind the failing one in `key_blocker_id`.}
     NsqStatistics:
       type: object
       required: [version, health, start_time, topics, producers]
