@@ -10,7 +10,7 @@ TITLES = {"consumers_hung": "Consumers hang", "dead_letters": "Dead letters", "c
           "consumers_requeue": "Consumers requeue every message", "paused": "Messages wait in a paused Topic or Channel", "disk_filling": "A disk is nearly full",
           "disk_pressure": "A full disk stops publishes", "topic_full": "The Topic is full", "owner_unread": "A Broker has no consumer",
           "owner_unready": "Consumers read only some Brokers at a time", "consumer_via_proxy": "A consumer came through the proxy",
-          "topic_dropping": "The Topic has dropped messages"}
+          "topic_dropping": "The Topic has dropped messages", "key_blocked": "A failing job holds up its key"}
 
 
 class World:

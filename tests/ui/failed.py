@@ -1,5 +1,5 @@
 """Three Brokers whose jobs fail, and a Console that lists them. Every byte between the two is recorded."""
-import contextlib, json
+import contextlib, json, urllib.parse
 
 from tests.cluster.relay import Relay
 from tests.support.cluster import Cluster
@@ -50,12 +50,13 @@ class World:
     def end(self, number, verb, headers, error=b""):
         self.brokers[number].post(f"/v1/{verb}?{CHANNEL}&receipt={headers['X-RustQueue-Receipt']}", error)
 
-    def publish(self, number):
-        return json.loads(self.brokers[number].post("/pub?topic=emails&ids=true", BODY.encode())[1])["first_id"]
+    def publish(self, number, key=None):
+        query = "" if key is None else "&key=" + urllib.parse.quote(key, safe="")
+        return json.loads(self.brokers[number].post("/pub?topic=emails&ids=true" + query, BODY.encode())[1])["first_id"]
 
-    def fail(self, number, error, verb="reject"):
+    def fail(self, number, error, verb="reject", key=None):
         """A new job fails on that Broker until it is a dead letter. Returns its ID."""
-        job = self.publish(number)
+        job = self.publish(number, key)
 
         def is_listed():
             if headers := self.receive(number):

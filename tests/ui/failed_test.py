@@ -77,6 +77,34 @@ def test_find_one_retry_it_discard_two_and_retry_the_rest(browser, workspace):
     assert b"bad gateway" in wire and not [text for text in (BODY.encode(), base64.b64encode(BODY.encode())[:16], b"body_base64") if text in wire]
 
 
+def test_keys_are_text_and_are_shown_only_with_errors(browser, workspace):
+    keys = ["tenant  42", "O'Brien & \"Söhne\" 张三", '<img src=x onerror="alert(1)"><b>bold</b>', "W" * 128]
+    world = World(workspace)
+    jobs = [world.fail(number % 3, b"timed out", key=key) for number, key in enumerate([*keys, None])]
+    with opened(browser, world.url, ADDRESS + "&show=failed", 400) as page:
+        panel = panel_of(page)
+        until("all are listed", lambda: shown_ids(panel) == jobs)
+        assert b"tenant" not in world.wire() and "tenant" not in str(world.listed())
+        unlock(page)
+        until("the keys are text", lambda: panel.locator(".failed__key").all_inner_texts() == keys)
+        assert panel.locator("tbody img, tbody b").count() == 0 and page.evaluate(WIDE) == 0 and findings(page) == []
+    assert "tenant" not in world.console.output()
+
+
+def test_without_errors_no_key_leaves_the_broker(browser, workspace):
+    world = World(workspace, errors=False)
+    job = world.fail(0, b"timed out", key="tenant 42")
+    with opened(browser, world.url, ADDRESS + "&show=failed") as page:
+        panel = panel_of(page)
+        unlock(page)
+        panel.get_by_label("Select job " + job).check()
+        panel.get_by_role("button", name="Retry selected").click()
+        confirm(page, "Retry 1 job")
+        panel.get_by_text("Retried 1 job.").wait_for()
+    assert b"tenant" not in world.wire()
+    assert world.receive(0)["X-RustQueue-Key"] == "tenant%2042"
+
+
 def test_the_keyboard_is_enough(browser, workspace):
     world = World(workspace)
     jobs = fail_all(world)

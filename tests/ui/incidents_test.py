@@ -173,6 +173,32 @@ def test_of_a_home(browser, world, pictures):
     home.post("/channel/empty?topic=reports&channel=billing")
 
 
+def test_of_a_blocked_key(browser, workspace, pictures):
+    """a job that keeps failing is named with the jobs behind it, and its key appears nowhere"""
+    world = World(workspace)
+    home = world.cluster.brokers[0]
+    with open(world.cluster.folder / home.config["queue"]["topics_file"], "a") as file:
+        file.write('[[topics]]\nname = "accounts"\nhome = 1\nchannels = [{ name = "billing", max_running_per_key = 1, max_deliveries = 0 }]\n')
+    until("the home has the Topic", lambda: (home.topic("accounts") or {}).get("channels"))
+    home.post("/mpub?topic=accounts&key=tenant-42", b"job\n" * 8)
+    delays = iter([0, 0])
+    worker = Consumer(home, "accounts", "billing", lambda id_, _: b"REQ %s %d\n" % (id_, next(delays, 600_000)))
+    with opened(browser, world.url, "#overview") as page:
+        row = anomaly(page, "key_blocked", "accounts/billing")
+        assert re.search(r"has had 3 attempts, with 7 waiting messages.*peek accounts billing --id \w{16}", row.text_content(), re.S)
+        page.goto(world.url + "#topics?q=accounts")
+        page.get_by_role("row").filter(has_text="at its limit per key").get_by_role("link", name="accounts", exact=True).click()
+        panel = page.get_by_role("region", name="Declared by the entry accounts")
+        assert re.search(r"per key\s+billing: 1\s+Waiting for their key\s+billing: 7", panel.inner_text()), panel.inner_text()
+        page.get_by_role("link", name="billing", exact=True).click()
+        page.locator(".why", has_text="earlier ones with the same key").wait_for()
+        assert re.search(r"Waiting for their key\s+7", page.get_by_role("region", name="Limits for all workers together").inner_text())
+        assert not re.search("add (workers|consumers)|tenant", page.locator("main").inner_text(), re.I)
+    assert "tenant" not in str(world.snapshot())
+    read(browser, world, pictures, {"key-topic": ("#topics?topic=accounts", "time"), "key": ("#topics?topic=accounts&channel=billing", ".why")})
+    worker.stop()
+
+
 def test_in_both_languages(browser, world, pictures):
     """a loss comes first, and the Chinese pages are Chinese throughout"""
     with opened(browser, world.url, "#overview") as page:

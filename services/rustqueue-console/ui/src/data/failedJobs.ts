@@ -9,6 +9,8 @@ export interface FailedJob {
   cause: string | null;
   deliveries: number | null;
   error: string | null;
+  /** It can name a customer, so it comes only where errors do. */
+  key?: string;
 }
 
 export interface MissingBroker {

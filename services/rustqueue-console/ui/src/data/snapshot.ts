@@ -64,8 +64,11 @@ export interface Channel extends Counts, Managed {
   /** The declared limits on all its workers together. The rate is written like "500/m". */
   rate?: string;
   max_running?: number;
+  max_running_per_key?: number;
+  /** Its waiting messages whose key has no free slot. It comes with `max_running_per_key`. */
+  waiting_for_key?: number;
   /** The limit that keeps its waiting messages back. */
-  limited_by?: "rate" | "max_running";
+  limited_by?: "rate" | "max_running" | "max_running_per_key";
 }
 
 /** The entry of the topics file that matches a Topic. A limit applies on each Broker, so its use is that of the fullest owner. */

@@ -36,9 +36,15 @@ test("HTTP workers that have stopped or may hang get no advice to add more", () 
 
 test("a backlog behind a limit is named once, and gets no advice to add workers", () => {
   const [limited, hung] = [{ code: "backlog_limited" }, { code: "consumers_hung" }];
-  for (const why of ["limited_by_rate", "limited_by_max_running"]) {
+  for (const why of ["limited_by_rate", "limited_by_max_running", "limited_by_max_running_per_key"]) {
     expect(beside(why, [limited, hung])).toEqual({ advised: [limited], others: [hung] });
     expect(adviceOf({ ...growing, detail: "" }, why)).toBe("showsWaiting");
   }
   expect(beside("clients_busy", [limited])).toEqual({ advised: [], others: [] });
+});
+
+test("a job that blocks its key is named beside the limit, because only the anomaly has its ID", () => {
+  const blocked = { code: "key_blocked", detail: "" };
+  expect(beside("limited_by_max_running_per_key", [blocked])).toEqual({ advised: [], others: [blocked] });
+  expect(adviceOf(blocked)).toBe("next_key_blocked");
 });

@@ -5,6 +5,7 @@ export const failed = {
   failedId: "Job ID",
   failedOwnId: "dead letter's ID; the original is unknown",
   failedError: "Error",
+  failedKey: "Key:",
   failedCause: "Cause",
   failedAttempts: "Attempts",
   failedAt: "Failed at",

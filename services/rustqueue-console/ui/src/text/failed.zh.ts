@@ -6,6 +6,7 @@ export const failed: Record<keyof typeof en, string> = {
   failedId: "任务 ID",
   failedOwnId: "死信的 ID；原始 ID 未知",
   failedError: "错误",
+  failedKey: "键：",
   failedCause: "原因",
   failedAttempts: "尝试次数",
   failedAt: "失败时间",

@@ -29,6 +29,8 @@ export function Declaration({ topic, declared }: { topic: Topic; declared: Decla
           [say("nextTick"), declared.schedule === undefined ? null : <NextTick key="tick" topic={topic.name} declared={declared} />],
           [say("channelRate"), byChannel((c) => c.rate)],
           [say("maxRunning"), byChannel((c) => most(c.max_running))],
+          [say("maxRunningPerKey"), byChannel((c) => most(c.max_running_per_key))],
+          [say("waitingForKey"), byChannel((c) => (c.waiting_for_key === undefined ? undefined : count(c.waiting_for_key)))],
           [say("sizeLimit"), limited ? say(declared.drop_oldest ? "limitDrops" : "limitRefuses", { bytes: bytes(declared.max_backlog_bytes) }) : say("unlimited")],
           [say("limitUse"), limited ? used : null],
           [say("limitRefused"), declared.refused_publishes > 0 ? count(declared.refused_publishes) : null],

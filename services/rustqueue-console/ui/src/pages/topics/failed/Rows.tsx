@@ -23,7 +23,16 @@ export function Rows({ page, labelledBy, isUnlocked, chosen, onChoose }: Props) 
   };
   const error = (job: FailedJob) => {
     if (!isUnlocked || !page.with_errors) return <span className="empty">{say(chosen === null ? "failedErrorHidden" : "failedErrorLocked")}</span>;
-    return job.error === null ? <span className="empty">{say("failedErrorNone")}</span> : <samp>{visible(job.error)}</samp>;
+    return (
+      <>
+        {job.error === null ? <span className="empty">{say("failedErrorNone")}</span> : <samp>{visible(job.error)}</samp>}
+        {job.key !== undefined && (
+          <small>
+            {say("failedKey")} <samp className="failed__key">{visible(job.key)}</samp>
+          </small>
+        )}
+      </>
+    );
   };
   return (
     <table className="table" aria-labelledby={labelledBy}>
