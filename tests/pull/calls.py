@@ -13,6 +13,8 @@ class Job(NamedTuple):
     attempts: int
     body: bytes
     form: str  # "body" or "body_base64" in a batch, or else "raw"
+    key: str = ""
+    traceparent: str = ""
 
 
 class Refused(OSError):
@@ -31,7 +33,7 @@ def post(server, route, body=b"", **query):
 def job_of(entry):
     form = "body" if "body" in entry else "body_base64"
     body = entry[form].encode() if form == "body" else base64.b64decode(entry[form], validate=True)
-    return Job(entry["id"], entry["receipt"], entry["attempts"], body, form)
+    return Job(entry["id"], entry["receipt"], entry["attempts"], body, form, entry.get("key", ""), entry.get("traceparent", ""))
 
 
 def receive(server, **query):
@@ -43,7 +45,9 @@ def receive(server, **query):
         raise Refused(status, body)
     if headers.get_content_type() == "application/json":
         return [job_of(entry) for entry in json.loads(body)["messages"]]
-    return [Job(headers["X-RustQueue-Message-Id"], headers["X-RustQueue-Receipt"], int(headers["X-RustQueue-Attempts"]), body, "raw")]
+    key = urllib.parse.unquote(headers.get("X-RustQueue-Key", ""))
+    return [Job(headers["X-RustQueue-Message-Id"], headers["X-RustQueue-Receipt"], int(headers["X-RustQueue-Attempts"]),
+                body, "raw", key, headers.get("X-RustQueue-Traceparent", ""))]
 
 
 def receive_many(server, count, **query):
