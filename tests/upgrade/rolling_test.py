@@ -1,15 +1,21 @@
-"""A cluster of the previous release is upgraded and rolled back under load. No publish fails, and no job is lost."""
+"""A cluster of the previous release is upgraded and rolled back under load. No publish fails, and no job is lost.
+
+The same holds for the raise to feature level 4, after which there is no way back.
+"""
 import collections, contextlib, time
 
 import pytest
 
 from tests.cluster.steady import Producer
+from tests.fixtures.catalog import snapshot
+from tests.pull.attributes import TRACE, Sent, listed, publish, publish_batch
 from tests.pull.jobs import CONFIG
 from tests.pull.patient import PatientWorkers
 from tests.support.broker import merge
 from tests.support.cluster import Cluster, Proxy
 from tests.support.consumer import consume
 from tests.support.waiting import until
+from tests.upgrade.versions import LEVELS
 
 LEASE_MS = 20_000
 
@@ -34,9 +40,10 @@ class OrderProducer(Producer):
 
 
 class Site(Cluster):
+    CONFIG = merge(CONFIG, {"limits": {"connection_delivery_inflight_bytes": 100 << 20}, "shutdown": {"grace_seconds": 1}})
+
     def __init__(self, workspace, programs, level):
-        config = merge(CONFIG, {"limits": {"connection_delivery_inflight_bytes": 100 << 20}, "shutdown": {"grace_seconds": 1}})
-        super().__init__(workspace, config, program=programs / "rustqueued", level=level)
+        super().__init__(workspace, self.CONFIG, program=programs / "rustqueued", level=level)
         self.create("orders", "billing", "audit")
         for _ in range(2):
             self.add_discovery(programs=programs).wait_healthy()
@@ -109,6 +116,34 @@ def test_an_upgrade_and_a_rollback_lose_no_job_and_fail_no_publish(versions, wor
         site.replace_brokers(programs)
         site.replace_discovery(programs)
         site.replace_proxy(programs)
+    nothing_is_lost(site)
+
+
+@pytest.mark.parametrize("level", LEVELS)
+def test_a_raise_to_level_4_loses_no_job_and_keeps_the_previous_release_out(versions, workspace, level):
+    site, keyed = Site(workspace, versions.old, level), Sent(b"keyed", "customer 42", TRACE)
+    site.create("keyed", "billing")
+    publish_batch(site.brokers[0], [keyed], "keyed", want=413)  # The previous release must not store the attributes as a body.
+    site.replace_brokers(versions.new)
+    publish(site.proxy, keyed, "keyed", want=409)
+    for broker in site.brokers:
+        broker.configure({"storage": {"feature_level": 4}})
+    site.replace_brokers(versions.new)
+    for broker in site.brokers:
+        publish(broker, keyed, "keyed")
+        assert listed(broker, "v1/peek", topic="keyed") == [keyed]
+    nothing_is_lost(site)
+
+    for broker, end, asked in zip(site.brokers, ("stop", "kill", "kill"), (level, level, None), strict=True):
+        getattr(broker, end)()
+        before = snapshot(broker.data)
+        old = workspace.broker(Site.CONFIG, program=versions.old / "rustqueued", data=broker.data, name="old",
+                               node=broker.config["node"]["id"], level=asked)
+        assert old.wait() == 1 and "readers need feature level 4" in old.output(), old.tail()
+        assert snapshot(broker.data) == before
+
+
+def nothing_is_lost(site):
     for producer in site.producers:
         producer.end()
         assert not producer.errors
