@@ -8,6 +8,7 @@ from typing import NamedTuple
 from tests.bench import host, run
 from tests.bench.rig import Figures, Site
 from tests.oncall.authority import Authority
+from tests.pull.attributes import Sent, publish_batch
 from tests.support.cluster import Cluster
 from tests.support.server import Server
 from tests.support.waiting import need
@@ -15,6 +16,7 @@ from tests.support.workspace import Workspace
 
 RATE, CPU = "per second", "server µs"
 FIRST_NUMBER, JOB = 10_000_000, '{"number":%d,"text":"' + "x" * 995 + '"}'  # pull_load_backlog.hpp expects exactly these
+KEYED_TOPIC = '[[topics]]\nname = "t"\nhome = 1\nchannels = [{ name = "c", max_running_per_key = 1 }]\n'
 
 
 class Load(NamedTuple):
@@ -23,6 +25,7 @@ class Load(NamedTuple):
     workers: int
     jobs: int  # enough for a few seconds
     https: bool = False
+    keys: int = 0  # The jobs have so many keys in turn, and each key runs one job at a time.
 
 
 LOADS = {"single-broker": Load(False, 0, 64, 60_000), "single-proxy": Load(True, 0, 64, 40_000),
@@ -31,10 +34,11 @@ LOADS = {"single-broker": Load(False, 0, 64, 60_000), "single-proxy": Load(True,
 
 
 @contextlib.contextmanager
-def one_broker(server: Path) -> Iterator[Cluster]:
+def one_broker(server: Path, keyed: bool = False) -> Iterator[Cluster]:
     with Site() as site:
         cluster = Cluster(site.workspace.enter_context(Workspace(server.parent)), brokers=0)
-        cluster.brokers = [site.broker(server, {"queue": {"http_consumers": True}})]
+        declared = {"topics_file": site.workspace.file("topics.toml", KEYED_TOPIC)} if keyed else {}
+        cluster.brokers = [site.broker(server, {"queue": {"http_consumers": True, **declared}})]
         cluster.broker_list = cluster.brokers[0].address
         cluster.create("t", "c")
         yield cluster
@@ -48,10 +52,14 @@ def add_https(cluster: Cluster) -> Server:
     return cluster.add_https_proxy(certificate, key, ca.file)
 
 
-def fill(broker: Server, jobs: int) -> None:
+def fill(broker: Server, jobs: int, keys: int = 0) -> None:
     numbers = range(FIRST_NUMBER, FIRST_NUMBER + jobs)
     for first in range(0, jobs, 1000):
-        broker.publish("t", (JOB % number for number in numbers[first:first + 1000]))
+        part = numbers[first:first + 1000]
+        if keys:
+            publish_batch(broker, [Sent((JOB % number).encode(), f"customer-{number % keys}") for number in part], "t")
+        else:
+            broker.publish("t", (JOB % number for number in part))
     os.sync()
 
 
@@ -86,12 +94,12 @@ def drain(servers: dict[str, Server], load: Load, jobs: int) -> Figures:
 
 def measure(server: Path, load: Load, scale: float, perf: Path | None = None) -> Figures:
     jobs = round(load.jobs * scale)
-    with one_broker(server) as cluster:
+    with one_broker(server, load.keys > 0) as cluster:
         broker = cluster.brokers[0]
         servers: dict[str, Server] = {"Broker": broker}
         if load.proxied:
             servers["proxy"] = add_https(cluster) if load.https else cluster.complete().proxy
-        fill(broker, jobs)
+        fill(broker, jobs, load.keys)
         with profiled([*servers.values()], perf) if perf else contextlib.nullcontext():
             figures = drain(servers, load, jobs)
         need(broker.channel("t", "c")["depth"] == 0, "the Broker still has jobs whose finish it has confirmed")

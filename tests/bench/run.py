@@ -208,9 +208,9 @@ def http_load(method, path, server, scale):
     return {CPU: (host.cpu_us(server.process.pid) - before) / count}
 
 
-def measure(kind, work, args, directory):
+def measure(kind, work, args, directory, config=None):
     size = work.fill[work.fill.index("--size") + 1] if work.fill else "1024"  # the floor is not filled: it makes its messages up
-    server = Process(kind, args, directory, work.relaxed, wrap=lambda argv: ["env", "BODY_BYTES=" + size, *argv])
+    server = Process(kind, args, directory, work.relaxed, config, wrap=lambda argv: ["env", "BODY_BYTES=" + size, *argv])
 
     def load(arguments):
         try:
