@@ -84,6 +84,7 @@ std::vector<std::string> reloadable_settings() {
 void the_topics_file_applies_in_both_directions(BrokerScene& s) {
   s.config.queue.topics_file = "topics.toml";
   s.config.queue.http_consumers = true;
+  s.config.storage.feature_level = 4;
   const auto row = [](Text key, Text topic, Text with, Text without, std::function<bool()> applies) {
     const std::string entry = fmt::format("[[topics]]\nname = '{}'\n", topic);
     return Reloadable{fmt::format("topics.{}", key), entry + std::string(with), entry + std::string(without), std::move(applies)};
@@ -128,6 +129,15 @@ void the_topics_file_applies_in_both_directions(BrokerScene& s) {
     consumer.close();
     return held;
   };
+  const auto holds_back_a_key = [&] {
+    s.post("/channel/empty?channel=c&topic=keyed");
+    s.must("broker", "POST", "/mpub?topic=keyed&key=k", "first\nsecond");
+    Client& consumer = s.consumer(10, "", "c", "keyed");
+    const bool held = s.take(consumer).size() < 2;
+    consumer.close();
+    return held;
+  };
+  const auto has_a_tick = [&] { return s.must("broker", "GET", "/v1/stats?topic=ticks").find("next_tick") != Text::npos; };
   const auto takes_a_long_lease = [&] {
     return status_of(s, "broker", "POST", "/v1/receive?topic=slow&channel=c&wait=0&lease=7200000") == 204;
   };
@@ -135,28 +145,33 @@ void the_topics_file_applies_in_both_directions(BrokerScene& s) {
   const auto keeps = [&] {
     return number_after(s.must("broker", "GET", "/v1/stats?topic=kept"), R"("keep_finished_seconds":)") == 77;
   };
-  edit_under_load(s, "topics.toml", "",
-                  {
-                      {"topics.name", "[[topics]]\nname = 'named*'\nchannels = [{ name = 'd' }]", "",
-                       [&] { return new_topic_has_d("named"); }},
-                      row("max_backlog_bytes", "limited", "max_backlog_bytes = 1000", "", [&] { return overflows("limited"); }),
-                      row("overflow", "drops", "max_backlog_bytes = 1000\noverflow = 'drop_oldest'", "max_backlog_bytes = 1000",
-                          [&] { return !overflows("drops"); }),
-                      row("keep_finished_seconds", "kept", "keep_finished_seconds = 77", "", keeps),
-                      row("ttl_seconds", "ttl", "ttl_seconds = 1", "ttl_seconds = 0", expires),
-                      row("max_defer_seconds", "far", "max_defer_seconds = '30d'", "",
-                          [&] { return succeeds("/pub?topic=far&defer=86400000"); }),
-                      row("max_lease_seconds", "slow", "max_lease_seconds = '2h'", "", takes_a_long_lease),
-                      row("channels", "list*", "channels = [{ name = 'd' }]", "", [&] { return new_topic_has_d("list"); }),
-                      row("channels.name", "pair*", "channels = [{ name = 'c' }, { name = 'd' }]", "channels = [{ name = 'c' }]",
-                          [&] { return new_topic_has_d("pair"); }),
-                      row("channels.max_deliveries", "once", "channels = [{ name = 'c', max_deliveries = 1 }]",
-                          "channels = [{ name = 'c' }]", gives_up),
-                      row("channels.rate", "paced", "home = 1\nchannels = [{ name = 'c', rate = '1/s' }]",
-                          "channels = [{ name = 'c' }]", [&] { return holds_back("paced"); }),
-                      row("channels.max_running", "few", "home = 1\nchannels = [{ name = 'c', max_running = 2 }]",
-                          "channels = [{ name = 'c' }]", [&] { return holds_back("few"); }),
-                  });
+  edit_under_load(
+      s, "topics.toml", "",
+      {
+          {"topics.name", "[[topics]]\nname = 'named*'\nchannels = [{ name = 'd' }]", "",
+           [&] { return new_topic_has_d("named"); }},
+          row("max_backlog_bytes", "limited", "max_backlog_bytes = 1000", "", [&] { return overflows("limited"); }),
+          row("overflow", "drops", "max_backlog_bytes = 1000\noverflow = 'drop_oldest'", "max_backlog_bytes = 1000",
+              [&] { return !overflows("drops"); }),
+          row("keep_finished_seconds", "kept", "keep_finished_seconds = 77", "", keeps),
+          row("ttl_seconds", "ttl", "ttl_seconds = 1", "ttl_seconds = 0", expires),
+          row("max_defer_seconds", "far", "max_defer_seconds = '30d'", "",
+              [&] { return succeeds("/pub?topic=far&defer=86400000"); }),
+          row("max_lease_seconds", "slow", "max_lease_seconds = '2h'", "", takes_a_long_lease),
+          row("channels", "list*", "channels = [{ name = 'd' }]", "", [&] { return new_topic_has_d("list"); }),
+          row("channels.name", "pair*", "channels = [{ name = 'c' }, { name = 'd' }]", "channels = [{ name = 'c' }]",
+              [&] { return new_topic_has_d("pair"); }),
+          row("channels.max_deliveries", "once", "channels = [{ name = 'c', max_deliveries = 1 }]", "channels = [{ name = 'c' }]",
+              gives_up),
+          row("channels.rate", "paced", "home = 1\nchannels = [{ name = 'c', rate = '1/s' }]", "channels = [{ name = 'c' }]",
+              [&] { return holds_back("paced"); }),
+          row("channels.max_running", "few", "home = 1\nchannels = [{ name = 'c', max_running = 2 }]",
+              "channels = [{ name = 'c' }]", [&] { return holds_back("few"); }),
+          row("channels.max_running_per_key", "keyed", "home = 1\nchannels = [{ name = 'c', max_running_per_key = 1 }]",
+              "channels = [{ name = 'c' }]", holds_back_a_key),
+          row("home", "away", "home = 2", "", [&] { return !succeeds("/pub?topic=away"); }),
+          row("schedule", "ticks", "home = 1\nschedule = '@yearly'", "", has_a_tick),
+      });
 }
 
 // Each key has a user of its own. A client keeps its connection for as long as the Broker lets it.

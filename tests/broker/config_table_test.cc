@@ -161,7 +161,7 @@ TEST(ConfigTable, HoldsEveryKeyWithItsDefaultAndItsVariable) {
     ASSERT_NE(key, nullptr) << row.key;
     EXPECT_EQ(key->environment, row.environment) << row.key;
     // The level is listed as unset, because existing data keeps its own.
-    EXPECT_EQ(config_value_text(for_new_data, row.key), key->name == "storage.feature_level" ? "3" : row.value) << row.key;
+    EXPECT_EQ(config_value_text(for_new_data, row.key), key->name == "storage.feature_level" ? "4" : row.value) << row.key;
     expected.insert(row.key);
   }
   for (const std::string_view key : config_keys()) EXPECT_TRUE(expected.contains(key)) << key;

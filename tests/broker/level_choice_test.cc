@@ -19,9 +19,9 @@ Config chosen(const ConfigFile& file, const Environment& environment, std::uint3
   return config;
 }
 
-TEST(LevelChoice, AnUnsetLevelFollowsTheDataAndNewDataGetsThree) {
-  EXPECT_EQ(chosen({}, {}, kNoData).storage.feature_level, 3U);
-  for (const std::uint32_t level : {1U, 2U, 3U}) EXPECT_EQ(chosen({}, {}, level).storage.feature_level, level);
+TEST(LevelChoice, AnUnsetLevelFollowsTheDataAndNewDataGetsTheHighest) {
+  EXPECT_EQ(chosen({}, {}, kNoData).storage.feature_level, 4U);
+  for (const std::uint32_t level : {1U, 2U, 3U, 4U}) EXPECT_EQ(chosen({}, {}, level).storage.feature_level, level);
 }
 
 TEST(LevelChoice, DataWhoseLevelCannotBeReadIsNotRaised) {

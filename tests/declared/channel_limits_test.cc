@@ -52,10 +52,9 @@ TEST(ChannelLimits, ASlotIsFreeWhenItsLeaseEnds) {
 }
 
 TEST(ChannelLimits, ConsumersShareTheSlotsThatAnUnpauseOffers) {
-  DeclaredBroker b(limited_file(", max_running = 4"), 1,
-                   [](broker::Config& config) { config.storage.max_segment_bytes = 1 << 20; });
-  b.post("/channel/pause?topic=t&channel=c");
+  DeclaredBroker b(limited_file(", max_running = 4"));
   b.publish("t", 1, 20);
+  ASSERT_EQ(b.post("/channel/pause?topic=t&channel=c"), "200");
   Client &first = b.h.consumer("t", "c", 10), &second = b.h.consumer("t", "c", 10);
   b.h.run_for(100);
   b.post("/channel/unpause?topic=t&channel=c");

@@ -68,6 +68,7 @@ TEST(Keys, AJobKeepsItsSlotBetweenRetries) {
   EXPECT_EQ(b.start(), "");
   EXPECT_EQ(b.channel().waiting_for_key, 1u);
   EXPECT_EQ(b.channel().limited_by, "max_running_per_key");
+  for (const char* body : {"x", "b1", "y"}) b.end(body);
   ASSERT_TRUE(b.h.restart());
   EXPECT_EQ(b.start(), "");
   b.h.run_for(5'000);

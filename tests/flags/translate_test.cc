@@ -32,7 +32,7 @@ TEST_F(Translate, AnEmptyLineHasTheDefaultsOfNsqd) {
                                                           {"node.broadcast_address", "queue-1"},
                                                           {"storage.data_path", "/srv/rustqueue-data"},
                                                           {"storage.nsqd_data_path", "/srv/"},
-                                                          {"storage.feature_level", "3"},
+                                                          {"storage.feature_level", "4"},
                                                           {"storage.min_free_bytes", "67108864"},
                                                           {"storage.disk_high_watermark_percent", "100"},
                                                           {"queue.max_message_bytes", "1048576"},
@@ -59,7 +59,7 @@ TEST_F(Translate, NoFlagIsCheckedAgainstAnother) {
 TEST_F(Translate, SizesAboveTheFormatAreLoweredWithAWarning) {
   const Translation out = attempt({"-max-msg-size=1073741824"}).value();
   EXPECT_EQ(out.config.queue.max_message_bytes, 104'857'600u);
-  EXPECT_EQ(out.warnings, Line{"-max-msg-size is 1073741824, but feature level 3 stores at most 104857600 bytes"});
+  EXPECT_EQ(out.warnings, Line{"-max-msg-size is 1073741824, but feature level 4 stores at most 104857600 bytes"});
 }
 
 TEST_F(Translate, ExistingDataKeepsItsIdAndItsLevelUnlessAVariableSaysOtherwise) {

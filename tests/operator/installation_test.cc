@@ -62,13 +62,13 @@ class Installation : public Incident {
 
 TEST_F(Installation, a_new_one_gets_the_highest_level_pulling_and_one_namespace_without_a_restart) {
   begin(false);
-  EXPECT_EQ(brokers(), "3p 3p");
-  EXPECT_EQ(kube::number_at(*k8s.find("RustQueue", "q"), {"status", "activeStorageFeatureLevel"}), 3);
+  EXPECT_EQ(brokers(), "4p 4p");
+  EXPECT_EQ(kube::number_at(*k8s.find("RustQueue", "q"), {"status", "activeStorageFeatureLevel"}), 4);
   expect_admitted(kOwnNamespace);
   EXPECT_EQ(k8s.find("NetworkPolicy", "q-all-namespaces"), nullptr);
   const std::string first = uid("Pod", "q-0");
   settle_on(R"({"maxBrokers":3})");
-  EXPECT_EQ(brokers(), "3p 3p 3p");
+  EXPECT_EQ(brokers(), "4p 4p 4p");
   world.run_for(30 * kSecond);
   EXPECT_EQ(condition("StorageLevelApplied"), "InForce");
   EXPECT_EQ(condition("OpenToAllNamespaces"), "");
@@ -118,7 +118,7 @@ TEST_F(Installation, a_new_one_stays_new_when_its_StatefulSet_is_created_again) 
   begin(false);
   lose_the_StatefulSet();
   settle_on(R"({"maxBrokers":3})");
-  EXPECT_EQ(brokers(), "3p 3p 3p");
+  EXPECT_EQ(brokers(), "4p 4p 4p");
   expect_admitted(kOwnNamespace);
 }
 
@@ -133,14 +133,14 @@ TEST_F(Installation, explicit_values_win_and_a_level_does_not_rise_when_its_valu
 
 TEST_F(Installation, without_followOwners_workers_pull_only_if_the_spec_says_so) {
   begin(false, R"(,"followOwners":false)");
-  EXPECT_EQ(brokers(), "3 3");
+  EXPECT_EQ(brokers(), "4 4");
   settle_on(R"({"brokerConfig":{"queue.http_consumers":"true"}})");
-  EXPECT_EQ(brokers(), "3p 3p");
+  EXPECT_EQ(brokers(), "4p 4p");
 }
 
 TEST_F(Installation, large_messages_need_no_level_in_a_new_one) {
   begin(false, R"(,"maxMessageBytes":104857600,"connectionDeliveryInflightBytes":134217728)");
-  EXPECT_EQ(brokers(), "3p 3p");
+  EXPECT_EQ(brokers(), "4p 4p");
 }
 
 TEST_F(Installation, a_reinstall_leaves_old_volumes_as_they_are_and_adds_Brokers_at_their_level) {
@@ -156,7 +156,7 @@ TEST_F(Installation, a_reinstall_of_a_new_one_has_its_defaults_again) {
   begin(false);
   uninstall();
   begin(false, R"(,"maxBrokers":3)");
-  EXPECT_EQ(brokers(), "3p 3p 3p");
+  EXPECT_EQ(brokers(), "4p 4p 4p");
 }
 
 TEST_F(Installation, the_chart_can_leave_the_preference_for_the_same_Node_to_the_operator) {

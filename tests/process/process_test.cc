@@ -55,8 +55,8 @@ TEST_F(Process, B_01_CapabilitiesAreWrittenWhateverTheConfigurationSays) {
   EXPECT_TRUE(object.at("binary_version").is_string());
   EXPECT_EQ(object.at("data_format").as_int64(), 7);
   EXPECT_EQ(object.at("minimum_reader_feature_level").as_int64(), 1);
-  EXPECT_EQ(object.at("maximum_reader_feature_level").as_int64(), 3);
-  EXPECT_EQ(object.at("maximum_writer_feature_level").as_int64(), 3);
+  EXPECT_EQ(object.at("maximum_reader_feature_level").as_int64(), 4);
+  EXPECT_EQ(object.at("maximum_writer_feature_level").as_int64(), 4);
   EXPECT_EQ(object.at("maximum_message_bytes").as_int64(), 104'857'600);
   EXPECT_EQ(object.at("maximum_batch_bytes").as_int64(), 134'217'728);
   EXPECT_EQ(object.at("websocket_ttl_live_v1").as_bool(), true);
@@ -263,7 +263,7 @@ TEST_P(Served, VerifyRefusesADirectoryInUseAndLeavesItsBrokerAlone) {
   EXPECT_EQ(after.wait(), 0) << after.err();
 }
 
-TEST_P(Served, AnUnsetLevelIsThatOfTheDataOrThree) {
+TEST_P(Served, AnUnsetLevelIsThatOfTheDataOrTheHighest) {
   const auto level_after_start = [&](const char* data, const std::string& key) {
     Program program({"--config", config(roomy() + key)}, environment(data));
     EXPECT_NE(program.wait_for_line("serving"), "") << program.err();
@@ -271,7 +271,7 @@ TEST_P(Served, AnUnsetLevelIsThatOfTheDataOrThree) {
     EXPECT_EQ(program.wait(), 0) << program.err();
     return boost::json::parse(read_text(scratch.path(data) + "/COMPATIBILITY")).at("active_writer_feature_level").as_int64();
   };
-  for (int start = 0; start < 2; ++start) EXPECT_EQ(level_after_start("new", ""), 3);
+  for (int start = 0; start < 2; ++start) EXPECT_EQ(level_after_start("new", ""), 4);
   EXPECT_EQ(level_after_start("old", "feature_level = 1\n"), 1);
   EXPECT_EQ(level_after_start("old", ""), 1);
   // Such a message needs level 2.

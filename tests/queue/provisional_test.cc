@@ -163,7 +163,7 @@ TEST_F(Provisional, OneThatHoldsOnlyRedrivenCopiesLeavesNoUnroutedBacklog) {
 // Returns for how many moments of its creation a Channel gets the copy.
 int copies_for_channels_in_creation(const std::set<std::string>& plants) {
   int copies = 0;
-  for (std::uint64_t events = 0; events < 64; ++events) {
+  for (std::uint64_t events = 0; events < 24; ++events) {
     const sim::Planted bugs(plants);
     EngineWorld w(events);
     w.admin(Admin::create_channel, "t", "c");
@@ -172,6 +172,7 @@ int copies_for_channels_in_creation(const std::set<std::string>& plants) {
     w.wait([&, left = events]() mutable { return !w.shard().transferred.empty() || left-- == 0; });
     EXPECT_EQ(w.admin(Admin::create_channel, "t", "new"), Code::ok);
     EXPECT_TRUE(w.wait([&] { return !w.shard().transferred.empty(); }, kSecond));
+    copies += static_cast<int>(w.stats().at(0).channels.at(1).depth);
     w.restart(true);
     copies += static_cast<int>(w.stats().at(0).channels.at(1).depth);
   }

@@ -217,8 +217,8 @@ TEST(Compatibility, S_08_S_09_S_10_S_11_LevelsOnlyRise) {
   EXPECT_EQ(*raise_level(fresh, 2), (Compatibility{2, 2, 2}));
   EXPECT_FALSE(raise_level(Compatibility{2, 2, 2}, 1));
   EXPECT_FALSE(raise_level(fresh, 0));
-  EXPECT_FALSE(raise_level(fresh, 4));
-  EXPECT_TRUE(check_reader_level(Compatibility{1, 4, 1}));
+  EXPECT_FALSE(raise_level(fresh, 5));
+  EXPECT_TRUE(check_reader_level(Compatibility{1, 5, 1}));
   EXPECT_FALSE(check_reader_level(Compatibility{1, 2, 1}));
 }
 
@@ -253,7 +253,7 @@ RC_GTEST_PROP(RecordProperties, ABatchIsReadBackFromPiecesOfAnySize, ()) {
     const std::size_t taken = std::min(step, payload.size());
     parser.feed(payload.first(taken), [&](const BatchItem& item) {
       seen.push_back({item.position, item.id, header.timestamp_ns, header.available_at_ms, header.index,
-                      1'000 + kRecordHeaderBytes + item.payload_offset, item.body_bytes, item.body_crc});
+                      1'000 + kRecordHeaderBytes + item.payload_offset, item.key_hash, item.body_bytes, item.body_crc});
     });
     payload = payload.subspan(taken);
   }

@@ -134,7 +134,7 @@ TEST(Opening, FormatMayHaveMoreKeys) {
 TEST(Opening, S_08_TheRollbackFenceHolds) {
   Machine machine;
   put_g1(machine);
-  machine.put(kPaths.compatibility(), encode_compatibility({1, 4, 2}));
+  machine.put(kPaths.compatibility(), encode_compatibility({1, 5, 2}));
   expect_refused(machine, "COMPATIBILITY");
 }
 
@@ -158,7 +158,7 @@ TEST(Opening, S_10_TheLevelIsRaisedForGood) {
 }
 
 TEST(Opening, S_11_UnknownLevelsAreRefused) {
-  for (const std::uint32_t level : {0u, 4u}) {
+  for (const std::uint32_t level : {0u, 5u}) {
     Machine machine;
     machine.options.feature_level = level;
     EXPECT_FALSE(machine.open().ok());

@@ -244,6 +244,12 @@ spec:
                               description: "The most jobs that all the Channel's workers may hold at a time. The Topic needs a home."
                               minimum: 1
                               maximum: 65534
+                            maxRunningPerKey:
+                              type: integer
+                              format: int32
+                              description: "The most jobs with the same key that may be started and unfinished. With 1, they run in order. The Topic needs a home."
+                              minimum: 1
+                              maximum: 65534
                           required:
                             - name
                     required:
