@@ -32,7 +32,7 @@ std::string_view defect_of_key(std::string_view text) {
   return valid ? "" : "key must be 1 to 128 bytes of UTF-8 without control characters";
 }
 
-// W3C Trace Context, section 3.2: the version, the trace's ID, the parent's ID and the flags.
+// As in W3C Trace Context: the version, the trace's ID, the parent's ID and the flags.
 std::string_view defect_of_traceparent(std::string_view text) {
   const bool valid = text.size() == Attributes::kTraceparentBytes && text[2] == '-' && text[35] == '-' && text[52] == '-' &&
                      is_lower_hex(text.substr(0, 2)) && !text.starts_with("ff") && is_trace_id(text.substr(3, 32)) &&

@@ -5,8 +5,7 @@
 //   attribute | 0 tag u8: 1 key, 2 traceparent | 1 length u8 | 2 value |                     in the order of their tags
 //
 //  I1 A published body that begins with the marker gets an envelope, even without attributes. So it is never taken for one.
-//  I2 A body from before level 4 had no such protection. It is only taken for an envelope if we could have written every byte of
-//  it.
+//  I2 A body from before level 4 had no such protection. It counts as an envelope only if we could have written every byte of it.
 #pragma once
 
 #include <cstdint>
