@@ -52,7 +52,8 @@ TEST(ChannelLimits, ASlotIsFreeWhenItsLeaseEnds) {
 }
 
 TEST(ChannelLimits, ConsumersShareTheSlotsThatAnUnpauseOffers) {
-  DeclaredBroker b(limited_file(", max_running = 4"));
+  // With one segment, all four messages are ready at once. Otherwise they come as the pages of the index are read.
+  DeclaredBroker b(limited_file(", max_running = 4"), 1, [](broker::Config& c) { c.storage.max_segment_bytes = 1 << 20; });
   b.publish("t", 1, 20);
   ASSERT_EQ(b.post("/channel/pause?topic=t&channel=c"), "200");
   Client &first = b.h.consumer("t", "c", 10), &second = b.h.consumer("t", "c", 10);
