@@ -5,9 +5,24 @@
 >>> queue.worker("emails", "sender", lambda job: print(job.json())).run()
 """
 
-from ._client import CancelResult, Client
-from ._errors import Error, PartialPublish, Permanent, RetryAfter
-from ._job import Job
-from ._worker import Worker
+from ._client import AsyncClient, Client
+from ._errors import Error, PartialPublish, Permanent, RetryAfter, Snooze
+from ._job import Job, Message
+from ._requests import CancelResult, JobState
+from ._worker import AsyncWorker, Worker
 
-__all__ = ["CancelResult", "Client", "Error", "Job", "PartialPublish", "Permanent", "RetryAfter", "Worker"]
+__all__ = [
+    "AsyncClient",
+    "AsyncWorker",
+    "CancelResult",
+    "Client",
+    "Error",
+    "Job",
+    "JobState",
+    "Message",
+    "PartialPublish",
+    "Permanent",
+    "RetryAfter",
+    "Snooze",
+    "Worker",
+]

@@ -1,55 +1,30 @@
-"""The entry point: publishes and cancels jobs, and makes workers."""
+"""The entry points: they publish, cancel and look up jobs, and make workers."""
 
-import enum
-import json
+import contextlib
+import functools
 import math
 import os
-import struct
-import time
 from collections.abc import Awaitable, Callable, Iterable, Iterator, Mapping, Sequence
+from typing import Generic, TypeVar
 
+from . import _requests
 from ._errors import Error, PartialPublish, require_seconds
-from ._job import Job
-from ._retry import Backoff, Warnings
-from ._settings import Settings
-from ._transport import Query, Response, Transport
-from ._worker import Worker
+from ._job import Job, Key, Message
+from ._requests import CancelResult, Encoded, JobState
+from ._sender import Call, Sender
+from ._settings import ErrorHook, Settings
+from ._transport import Transport
+from ._worker import AsyncWorker, Worker
 
 DEFAULT_URL = "http://127.0.0.1:4151"
-# One request of publish_many stays well below the limits of any Broker.
-CHUNK_BYTES = 1 << 20
-CHUNK_JOBS = 10_000
-# A new Topic has no Channel until a worker's receive reaches its Broker, so E_UNROUTED is retried for this long.
-UNROUTED_SECONDS = 5.0
 
 Failures = Mapping[str, Exception] | None
+Bodies = Iterable[bytes | str | Message]
+W = TypeVar("W")
 
 
-class CancelResult(str, enum.Enum):
-    """What `Client.cancel` found."""
-
-    CANCELLED = "cancelled"
-    """The job won't be delivered again. A worker may already have started it."""
-    FINISHED = "finished"
-    """It has already run, or was already cancelled."""
-    DEAD_LETTER = "dead_letter"
-    """It is a dead letter, so a redrive would still run it."""
-    FINISHED_OR_LETTER = "finished_or_letter"
-    """It is either finished or a dead letter."""
-    UNKNOWN = "unknown"
-    """The Topic doesn't store this job, which is normal a few minutes after it has finished."""
-
-
-class Client:
-    """A connection to a queue. Make one and share it: it's safe to use from any thread, and after a fork.
-
-    Args:
-        url: The HTTP address of the proxy, or of your only Broker. Defaults to RUSTQUEUE_URL, and then to
-            http://127.0.0.1:4151.
-        token: Your user's token. Defaults to RUSTQUEUE_TOKEN.
-        ca_file: The PEM certificates to trust for an https URL, instead of the system's. Defaults to RUSTQUEUE_CA_FILE.
-        timeout: For how many seconds a publish or a cancellation is retried before it raises `Error`.
-    """
+class _BaseClient(Generic[W]):
+    _make_worker: Callable[[Transport, Settings], W]
 
     def __init__(
         self,
@@ -58,7 +33,19 @@ class Client:
         token: str | None = None,
         ca_file: str | os.PathLike[str] | None = None,
         timeout: float = 70,
+        name: str | None = None,
     ) -> None:
+        """Checks the settings, but doesn't connect yet.
+
+        Args:
+            url: The HTTP address of the proxy, or of your only Broker. Defaults to RUSTQUEUE_URL, and then to
+                http://127.0.0.1:4151.
+            token: Your user's token. Defaults to RUSTQUEUE_TOKEN.
+            ca_file: The PEM certificates to trust for an https URL, instead of the system's. Defaults to
+                RUSTQUEUE_CA_FILE.
+            timeout: For how many seconds a call is retried before it raises `Error`.
+            name: What operators see as the holder of this process's jobs. Defaults to the host and the process ID.
+        """
         require_seconds("timeout", timeout)
         if not 0 < timeout < math.inf:
             raise ValueError(f"timeout must be a positive number of seconds, not {timeout}")
@@ -66,15 +53,10 @@ class Client:
             url or os.environ.get("RUSTQUEUE_URL") or DEFAULT_URL,
             (token or os.environ.get("RUSTQUEUE_TOKEN", "")).strip(),
             os.fspath(ca_file or os.environ.get("RUSTQUEUE_CA_FILE", "")),
+            name or "",
         )
         self._timeout = timeout
-        self._warnings = Warnings()
-
-    def __enter__(self) -> "Client":
-        return self
-
-    def __exit__(self, *_: object) -> None:
-        self.close()
+        self._last_sender = Sender(self._transport, timeout)
 
     @property
     def url(self) -> str:
@@ -85,58 +67,6 @@ class Client:
         """Closes the idle connections. A later request opens a new one."""
         self._transport.close()
 
-    def publish(self, topic: str, body: bytes | str, *, delay: float = 0) -> str:
-        """Stores a job, and returns its ID once it's on disk. No worker gets the job for `delay` seconds.
-
-        A negative delay means now, as for a job that is overdue. Network errors and overload are retried, so the job
-        can be stored twice.
-        """
-        require_seconds("delay", delay)
-        if not math.isfinite(delay):
-            raise ValueError(f"delay must be a number of seconds, not {delay}")
-        query: dict[str, str | int] = {"topic": topic}
-        if delay > 0:
-            query["defer"] = math.ceil(delay * 1000)
-        return self._ids(self._post("/pub", query, _encode(body)), 1)[0]
-
-    def publish_json(self, topic: str, value: object, *, delay: float = 0) -> str:
-        """Like `publish`, but encodes `value` as JSON."""
-        return self.publish(topic, json.dumps(value, separators=(",", ":"), allow_nan=False), delay=delay)
-
-    def publish_many(self, topic: str, bodies: Iterable[bytes | str]) -> list[str]:
-        """Stores many jobs much faster than `publish`, and returns their IDs in order.
-
-        A large input takes several requests. If one fails after the first, `PartialPublish` has the IDs so far.
-        """
-        if isinstance(bodies, str | bytes | Mapping):
-            raise TypeError("publish_many takes a list of bodies. Use publish or publish_json for a single one")
-        ids: list[str] = []
-        try:
-            for chunk in _chunks([_encode(body) for body in bodies]):
-                ids += self._ids(self._post("/mpub", {"topic": topic, "binary": "true"}, _frame(chunk)), len(chunk))
-        except Error as error:
-            if not ids:
-                raise
-            message = f"after {len(ids)} stored jobs, {error}"
-            partial = PartialPublish(message, status=error.status, code=error.code, retryable=error.retryable)
-            partial.ids = ids
-            raise partial from error
-        return ids
-
-    def cancel(self, topic: str, id: str, *, channel: str | None = None) -> CancelResult:
-        """Cancels a job in one Channel, or in all of them. A user's token needs `channel`."""
-        query = {"topic": topic, "id": id}
-        if channel is not None:
-            query["channel"] = channel
-        try:
-            response = self._post("/topic/cancel", query)
-        except Error as error:
-            if error.code == "E_MESSAGE_NOT_FOUND":
-                return CancelResult.UNKNOWN
-            raise
-        with self._transport.decoding():
-            return CancelResult(json.loads(response.body)["results"][0]["result"])
-
     def worker(
         self,
         topics: str | Sequence[str],
@@ -146,21 +76,25 @@ class Client:
         concurrency: int = 8,
         timeout: float = 600,
         grace: float = 20,
-    ) -> Worker:
+        on_error: ErrorHook | None = None,
+    ) -> W:
         """Makes a worker that calls `handler` for each job. Start it with `run()`.
 
         The job is done when the handler returns. If it raises, the job is retried with a growing delay, unless the
-        exception is `Permanent` or `RetryAfter`. A job can arrive twice, so the handler must be safe to repeat.
+        exception is `Permanent`, `RetryAfter` or `Snooze`. A job can arrive twice, so make the handler safe to repeat.
 
         Args:
             topics: One Topic, or several with the most urgent first.
             channel: The Channel to read in each of them. Workers with the same Channel share its jobs.
-            handler: A function, which runs on a thread, or an `async def`, which runs on the worker's event loop.
+            handler: A function, which runs on a thread, or an `async def`. That runs on your event loop if this is an
+                `AsyncClient`, and otherwise on a loop of the worker's own.
             concurrency: How many handlers run at once.
             timeout: After how many seconds a handler is cancelled.
             grace: How many seconds running handlers get when the worker stops.
+            on_error: Is called with the job and the exception after every failed attempt.
         """
-        return Worker(self._transport, Settings(_names(topics), channel, handler, concurrency, timeout, grace))
+        settings = Settings(_names(topics), channel, handler, concurrency, timeout, grace, on_error)
+        return self._make_worker(self._transport, settings)
 
     def batch_worker(
         self,
@@ -172,67 +106,170 @@ class Client:
         concurrency: int = 8,
         timeout: float = 600,
         grace: float = 20,
-    ) -> Worker:
+        on_error: ErrorHook | None = None,
+    ) -> W:
         """Like `worker`, but `handler` gets up to `size` jobs at once. It never waits for a batch to fill.
 
         The handler returns None, or a dict with an exception for each job ID that failed. If it raises, all its jobs
         fail. Jobs that have been delivered before arrive one at a time, so a bad job costs the rest of its batch only
-        one attempt. A job that kills the process also costs an attempt for each job in the other slots, every time.
+        one attempt.
         """
-        return Worker(self._transport, Settings(_names(topics), channel, handler, concurrency, timeout, grace, size))
+        settings = Settings(_names(topics), channel, handler, concurrency, timeout, grace, on_error, size)
+        return self._make_worker(self._transport, settings)
 
-    def _post(self, path: str, query: Query, body: bytes = b"") -> Response:
-        if not isinstance(query["topic"], str):
-            raise TypeError(f"the Topic must be a string, not {query['topic']!r}")
-        deadline = time.monotonic() + self._timeout
-        unrouted_until = time.monotonic() + UNROUTED_SECONDS
-        remaining = self._timeout
-        backoff = Backoff()
-        while True:
-            try:
-                return self._transport.post(path, query, body, timeout=remaining)
-            except Error as error:
-                pause = backoff.next_pause()
-                remaining = deadline - time.monotonic() - pause
-                unrouted = error.code == "E_UNROUTED" and time.monotonic() < unrouted_until
-                if not (error.retryable or unrouted) or remaining <= 0:
-                    raise
-                if not unrouted:
-                    self._warnings.retrying(path, error)
-            time.sleep(pause)
+    @property
+    def _sender(self) -> Sender:
+        if self._last_sender.pid != os.getpid():  # A forked child must not send what waits in its parent.
+            self._last_sender = Sender(self._transport, self._timeout)
+        return self._last_sender
 
-    def _ids(self, response: Response, count: int) -> list[str]:
-        """The response names the first ID, and the others count up from it."""
-        with self._transport.decoding():
-            first = int(response.headers["X-RustQueue-Message-Id"], 16)
-        return [f"{first + index:016x}" for index in range(count)]
+
+class Client(_BaseClient[Worker]):
+    """A connection to a queue. Make one and share it: it's safe to use from any thread, and after a fork."""
+
+    _make_worker = Worker
+
+    def __enter__(self) -> "Client":
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
+    def publish(
+        self, topic: str, body: bytes | str, *, delay: float = 0, key: Key = None, traceparent: str | None = None
+    ) -> str:
+        """Stores a job, and returns its ID once it's on disk. Concurrent calls share their requests.
+
+        Network errors and overload are retried, so the job can be stored twice.
+
+        Args:
+            topic: Where the job goes.
+            body: Its content. A string is encoded as UTF-8.
+            delay: For how many seconds no worker gets it. A negative delay means now, as for a job that is overdue.
+            key: What a Channel's `max_running_per_key` counts it under, such as a customer's ID.
+            traceparent: The W3C trace context to pass to its handler.
+        """
+        return self._sender.wait(_publishing(topic, _requests.encode(body, key, traceparent), delay))
+
+    def publish_json(
+        self, topic: str, value: object, *, delay: float = 0, key: Key = None, traceparent: str | None = None
+    ) -> str:
+        """Like `publish`, but encodes `value` as JSON."""
+        return self.publish(topic, _requests.encode_json(value), delay=delay, key=key, traceparent=traceparent)
+
+    def publish_many(
+        self, topic: str, bodies: Bodies, *, delay: float = 0, key: Key = None, traceparent: str | None = None
+    ) -> list[str]:
+        """Stores many jobs in order, and returns their IDs. The options apply to all, unless a `Message` has its own.
+
+        A large input takes several requests. If one fails after the first, `PartialPublish` has the IDs so far.
+        """
+        with _collecting() as ids:
+            for jobs in _requests.chunks(bodies, key, traceparent):
+                ids += self._sender.wait(_publishing_many(topic, jobs, delay))
+        return ids
+
+    def cancel(self, topic: str, id: str, *, channel: str | None = None) -> CancelResult:
+        """Cancels a job in one Channel, or in all of them. A user's token needs `channel`."""
+        with _unless_unknown():
+            return self._sender.wait(_cancelling(topic, id, channel))
+        return CancelResult.UNKNOWN
+
+    def status(self, topic: str, id: str, *, channel: str | None = None) -> dict[str, JobState]:
+        """Returns the job's state by Channel, for one Channel or for all of them. A user's token needs `channel`.
+
+        The result is empty if the Topic doesn't store the job, which is normal a few minutes after it has finished.
+        While the Topic has no Channel, the state is under the name "".
+        """
+        return self._sender.wait(_finding(topic, id, channel))
+
+
+class AsyncClient(_BaseClient[AsyncWorker]):
+    """A `Client` for asyncio. Its calls don't use the loop's thread pool, and you can cancel them like any other."""
+
+    _make_worker = AsyncWorker
+
+    async def __aenter__(self) -> "AsyncClient":
+        return self
+
+    async def __aexit__(self, *_: object) -> None:
+        self.close()
+
+    async def publish(
+        self, topic: str, body: bytes | str, *, delay: float = 0, key: Key = None, traceparent: str | None = None
+    ) -> str:
+        """See `Client.publish`. Once cancelled, it isn't sent again, but an open request may still store the job."""
+        return await self._sender.wait_async(_publishing(topic, _requests.encode(body, key, traceparent), delay))
+
+    async def publish_json(
+        self, topic: str, value: object, *, delay: float = 0, key: Key = None, traceparent: str | None = None
+    ) -> str:
+        """See `Client.publish_json`."""
+        return await self.publish(topic, _requests.encode_json(value), delay=delay, key=key, traceparent=traceparent)
+
+    async def publish_many(
+        self, topic: str, bodies: Bodies, *, delay: float = 0, key: Key = None, traceparent: str | None = None
+    ) -> list[str]:
+        """See `Client.publish_many`."""
+        with _collecting() as ids:
+            for jobs in _requests.chunks(bodies, key, traceparent):
+                ids += await self._sender.wait_async(_publishing_many(topic, jobs, delay))
+        return ids
+
+    async def cancel(self, topic: str, id: str, *, channel: str | None = None) -> CancelResult:
+        """See `Client.cancel`."""
+        with _unless_unknown():
+            return await self._sender.wait_async(_cancelling(topic, id, channel))
+        return CancelResult.UNKNOWN
+
+    async def status(self, topic: str, id: str, *, channel: str | None = None) -> dict[str, JobState]:
+        """See `Client.status`."""
+        return await self._sender.wait_async(_finding(topic, id, channel))
 
 
 def _names(topics: str | Sequence[str]) -> tuple[str, ...]:
     return (topics,) if isinstance(topics, str) else tuple(topics)
 
 
-def _encode(body: bytes | str) -> bytes:
-    if isinstance(body, str):
-        return body.encode()
-    if isinstance(body, bytes | bytearray | memoryview):
-        return bytes(body)
-    raise TypeError(f"a body must be bytes or str, not {type(body).__name__}. Use publish_json for other values")
+def _publishing(topic: str, job: Encoded, delay: float) -> Call[str]:
+    """One delay applies to a whole request, so a delayed job goes alone."""
+    defer_ms = _requests.delay_ms(delay)
+    request = functools.partial(_requests.publish, topic, [job], defer_ms)
+    return Call(topic, request, lambda response: _requests.ids(response, 1)[0], None if defer_ms else job)
 
 
-def _chunks(bodies: list[bytes]) -> Iterator[list[bytes]]:
-    chunk: list[bytes] = []
-    size = 0
-    for body in bodies:
-        if chunk and (size + len(body) > CHUNK_BYTES or len(chunk) == CHUNK_JOBS):
-            yield chunk
-            chunk, size = [], 0
-        chunk.append(body)
-        size += len(body)
-    if chunk:
-        yield chunk
+def _publishing_many(topic: str, jobs: list[Encoded], delay: float) -> Call[list[str]]:
+    request = functools.partial(_requests.publish, topic, jobs, _requests.delay_ms(delay))
+    return Call(topic, request, lambda response: _requests.ids(response, len(jobs)))
 
 
-def _frame(bodies: list[bytes]) -> bytes:
-    """The binary form of /mpub: a count, and then each body after its size."""
-    return struct.pack(">I", len(bodies)) + b"".join(struct.pack(">I", len(body)) + body for body in bodies)
+def _cancelling(topic: str, id: str, channel: str | None) -> Call[CancelResult]:
+    return Call(topic, functools.partial(_requests.cancel, topic, id, channel), _requests.cancel_result)
+
+
+def _finding(topic: str, id: str, channel: str | None) -> Call[dict[str, JobState]]:
+    return Call(topic, functools.partial(_requests.find, topic, id, channel), _requests.states)
+
+
+@contextlib.contextmanager
+def _collecting() -> Iterator[list[str]]:
+    """Gives a list for the IDs of stored jobs, and adds them to an Error."""
+    ids: list[str] = []
+    try:
+        yield ids
+    except Error as error:
+        if not ids:
+            raise
+        message = f"after {len(ids)} stored jobs, {error}"
+        partial = PartialPublish(message, status=error.status, code=error.code, retryable=error.retryable)
+        partial.ids = ids
+        raise partial from error
+
+
+@contextlib.contextmanager
+def _unless_unknown() -> Iterator[None]:
+    try:
+        yield
+    except Error as error:
+        if error.code != "E_MESSAGE_NOT_FOUND":
+            raise

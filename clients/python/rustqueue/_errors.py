@@ -1,8 +1,7 @@
-"""The errors that the library raises, and the two that a handler can raise."""
+"""The errors that the library raises, and the three that a handler can raise."""
 
 import math
 from collections.abc import Sequence
-from typing import SupportsFloat
 
 
 class Error(Exception):
@@ -39,17 +38,30 @@ class RetryAfter(Exception):
     """Raise this in a handler to choose the delay before the next attempt. It counts as a failed attempt."""
 
     def __init__(self, seconds: float, reason: str = "") -> None:
-        require_seconds("the delay", seconds)
-        if not math.isfinite(seconds):
-            raise ValueError(f"the delay must be a number of seconds, not {seconds}")
         super().__init__(seconds, reason)
-        self.seconds = max(0, seconds)
+        self.seconds = checked_delay(seconds)
         self.reason = reason
 
     def __str__(self) -> str:
         return self.reason or f"the handler asked for a retry after {self.seconds:g} s"
 
 
+class Snooze(Exception):
+    """Raise this in a handler to postpone the job. It's not a failure, so it uses no attempt."""
+
+    def __init__(self, seconds: float) -> None:
+        super().__init__(seconds)
+        self.seconds = checked_delay(seconds)
+
+
+def checked_delay(seconds: float) -> float:
+    """A negative delay means now, as for a job that is overdue."""
+    require_seconds("the delay", seconds)
+    if not math.isfinite(seconds):
+        raise ValueError(f"the delay must be a number of seconds, not {seconds}")
+    return max(0, seconds)
+
+
 def require_seconds(name: str, value: object) -> None:
-    if not isinstance(value, SupportsFloat):
+    if not hasattr(value, "__float__"):
         raise TypeError(f"{name} must be a number of seconds, not {value!r}. For a timedelta, use total_seconds()")

@@ -13,15 +13,18 @@ from ._receipts import EXTEND, Action, Receipts, Result
 from ._receiver import Delivery
 from ._retry import Backoff, Warnings, log
 from ._settings import BATCH_LIMIT
+from ._threads import spawn
 from ._transport import Transport
 
 RENEWAL_TICK = 0.1
 RENEWAL_RETRY = 1.0
-REQUEST_TIMEOUT = 7.0
+SHORTEST_TIMEOUT = 1.0
+LONGEST_TIMEOUT = 7.0
 REPORT_SECONDS = 15 * 60  # How long an outcome is retried.
 CONFIRM_SECONDS = 5.0
 REPORTERS_PER_LANE = 8
 CAP_ADVICE = "For longer jobs, raise the Topic's max_lease_seconds or the Broker's queue.max_message_timeout_ms"
+TTL_OR_CAP = f"Either the Topic's TTL ends then, or the longest lease does. {CAP_ADVICE}"
 
 
 @dataclass(eq=False, slots=True)
@@ -42,14 +45,16 @@ class Lease:
 class Lane:
     receipts: Receipts
     held: set[Lease] = field(default_factory=set)
+    running: dict[str, Lease] = field(default_factory=dict)  # Those without an outcome, by their job's ID.
     unsent: dict[Action, list[Lease]] = field(default_factory=dict)  # The oldest outcome comes first.
     renewing: bool = False
     reporters: int = 0
 
 
 class Leases:
-    def __init__(self, transport: Transport, channel: str) -> None:
+    def __init__(self, transport: Transport, channel: str, fail: Callable[[BaseException], None]) -> None:
         self._transport = transport
+        self._fail = fail
         self._channel = channel
         self._warnings = Warnings()
         self._closed = threading.Event()
@@ -68,10 +73,13 @@ class Leases:
             lane = self._lanes[key]
             renew_at = time.monotonic() + seconds / 3
             lease = Lease(delivery.id, delivery.receipt, seconds, lane, renew_at, retried=delivery.attempts > 1)
+            if older := lane.running.get(delivery.id):
+                self._note_loss(older, Result(ok=False, reason="redelivered"))
             lane.held.add(lease)
+            lane.running[lease.id] = lease
             if not lane.renewing:
                 lane.renewing = True
-                _start_thread(self._keep_renewing, lane)
+                spawn(self._guard, self._keep_renewing, lane)
         return lease
 
     def settle(self, lease: Lease, outcome: Action) -> None:
@@ -79,6 +87,7 @@ class Leases:
         with self._changed:
             if lease.lost:
                 return
+            del lease.lane.running[lease.id]
             lease.outcome = outcome
             lease.give_up_at = time.monotonic() + REPORT_SECONDS
             lease.lane.unsent.setdefault(outcome, []).append(lease)
@@ -106,6 +115,12 @@ class Leases:
         self._closed.set()
         if self._unreported:
             log.warning("stopping with %d unreported outcomes, so those jobs may run again", self._unreported)
+
+    def _guard(self, loop: Callable[[Lane], None], lane: Lane) -> None:
+        try:
+            loop(lane)
+        except BaseException as error:  # A worker that lacks one of these threads would run every job twice.
+            self._fail(error)
 
     def _keep_renewing(self, lane: Lane) -> None:
         while not self._closed.wait(RENEWAL_TICK):
@@ -141,12 +156,15 @@ class Leases:
             lease.lane.held.discard(lease)
             if lease.outcome:
                 return  # Our own report may have ended the lease, and its response will tell.
+            if lease.lost:
+                return
             lease.lost = True
+            del lease.lane.running[lease.id]
         log.warning("job %s lost its lease, so its handler is cancelled: %s", lease.id, _explain(result))
 
     def _add_reporter(self, lane: Lane) -> None:
         lane.reporters += 1
-        _start_thread(self._keep_reporting, lane)
+        spawn(self._guard, self._keep_reporting, lane)
 
     def _keep_reporting(self, lane: Lane) -> None:
         backoff = Backoff()
@@ -195,13 +213,10 @@ class Leases:
             self._changed.notify_all()
 
 
-def _start_thread(target: Callable[[Lane], None], lane: Lane) -> None:
-    threading.Thread(target=target, args=(lane,), name="rustqueue-leases", daemon=True).start()
-
-
 def _send(lane: Lane, action: Action, leases: Sequence[Lease]) -> list[Result]:
-    # A request that hangs must leave time for another before the lease ends.
-    timeout = min(REQUEST_TIMEOUT, min(lease.seconds for lease in leases) / 3)
+    # A request that hangs must leave time for another before the lease ends. But a TTL can leave a lease only
+    # milliseconds, and that must not fail the others in the request.
+    timeout = max(SHORTEST_TIMEOUT, min(LONGEST_TIMEOUT, min(lease.seconds for lease in leases) / 3))
     return lane.receipts.send(action, [lease.receipt for lease in leases], timeout)
 
 
@@ -209,13 +224,14 @@ def _note_extension(lease: Lease, sent_at: float, remaining: float) -> None:
     lease.renew_at = sent_at + min(lease.seconds / 3, remaining)
     if remaining < 0.9 * lease.seconds and not lease.capped and not lease.outcome:
         lease.capped = True
-        log.warning("the lease of job %s ends in %.1f s and cannot be extended. %s", lease.id, remaining, CAP_ADVICE)
+        log.warning("the lease of job %s ends in %.1f s and cannot be extended. %s", lease.id, remaining, TTL_OR_CAP)
 
 
 def _explain(result: Result) -> str:
     explanations = {
         "expired": "expired (it was not renewed in time, so the job may run again)",
         "limit": f"limit (it reached the longest lease, so the job may run again). {CAP_ADVICE}",
-        "removed": "removed (the job was cancelled, or its Channel was emptied or rewound)",
+        "removed": "removed (the job was cancelled, its TTL has ended, or its Channel was emptied or rewound)",
+        "redelivered": "redelivered (it has arrived again, for example after its Broker's crash)",
     }
     return explanations.get(result.reason, f"{result.reason or 'unknown'} (the job may run again)")

@@ -4,9 +4,13 @@ import json
 from collections.abc import Sequence
 from typing import NamedTuple
 
+from ._errors import Error
 from ._retry import Warnings
 from ._settings import BATCH_LIMIT
-from ._transport import DELAY_ADVICE, Transport
+from ._transport import DELAY_ADVICE, Request, Transport
+
+FIREWALL_STATUSES = (403, 414, 431)
+FIREWALL_LIMIT = 32  # This many receipts fit into the 2,048 bytes that common firewalls allow for a query.
 
 
 class Action(NamedTuple):
@@ -36,17 +40,24 @@ class Receipts:
         self._transport = transport
         self._warnings = warnings
         self._names = {"topic": topic, "channel": channel}
+        self._limit = BATCH_LIMIT
 
     def send(self, action: Action, receipts: Sequence[str], timeout: float) -> list[Result]:
         """Returns results for as many of the receipts as fit in one request, in order."""
-        receipts = receipts[:BATCH_LIMIT]
+        receipts = receipts[: self._limit]
         query = self._names | {"receipts": ",".join(receipts)}
         if action.keeps_attempt:
             query["attempt"] = "false"
         if action.delay_ms:
             query["defer"] = str(action.delay_ms)
-        body = action.error.encode(errors="replace")
-        response = self._transport.post(f"/v1/{action.verb}", query, body, timeout=timeout)
+        request = Request(f"/v1/{action.verb}", query, action.error.encode(errors="replace"))
+        try:
+            response = self._transport.send(request, timeout)
+        except Error as error:
+            if error.status in FIREWALL_STATUSES and not error.code.startswith("E_") and len(receipts) > FIREWALL_LIMIT:
+                self._limit = FIREWALL_LIMIT
+                return self.send(action, receipts, timeout)
+            raise
         if shortened_ms := response.headers["X-RustQueue-Defer-Shortened"]:
             topic = self._names["topic"]
             message = f"a retry delay in the Topic {topic} was shortened from {action.delay_ms} ms to {shortened_ms} ms"

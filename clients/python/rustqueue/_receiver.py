@@ -1,21 +1,21 @@
-"""Asks the queue for jobs, one request at a time."""
+"""Asks the queue for jobs."""
 
 import base64
 import json
+import queue
 import threading
-import time
+import urllib.parse
 from collections.abc import Sequence
 from typing import NamedTuple
 
 from ._errors import Error
 from ._retry import Backoff, Warnings
-from ._transport import Query, Response, Timeout, Transport
+from ._rotation import Rotation
+from ._threads import spawn
+from ._transport import Request, Response, Timeout, Transport
 
-WAIT_MS = 1000  # A receive is never interrupted, so an idle worker takes this long to stop.
 SHORTEST_SILENCE = 10.0
 LONGEST_SILENCE = 60.0
-EMPTY_SECONDS = 0.1  # A Topic that was just empty is skipped for this long.
-FAIR_ROUND = 10
 
 
 class Delivery(NamedTuple):
@@ -25,41 +25,14 @@ class Delivery(NamedTuple):
     attempts: int
     lease_ms: int
     body: bytes
+    timestamp_ms: int
+    key: str | None
+    traceparent: str | None
+    last_attempt: bool
+    run_alone: bool
 
 
-class Rotation:
-    """Decides which Topic to ask next.
-
-    A round asks each Topic in order without waiting, and ends at the first that has jobs. If none has, it waits on the
-    most urgent one. Every tenth round starts at one of the later Topics, so that none of them starves.
-    """
-
-    def __init__(self, topics: Sequence[str]) -> None:
-        self._topics = list(topics)
-        self._skip_until = dict.fromkeys(topics, 0.0)
-        self._rounds = 0
-        self._turns: list[tuple[str, int]] = []
-
-    def next_turn(self) -> tuple[str, int]:
-        """Returns a Topic, and how many milliseconds to wait on it."""
-        if not self._turns:
-            self._turns = [*((topic, 0) for topic in self._start_round()), (self._topics[0], WAIT_MS)]
-        return self._turns.pop(0)
-
-    def record(self, topic: str, had_jobs: bool) -> None:
-        if had_jobs:
-            self._turns.clear()
-        else:
-            self._skip_until[topic] = time.monotonic() + EMPTY_SECONDS
-
-    def _start_round(self) -> list[str]:
-        later_topics = len(self._topics) - 1
-        if not later_topics:
-            return []
-        self._rounds += 1
-        first = 1 + self._rounds // FAIR_ROUND % later_topics if self._rounds % FAIR_ROUND == 0 else 0
-        now = time.monotonic()
-        return [topic for topic in self._topics[first:] + self._topics[:first] if self._skip_until[topic] <= now]
+Answer = list[Delivery] | Exception
 
 
 class Receiver:
@@ -73,34 +46,51 @@ class Receiver:
         self._silence = SHORTEST_SILENCE
         self._working_topics: set[str] = set()
 
-    def receive(self, count: int) -> list[Delivery]:
-        """Returns up to `count` jobs, or none after a failure and a pause.
+    def receive(self, count: int, free: int) -> list[Delivery]:
+        """Returns up to `count` jobs of at most `free` Topics, or none after a failure and a pause.
 
         If a Topic is refused before it has ever worked, the worker is probably misconfigured, so that raises Error.
         """
-        topic, wait_ms = self._rotation.next_turn()
-        try:
-            deliveries = self._decode(topic, self._request(topic, wait_ms, count))
-        except Error as error:
-            if not error.retryable and topic not in self._working_topics:
-                raise
-            if isinstance(error, Timeout):
-                self._silence = min(2 * self._silence, LONGEST_SILENCE)
-            self._warnings.retrying(topic, error)
-            self._stopping.wait(self._backoff.next_pause())
-            deliveries = []
-        else:
-            self._working_topics.add(topic)
+        topics, wait_ms = self._rotation.next_turn(min(count, free))
+        answers = self._ask_all(topics, wait_ms, count // len(topics))
+        deliveries = [each for answer in answers.values() if isinstance(answer, list) for each in answer]
+        errors = {topic: answer for topic, answer in answers.items() if isinstance(answer, Exception)}
+        self._working_topics.update(answers.keys() - errors.keys())
+        if deliveries or not errors:
             self._silence = SHORTEST_SILENCE
             self._backoff.reset()
-        self._rotation.record(topic, bool(deliveries))
+        else:
+            self._pause_after(errors)
+        empty = [topic for topic in topics if topic in errors or not answers[topic]]
+        self._rotation.record(empty, bool(deliveries))
         return deliveries
 
-    def _request(self, topic: str, wait_ms: int, count: int) -> Response:
-        query: Query = {"topic": topic, "channel": self._channel, "wait": wait_ms, "max": count}
-        return self._transport.post("/v1/receive", query, timeout=wait_ms / 1000 + self._silence)
+    def _pause_after(self, errors: dict[str, Exception]) -> None:
+        for topic, error in errors.items():
+            if not isinstance(error, Error) or not (error.retryable or topic in self._working_topics):
+                raise error
+            self._warnings.retrying(topic, error)
+        if any(isinstance(error, Timeout) for error in errors.values()):
+            self._silence = min(2 * self._silence, LONGEST_SILENCE)
+        self._stopping.wait(self._backoff.next_pause())
 
-    def _decode(self, topic: str, response: Response) -> list[Delivery]:
+    def _ask_all(self, topics: Sequence[str], wait_ms: int, count: int) -> dict[str, Answer]:
+        answers: queue.SimpleQueue[tuple[str, Answer]] = queue.SimpleQueue()
+
+        def ask(topic: str) -> None:
+            try:
+                answers.put((topic, self._ask(topic, wait_ms, count)))
+            except Exception as error:
+                answers.put((topic, error))
+
+        for topic in topics[1:]:
+            spawn(ask, topic)
+        ask(topics[0])
+        return dict(answers.get() for _ in topics)
+
+    def _ask(self, topic: str, wait_ms: int, count: int) -> list[Delivery]:
+        request = Request("/v1/receive", {"topic": topic, "channel": self._channel, "wait": wait_ms, "max": count})
+        response = self._transport.send(request, wait_ms / 1000 + self._silence)
         if response.status == 204:
             if "X-RustQueue-No-Topic" in response.headers:
                 self._warnings.warn(topic, f'the Topic "{topic}" does not exist yet. Check its name, or publish to it')
@@ -120,6 +110,11 @@ def _decode_batch(topic: str, response: Response) -> list[Delivery]:
             attempts=message["attempts"],
             lease_ms=message["lease_ms"],
             body=message["body"].encode() if "body" in message else base64.b64decode(message["body_base64"]),
+            timestamp_ms=message["timestamp_ms"],
+            key=message.get("key"),
+            traceparent=message.get("traceparent"),
+            last_attempt=message.get("last_attempt", False),
+            run_alone=message.get("run_alone", False),
         )
         for message in json.loads(response.body)["messages"]
     ]
@@ -127,11 +122,17 @@ def _decode_batch(topic: str, response: Response) -> list[Delivery]:
 
 def _decode_single(topic: str, response: Response) -> Delivery:
     """A job that is too large for a batch arrives alone."""
+    headers = response.headers
     return Delivery(
         topic=topic,
-        id=response.headers["X-RustQueue-Message-Id"],
-        receipt=response.headers["X-RustQueue-Receipt"],
-        attempts=int(response.headers["X-RustQueue-Attempts"]),
-        lease_ms=int(response.headers["X-RustQueue-Lease"]),
+        id=headers["X-RustQueue-Message-Id"],
+        receipt=headers["X-RustQueue-Receipt"],
+        attempts=int(headers["X-RustQueue-Attempts"]),
+        lease_ms=int(headers["X-RustQueue-Lease"]),
         body=response.body,
+        timestamp_ms=int(headers["X-RustQueue-Timestamp"]) // 1_000_000,
+        key=urllib.parse.unquote(headers.get("X-RustQueue-Key", "")) or None,
+        traceparent=headers["X-RustQueue-Traceparent"],
+        last_attempt="X-RustQueue-Last-Attempt" in headers,
+        run_alone="X-RustQueue-Run-Alone" in headers,
     )

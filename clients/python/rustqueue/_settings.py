@@ -6,9 +6,12 @@ from dataclasses import dataclass
 from typing import Any
 
 from ._errors import require_seconds
+from ._job import Job
 
 BATCH_LIMIT = 100  # The most jobs in one response, and the most receipts in one request.
 NO_GENERATORS = "a handler must not be or return a generator, because its code would never run. Remove the yield"
+
+ErrorHook = Callable[[Job, BaseException], object]
 
 
 @dataclass(frozen=True)
@@ -19,6 +22,7 @@ class Settings:
     concurrency: int
     timeout: float
     grace: float
+    on_error: ErrorHook | None
     batch_size: int | None = None  # None if the handler takes a single job
 
     def __post_init__(self) -> None:
@@ -26,6 +30,8 @@ class Settings:
             raise ValueError("a worker needs the names of at least one Topic and of a Channel")
         if not callable(self.handler):
             raise TypeError(f"the handler must be a function, not {type(self.handler).__name__}")
+        if self.on_error is not None and not callable(self.on_error):
+            raise TypeError(f"on_error must be a function, not {type(self.on_error).__name__}")
         if inspect.isgeneratorfunction(self.handler) or inspect.isasyncgenfunction(self.handler):
             raise TypeError(NO_GENERATORS)
         if not isinstance(self.concurrency, int) or self.concurrency < 1:

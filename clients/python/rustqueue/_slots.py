@@ -1,23 +1,27 @@
-"""Runs handlers on threads, and replaces a thread whose handler hangs.
+"""Runs handlers on threads or on the event loop, and frees the slot of one that hangs.
 
 The threads are daemons, so a hung handler can't keep the process alive.
 """
 
+import contextvars
 import inspect
 import queue
 import threading
 import time
-from collections.abc import Sequence
+from collections.abc import Awaitable, Sequence
 from dataclasses import dataclass
+from datetime import datetime, timezone
 
-from . import _outcomes
 from ._event_loop import EventLoop
+from ._gate import Gate
 from ._job import Job
 from ._leases import Lease, Leases
-from ._receipts import GIVE_BACK, Action
+from ._outcomes import Outcome, after_error, after_return
+from ._receipts import GIVE_BACK
 from ._receiver import Delivery
 from ._retry import log
 from ._settings import NO_GENERATORS, Settings
+from ._threads import spawn
 
 STUCK_SECONDS = 10  # How long a handler may ignore its timeout.
 
@@ -39,15 +43,18 @@ class Call:
 
 
 class Slots:
-    def __init__(self, settings: Settings, leases: Leases) -> None:
+    def __init__(self, settings: Settings, leases: Leases, event_loop: EventLoop, gate: Gate) -> None:
         self._settings = settings
         self._leases = leases
-        self._event_loop = EventLoop()
+        self._event_loop = event_loop
+        self._gate = gate
+        self._is_async = inspect.iscoroutinefunction(settings.handler)
         self._starting: queue.SimpleQueue[Call | None] = queue.SimpleQueue()
         self._changed = threading.Condition()  # Guards everything below.
         self._running: set[Call] = set()
         self._stuck: set[Call] = set()
-        self._threads = 0  # Those of stuck handlers don't count.
+        self.unfinished = 0  # Unlike the running calls, this includes stuck and interrupted ones, and async hooks.
+        self._threads = 0
         self._interrupted = False
 
     @property
@@ -63,19 +70,25 @@ class Slots:
         with self._changed:
             return self._changed.wait_for(self._free, timeout)
 
-    def start(self, held: Sequence[Held]) -> None:
-        """Waits for a free slot, and calls the handler in it. After `interrupt`, it gives the jobs back instead."""
+    def start(self, held: Sequence[Held], *, alone: bool = False) -> None:
+        """Waits for a free slot, and calls the handler in it. For a job that runs alone, it also waits for the end.
+
+        After `interrupt`, or while another job runs alone, it gives the jobs back instead.
+        """
         with self._changed:
             self._changed.wait_for(self._free)
             call = self._make_call([(delivery, lease) for delivery, lease in held if not lease.lost])
-            if self._interrupted or not call.jobs:
+            if self._interrupted or not call.jobs or not self._gate.enter(alone):
                 self._give_back(call)
                 return
             self._running.add(call)
-            self._starting.put(call)
-            if self._threads < len(self._running):
-                self._threads += 1
-                threading.Thread(target=self._serve, name="rustqueue-handler", daemon=True).start()
+            self.unfinished += 1
+            if self._is_async:
+                self._event_loop.start(self._await(call, None))
+            else:
+                self._start_on_thread(call)
+            if alone:
+                self._changed.wait_for(lambda: call not in self._running)
 
     def supervise(self) -> None:
         """Cancels handlers that have timed out or lost their leases, and abandons those that then don't end."""
@@ -92,20 +105,17 @@ class Slots:
         """Cancels every handler, and gives its jobs back."""
         with self._changed:
             self._interrupted = True
-            for call in self._running:
+            for call in list(self._running):
                 log.warning("shutting down, so giving back job %s", ", ".join(job.id for job in call.jobs))
                 self._event_loop.cancel(call.cancelled)
                 self._give_back(call)
-            self._running.clear()
+                self._free_slot(call)
             for _ in range(self._threads):
                 self._starting.put(None)
-            self._changed.notify_all()
 
-    def close(self, timeout: float) -> None:
-        """Gives interrupted handlers a moment to clean up."""
+    def wait_for_cleanup(self, timeout: float) -> None:
         with self._changed:
-            self._changed.wait_for(lambda: not self._threads, timeout)
-        self._event_loop.close()
+            self._changed.wait_for(lambda: self.unfinished == len(self._stuck), timeout)
 
     def _free(self) -> int:
         return self._settings.concurrency - len(self._running)
@@ -118,7 +128,11 @@ class Slots:
                 id=one.id,
                 topic=one.topic,
                 body=one.body,
+                key=one.key,
+                traceparent=one.traceparent,
+                published_at=datetime.fromtimestamp(one.timestamp_ms / 1000, timezone.utc),
                 attempts=one.attempts,
+                last_attempt=one.last_attempt,
                 deadline=deadline,
                 cancelled=cancelled,
             )
@@ -126,60 +140,111 @@ class Slots:
         ]
         return Call(jobs, [lease for _, lease in held], deadline, cancelled)
 
+    def _start_on_thread(self, call: Call) -> None:
+        self._starting.put(call)
+        if self._threads < len(self._running) + len(self._stuck):
+            self._threads += 1
+            threading.Thread(target=self._serve, name="rustqueue-handler", daemon=True).start()
+
     def _serve(self) -> None:
         while call := self._starting.get():
-            result, error = self._invoke(call)
-            # Judging logs the failure, which shouldn't hold the lock, or happen once nobody needs the result.
-            needed = call in self._running and not call.lost and not self._interrupted
-            outcomes = self._judge(call, result, error) if needed else []
-            with self._changed:
-                if call in self._stuck:
-                    self._stuck.remove(call)
-                    return  # Another thread has taken this one's place.
-                if call in self._running:
-                    self._settle(call, outcomes)
-                    self._running.remove(call)
-                    self._changed.notify_all()
-            del call, result, error  # An idle thread shouldn't keep the bodies alive.
+            contextvars.Context().run(self._invoke, call)  # A job must not see the tenant or the trace of the last one.
+            del call  # An idle thread shouldn't keep the bodies alive.
+
+    def _call_handler(self, call: Call) -> object:
+        if self._interrupted:
+            return None  # Its jobs have already been given back.
+        return self._settings.handler(list(call.jobs) if self._settings.batch_size else call.jobs[0])
+
+    # These two keep an exception only within its except clause. In a variable, it would form a cycle with its
+    # traceback, which keeps the handler's locals alive until the garbage collector runs.
+
+    def _invoke(self, call: Call) -> None:
+        try:
+            result = self._call_handler(call)
+            if inspect.isawaitable(result):
+                self._event_loop.start(self._await(call, result))
+                return
+        except BaseException as error:  # Even sys.exit() fails only this job.
+            self._end(call, None, error)
+        else:
+            self._end(call, result, None)
+
+    async def _await(self, call: Call, awaitable: Awaitable[object] | None) -> None:
+        try:
+            with self._event_loop.cancellable(call.cancelled):
+                result = self._call_handler(call) if awaitable is None else await awaitable
+                while inspect.iscoroutine(result):  # An async handler may return a call that it didn't await.
+                    result = await result
+        except BaseException as error:  # A SystemExit that left the task would stop the whole loop.
+            self._end(call, None, error)
+        else:
+            self._end(call, result, None)
+
+    def _end(self, call: Call, result: object, error: BaseException | None) -> None:
+        # Logging and the hook shouldn't hold the lock, or happen once nobody needs the result.
+        outcomes = self._judge(call, result, error) if call in self._running and not call.lost else []
+        self._report_failures(call, outcomes)
         with self._changed:
-            self._threads -= 1
+            if call in self._running:
+                self._settle(call, outcomes)
+                self._free_slot(call)
+            self._stuck.discard(call)
+            self.unfinished -= 1
             self._changed.notify_all()
 
-    def _invoke(self, call: Call) -> tuple[object, BaseException | None]:
-        if self._interrupted:
-            return None, None  # Its jobs have already been given back.
-        try:
-            result = self._settings.handler(list(call.jobs) if self._settings.batch_size else call.jobs[0])
-            if inspect.isawaitable(result):
-                result = self._event_loop.run(result, call.cancelled)
-            while inspect.iscoroutine(result):  # An async handler returned a call that it didn't await.
-                result = self._event_loop.run(result, call.cancelled)
-            if inspect.isgenerator(result) or inspect.isasyncgen(result):
-                raise TypeError(NO_GENERATORS)
-        except BaseException as error:  # Even sys.exit() fails only this job.
-            return None, error
-        return result, None
-
-    def _judge(self, call: Call, result: object, error: BaseException | None) -> list[Action]:
-        prefix = f"timed out after {self._settings.timeout:g} s: " if time.monotonic() >= call.deadline else ""
+    def _judge(self, call: Call, result: object, error: BaseException | None) -> list[Outcome]:
+        if time.monotonic() >= call.deadline:
+            # A handler that obeys its cancellation returns without having done its work.
+            error = TimeoutError("the handler returned too late") if error is None else error
+            return after_error(call.jobs, error, self._settings.timeout)
+        if inspect.isgenerator(result) or inspect.isasyncgen(result):
+            error = TypeError(NO_GENERATORS)
         if error is not None:
-            return _outcomes.after_error(call.jobs, error, prefix)
-        return _outcomes.after_return(call.jobs, result if self._settings.batch_size else None, prefix)
+            return after_error(call.jobs, error)
+        return after_return(call.jobs, result if self._settings.batch_size else None)
+
+    def _report_failures(self, call: Call, outcomes: Sequence[Outcome]) -> None:
+        if not (on_error := self._settings.on_error):
+            return
+        for job, (_, error) in zip(call.jobs, outcomes, strict=False):
+            try:
+                if error is not None and inspect.isawaitable(pending := on_error(job, error)):
+                    self._count_unfinished(1)
+                    self._event_loop.start(self._await_hook(job, pending))
+            except BaseException:
+                log.exception("on_error failed for job %s", job.id)
+
+    async def _await_hook(self, job: Job, pending: Awaitable[object]) -> None:
+        try:
+            await pending
+        except BaseException:
+            log.exception("on_error failed for job %s", job.id)
+        self._count_unfinished(-1)
+
+    def _count_unfinished(self, change: int) -> None:
+        with self._changed:
+            self.unfinished += change
+            self._changed.notify_all()
 
     def _abandon(self, call: Call) -> None:
         with self._changed:
             if call not in self._running:
                 return
-            error = TimeoutError("the handler is stuck, and ignores its cancellation")
-            self._settle(call, self._judge(call, None, error))
-            self._running.remove(call)
+            outcomes = self._judge(call, None, TimeoutError("the handler is stuck, and ignores its cancellation"))
+            self._settle(call, outcomes)
+            self._free_slot(call)
             self._stuck.add(call)
-            self._threads -= 1
-            self._changed.notify_all()
+        spawn(self._report_failures, call, outcomes)  # The hook may be what hangs.
+
+    def _free_slot(self, call: Call) -> None:
+        self._running.remove(call)
+        self._gate.leave()
+        self._changed.notify_all()
 
     def _give_back(self, call: Call) -> None:
-        self._settle(call, [GIVE_BACK] * len(call.leases))
+        self._settle(call, [Outcome(GIVE_BACK)] * len(call.leases))
 
-    def _settle(self, call: Call, outcomes: Sequence[Action]) -> None:
+    def _settle(self, call: Call, outcomes: Sequence[Outcome]) -> None:
         for lease, outcome in zip(call.leases, outcomes, strict=False):
-            self._leases.settle(lease, outcome)
+            self._leases.settle(lease, outcome.action)

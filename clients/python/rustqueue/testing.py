@@ -30,7 +30,6 @@ def broker(topics_file: str | os.PathLike[str] | None = None) -> Iterator[Client
     """
     environment = os.environ | _SETTINGS
     if topics_file is not None:
-        os.stat(topics_file)  # The Broker would only log a warning for a missing file.
         environment["RUSTQUEUE_TOPICS_FILE"] = os.path.abspath(topics_file)
 
     with _start(environment) as process:

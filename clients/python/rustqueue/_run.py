@@ -1,0 +1,128 @@
+"""One run of a worker: moves jobs from the receiver to free slots, and shuts down in order."""
+
+import asyncio
+import threading
+import time
+from collections.abc import Callable, Sequence
+
+from ._errors import Error
+from ._event_loop import EventLoop
+from ._exit import force_exit_if
+from ._gate import process_gate
+from ._intake import Intake
+from ._leases import CONFIRM_SECONDS, Leases
+from ._receipts import GIVE_BACK
+from ._receiver import Receiver
+from ._settings import Settings
+from ._slots import STUCK_SECONDS, Held, Slots
+from ._transport import Transport
+
+TICK = 0.05
+OUTCOME_BACKLOG = 1000  # With more unacknowledged outcomes than this and one for each slot, receiving pauses.
+FLUSH_SECONDS = 5.0
+CLEANUP_SECONDS = 1.0
+ALONE_WAIT_SECONDS = 30.0  # How long a job that should run alone waits for the running handlers.
+
+
+class Run:
+    def __init__(self, transport: Transport, settings: Settings, loop: asyncio.AbstractEventLoop | None) -> None:
+        self.stop_requested = False  # A signal handler sets this, so it must not need a lock.
+        self.is_over = False
+        self.failure: BaseException | None = None
+        self._settings = settings
+        self._stopping = threading.Event()
+        self._gate = process_gate()
+        self._event_loop = EventLoop(loop)
+        self._receiver = Receiver(transport, settings.topics, settings.channel, self._stopping)
+        self._leases = Leases(transport, settings.channel, self._fail)
+        self._intake = Intake(settings.jobs_per_call)
+        self._slots = Slots(settings, self._leases, self._event_loop, self._gate)
+        self._receiving = threading.Thread(target=self._keep_receiving, name="rustqueue-receiver", daemon=True)
+
+    def until_stopped(self) -> None:
+        self._receiving.start()
+        try:
+            self._supervise_while(lambda: not self.stop_requested)
+        finally:
+            self._shut_down()
+            self.is_over = True
+        if self.failure:
+            raise self.failure
+
+    def _fail(self, failure: BaseException) -> None:
+        self.failure = self.failure or failure
+        self.stop_requested = True
+
+    def _supervise_while(self, condition: Callable[[], bool]) -> None:
+        while condition():
+            time.sleep(TICK)
+            self._slots.supervise()
+            if self.failure:
+                continue
+            if (stuck := self._slots.stuck) >= self._settings.concurrency:
+                self._fail(Error(f"{stuck} handlers are stuck after their timeout, so this process needs a restart"))
+            elif self._event_loop.pool_blocked_for() > self._settings.timeout + STUCK_SECONDS:
+                self._event_loop.replace_pool()
+                self._fail(
+                    Error("handlers are stuck in every thread of asyncio's pool, so this process needs a restart")
+                )
+
+    def _busy(self) -> bool:
+        return self._receiving.is_alive() or self._slots.running > 0
+
+    def _has_leftovers(self) -> bool:
+        return self._slots.unfinished > 0 or self._event_loop.is_busy()
+
+    def _shut_down(self) -> None:
+        self.stop_requested = True
+        self._stopping.set()
+        grace_end = time.monotonic() + self._settings.grace
+        self._supervise_while(lambda: self._busy() and time.monotonic() < grace_end)
+
+        flush_end = time.monotonic() + FLUSH_SECONDS
+        self._slots.interrupt()
+        self._slots.wait_for_cleanup(CLEANUP_SECONDS)
+        self._event_loop.close(CLEANUP_SECONDS)
+        self._receiving.join(flush_end - time.monotonic())
+        self._leases.wait_for_reports(0, flush_end - time.monotonic())
+        self._leases.close()
+        if self._has_leftovers():
+            force_exit_if(self._has_leftovers)
+
+    def _keep_receiving(self) -> None:
+        backlog = OUTCOME_BACKLOG + self._settings.concurrency * self._settings.jobs_per_call
+        try:
+            while not self.stop_requested:
+                free = self._leases.wait_for_reports(backlog, TICK) and self._slots.wait_for_free(TICK)
+                if free and self._gate.wait_until_open(TICK) and not self.stop_requested:
+                    deliveries = self._receiver.receive(self._intake.count(free), free)
+                    self._start([(each, self._leases.hold(each)) for each in deliveries])
+        except BaseException as error:
+            self._fail(error)
+
+    def _start(self, held: Sequence[Held]) -> None:
+        free = self._slots.wait_for_free(None)
+        groups, surplus = self._intake.split(held, free)
+        for _, lease in surplus:
+            self._leases.settle(lease, GIVE_BACK)
+        if groups and groups[0][0][0].run_alone:
+            self._run_alone(groups[0][0])
+            return
+        for index, group in enumerate(groups):
+            if index == 0 or index >= free:  # The groups in between start together with the first.
+                self._slots.wait_for_free(None)
+                self._leases.confirm_retried()
+            self._slots.start(group)
+
+    def _run_alone(self, held: Held) -> None:
+        """The job may kill the process, and then no other job should lose an attempt."""
+        with self._gate.closing() as is_ours:
+            end = time.monotonic() + ALONE_WAIT_SECONDS
+            while is_ours and not (self._gate.wait_until_empty(TICK) or self.stop_requested or time.monotonic() > end):
+                pass
+            if not is_ours or self.stop_requested:
+                self._leases.settle(held[1], GIVE_BACK)
+                return
+            self._leases.wait_for_reports(0, CONFIRM_SECONDS)
+            self._slots.start([held], alone=True)
+            self._leases.confirm_retried()

@@ -1,0 +1,290 @@
+"""Sends a client's requests and retries them. Publishes that would have to wait anyway share a request.
+
+Each Topic has a lane for plain jobs, one for jobs with attributes, and one for calls that go alone. A caller that finds
+its lane free sends its own request. The others wait in the lane, and a thread sends as many of them as fit.
+"""
+
+import asyncio
+import collections
+import contextlib
+import copy
+import itertools
+import math
+import os
+import threading
+import time
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass, field
+from typing import Any, Generic, TypeVar
+
+from . import _requests
+from ._errors import Error
+from ._requests import NO_ATTRIBUTES, REQUEST_BYTES, Encoded
+from ._retry import Backoff, Warnings
+from ._threads import spawn
+from ._transport import URL_ADVICE, Abort, Request, Response, Transport
+
+FEW_REQUESTS = 2  # With this many open, publishes wait to share the next one.
+OPEN_SECONDS = 0.1  # An older request no longer counts among them.
+MOST_REQUESTS = 32  # This bounds the memory and the threads of a lane.
+MOST_CONNECTIONS = 256  # Of all lanes together.
+# A new Topic has no Channel until a worker's receive reaches its Broker, so E_UNROUTED is retried for this long.
+UNROUTED_SECONDS = 5.0
+ALONE = "alone"
+
+T = TypeVar("T")
+
+
+@dataclass(eq=False)
+class Call(Generic[T]):
+    """One caller's wait for a response. With a `job`, it's a publish that may share its request."""
+
+    topic: str
+    request: Callable[[], Request]
+    decode: Callable[[Response], T]
+    job: Encoded | None = None
+
+    deadline: float = field(init=False)
+    lane: "Lane" = field(init=False)
+    flight: "Flight | None" = None
+    signal: "threading.Lock | None" = None  # A thread waits on this, and a task on the future.
+    future: asyncio.Future[None] | None = None
+    done: bool = False
+    result: T = field(init=False)
+    error: Exception | None = None
+
+    def __post_init__(self) -> None:
+        if not isinstance(self.topic, str):
+            raise TypeError(f"the Topic must be a string, not {self.topic!r}")
+
+
+@dataclass(eq=False, slots=True)
+class Flight:
+    """A request with all its tries."""
+
+    calls: dict[Call[Any], None]  # Those who still wait for it.
+    began: float
+    abort: Abort = field(default_factory=Abort)
+
+
+@dataclass(eq=False, slots=True)
+class Lane:
+    key: tuple[str, str]
+    waiting: collections.OrderedDict[Call[Any], None] = field(default_factory=collections.OrderedDict)
+    waiting_bytes: int = 0
+    flights: list[Flight] = field(default_factory=list)  # The oldest comes first.
+    standby: threading.Condition | None = None  # A thread waits on this to send the next request.
+    error: Error | None = None  # That of the latest try.
+
+    def pause(self) -> float:
+        """For how many seconds the next request has to wait, unless another one ends."""
+        if len(self.flights) >= MOST_REQUESTS:
+            return math.inf
+        if len(self.flights) < FEW_REQUESTS or self.key[1] == ALONE or self.waiting_bytes >= REQUEST_BYTES:
+            return 0
+        return self.flights[-FEW_REQUESTS].began + OPEN_SECONDS - time.monotonic()
+
+    def add(self, call: Call[Any]) -> None:
+        self.waiting[call] = None
+        self.waiting_bytes += call.job.framed_bytes if call.job else 0
+
+    def remove(self, call: Call[Any]) -> None:
+        del self.waiting[call]
+        self.waiting_bytes -= call.job.framed_bytes if call.job else 0
+
+    def take(self) -> list[Call[Any]]:
+        count = 1 if self.key[1] == ALONE else _requests.how_many_fit(call.job for call in self.waiting if call.job)
+        calls = list(itertools.islice(self.waiting, count))
+        for call in calls:
+            self.remove(call)
+        return calls
+
+    def open(self, calls: Sequence[Call[Any]]) -> Flight:
+        flight = Flight(dict.fromkeys(calls), time.monotonic())
+        self.flights.append(flight)
+        for call in calls:
+            call.flight = flight
+        return flight
+
+
+class Sender:
+    def __init__(self, transport: Transport, timeout: float) -> None:
+        self.pid = os.getpid()
+        self._transport = transport
+        self._timeout = timeout
+        self._warnings = Warnings()
+        self._connections = threading.Semaphore(MOST_CONNECTIONS)
+        self._lock = threading.Lock()  # Guards the lanes, their flights and their calls.
+        self._lanes: dict[tuple[str, str], Lane] = {}
+
+    def wait(self, call: Call[T]) -> T:
+        call.deadline = time.monotonic() + self._timeout
+        with self._lock:
+            lane = self._enter(call)
+            if lane.waiting or lane.pause() > 0:
+                call.signal = threading.Lock()
+                call.signal.acquire()
+                lane.add(call)
+                self._tend(lane)
+            else:
+                lane.open([call])
+            own_flight = call.flight
+        try:
+            if own_flight:
+                self._fly(lane, own_flight)
+            elif call.signal:
+                call.signal.acquire(timeout=self._timeout)
+        finally:
+            self._leave(call)
+        return _outcome(call)
+
+    async def wait_async(self, call: Call[T]) -> T:
+        call.deadline = time.monotonic() + self._timeout
+        loop = asyncio.get_running_loop()
+        call.future = loop.create_future()
+        timer = loop.call_later(self._timeout, _resolve, [call.future])
+        with self._lock:
+            self._enter(call).add(call)
+            self._tend(call.lane)
+        try:
+            await call.future
+        finally:
+            timer.cancel()
+            self._leave(call)
+        return _outcome(call)
+
+    def _enter(self, call: Call[Any]) -> Lane:
+        kind = ALONE if not call.job else "plain" if call.job.attributes == NO_ATTRIBUTES else "attributes"
+        key = (call.topic, kind)
+        call.lane = self._lanes.get(key) or self._lanes.setdefault(key, Lane(key))
+        return call.lane
+
+    def _leave(self, call: Call[Any]) -> None:
+        """A caller that has no response yet is left out of all further tries."""
+        if call.done:  # Many callers wake at once, and would all queue for the lock.
+            return
+        with self._lock:
+            if call.flight:
+                del call.flight.calls[call]
+                if not call.flight.calls:
+                    call.flight.abort.set()
+            elif call in call.lane.waiting:
+                call.lane.remove(call)
+                self._tend(call.lane)
+            else:
+                return
+            silence = f'the Topic "{call.topic}" got no response from {self._transport.url} in time. {URL_ADVICE}'
+            call.error, call.flight = call.lane.error or Error(silence, retryable=True), None
+
+    def _tend(self, lane: Lane) -> None:
+        if lane.standby:
+            if not lane.waiting or lane.pause() <= 0:
+                lane.standby.notify()
+        elif lane.waiting:
+            standby = threading.Condition(self._lock)
+            spawn(self._stand_by, lane, standby)
+            lane.standby = standby
+        elif not lane.flights:
+            del self._lanes[lane.key]
+
+    def _stand_by(self, lane: Lane, standby: threading.Condition) -> None:
+        with standby:
+            while lane.waiting and (pause := lane.pause()) > 0:
+                standby.wait(min(pause, OPEN_SECONDS))
+            lane.standby = None
+            flight = lane.open(lane.take()) if lane.waiting else None
+            self._tend(lane)
+        if flight:
+            self._fly(lane, flight)
+
+    def _fly(self, lane: Lane, flight: Flight) -> None:
+        backoff = Backoff()
+        try:
+            while pause := self._try(lane, flight, backoff):
+                time.sleep(pause)
+        finally:
+            with self._lock:
+                lane.flights.remove(flight)
+                self._tend(lane)
+
+    def _try(self, lane: Lane, flight: Flight, backoff: Backoff) -> float:
+        """Returns the pause before the next try, or 0 if there is none."""
+        with self._connections:
+            with self._lock:
+                calls = list(flight.calls)
+            try:
+                if calls:
+                    self._exchange(lane, flight, calls)
+            except Exception as error:
+                return self._after_failure(lane, flight, calls, error, backoff)
+        return 0
+
+    def _exchange(self, lane: Lane, flight: Flight, calls: list[Call[Any]]) -> None:
+        jobs = [call.job for call in calls if call.job]
+        request = _requests.publish(calls[0].topic, jobs) if jobs else calls[0].request()
+        timeout = max(max(call.deadline for call in calls) - time.monotonic(), 0.001)
+        response = self._transport.send(request, timeout, flight.abort)
+        with self._transport.decoding():
+            results = _requests.ids(response, len(jobs)) if jobs else [calls[0].decode(response)]
+        lane.error = None
+        for call, result in zip(calls, results, strict=True):
+            call.result = result
+        self._complete(flight, calls, None)
+
+    def _after_failure(
+        self, lane: Lane, flight: Flight, calls: list[Call[Any]], error: Exception, backoff: Backoff
+    ) -> float:
+        if not isinstance(error, Error):  # A mistake in the arguments, such as a name that isn't valid Unicode.
+            self._complete(flight, calls, error)
+            return 0
+        unrouted = error.code == "E_UNROUTED" and time.monotonic() < flight.began + UNROUTED_SECONDS
+        if error.retryable or unrouted:
+            pause = backoff.next_pause()
+            self._complete(flight, [call for call in calls if call.deadline <= time.monotonic() + pause], error)
+            if not flight.calls:
+                return 0
+            lane.error = error
+            if not unrouted:
+                self._warnings.retrying(lane.key[1], error)
+            return pause
+        if len(calls) > 1 and error.status:
+            self._send_singly(flight)  # The refusal may be the fault of one job.
+        else:
+            self._complete(flight, calls, error)
+        return 0
+
+    def _send_singly(self, flight: Flight) -> None:
+        with self._lock:
+            for call in flight.calls:
+                call.job, call.flight = None, None
+                self._enter(call).add(call)
+                self._tend(call.lane)
+            flight.calls.clear()
+
+    def _complete(self, flight: Flight, calls: Sequence[Call[Any]], error: Exception | None) -> None:
+        futures = collections.defaultdict(list)
+        with self._lock:
+            for call in calls:
+                if call.flight is not flight:
+                    continue  # Its caller has left.
+                del flight.calls[call]
+                call.error, call.flight, call.done = error, None, True
+                if call.signal:
+                    call.signal.release()
+                elif call.future:
+                    futures[call.future.get_loop()].append(call.future)
+        for loop, of_loop in futures.items():
+            with contextlib.suppress(RuntimeError):  # The loop is closed.
+                loop.call_soon_threadsafe(_resolve, of_loop)
+
+
+def _resolve(futures: Sequence[asyncio.Future[None]]) -> None:
+    for future in futures:
+        if not future.done():
+            future.set_result(None)
+
+
+def _outcome(call: Call[T]) -> T:
+    if call.error:
+        raise copy.copy(call.error) from call.error.__cause__  # Each caller needs a traceback of its own.
+    return call.result
