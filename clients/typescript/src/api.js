@@ -1,4 +1,5 @@
 // The types of the public API.
+'use strict';
 
 /**
  * @typedef {object} ClientOptions
@@ -7,13 +8,50 @@
  * @property {string | undefined} [token] Your user's token. Defaults to RUSTQUEUE_TOKEN.
  * @property {string | undefined} [caFile] The PEM certificates to trust for an https URL, instead of Node's. Defaults to
  *   RUSTQUEUE_CA_FILE.
- * @property {number} [timeoutMs] How long a publish or a cancellation is retried before it fails. Defaults to 70 seconds.
- * @property {Logger} [logger] Where warnings go. Defaults to the console.
+ * @property {number} [timeoutMs] How long a call is retried before it fails. Defaults to 70 seconds.
+ * @property {Logger} [logger] Where warnings and errors go. Defaults to the console.
+ * @property {string | undefined} [name] What operators see as the holder of this process's jobs. Defaults to the host and
+ *   the process ID.
  */
 
 /**
  * @typedef {object} Logger
- * @property {(message: string) => void} warn Logs a failed job, a lost lease or an outage.
+ * @property {(message: string) => void} warn Logs a failed attempt, a lost lease or an outage.
+ * @property {(message: string, fields: { jobId: string, jobTopic: string, jobAttempt: number }) => void} [error] Logs a
+ *   job's last failure. Without it, `warn` does.
+ */
+
+/**
+ * @typedef {object} Attributes
+ * @property {string | number | bigint | undefined} [key] What a Channel's `max_running_per_key` counts the job under, such
+ *   as a customer's ID.
+ * @property {string | undefined} [traceparent] The W3C trace context to pass to its handler.
+ */
+
+/**
+ * No worker gets the job for `delayMs`. A negative delay means now.
+ *
+ * @typedef {Attributes & { delayMs?: number }} PublishOptions
+ */
+
+/**
+ * A body for `publishMany` with a key or a trace context of its own.
+ *
+ * @typedef {Attributes & { body: string | Uint8Array }} Message
+ */
+
+/**
+ * What one Channel has done with a job, or with its latest copy if it was redriven.
+ * - `waiting`, `deferred`, `in_flight`: It waits for a worker, waits for its delay or its next retry, or a worker has it.
+ * - `finished`: It has run.
+ * - `cancelled`: It was cancelled, although a worker that already had it may have completed it.
+ * - `dead_letter`: It has failed.
+ * - `letter_removed`: It has failed, and its dead letter was purged or consumed.
+ * - `finished_or_letter`: It is over, and the Broker can no longer tell whether it failed.
+ * - `skipped`: It was never meant for this Channel, which started later.
+ *
+ * @typedef {'waiting' | 'deferred' | 'in_flight' | 'finished' | 'cancelled' | 'dead_letter' | 'letter_removed'
+ *   | 'finished_or_letter' | 'skipped'} JobState
  */
 
 /**
@@ -34,6 +72,7 @@
  * @property {number} [concurrency] How many handlers run at once. Defaults to 8.
  * @property {number} [timeoutMs] When a handler's signal is aborted. Defaults to ten minutes.
  * @property {number} [graceMs] How long running handlers get when the worker stops. Defaults to 20 seconds.
+ * @property {((job: Job, error: unknown) => unknown) | undefined} [onError] Is called after every failed attempt.
  */
 
 /**
@@ -49,17 +88,21 @@
  * @property {string} id The ID that the publish returned. A redriven job has a new one.
  * @property {string} topic The Topic that the job came from.
  * @property {Uint8Array} body The bytes that were published.
+ * @property {string | undefined} key The key that it was published with.
+ * @property {string | undefined} traceparent The W3C trace context that it was published with.
+ * @property {Date} publishedAt When the Broker stored it.
  * @property {number} attempts 1 for the first delivery.
+ * @property {boolean} lastAttempt Whether a failure makes it a dead letter.
  * @property {number} deadline When the handler times out, on the clock of `Date.now()`.
  * @property {AbortSignal} signal Aborted when the handler should stop, because it has timed out, its lease is lost, or the
- *   worker is shutting down. A handler that stops early must throw, since returning means success.
+ *   worker is shutting down. The job then counts as unfinished, even if the handler returns.
  * @property {() => string} text Decodes the body as UTF-8.
  * @property {<T = unknown>() => T} json Decodes the body. Throws `Permanent` if it isn't JSON.
  */
 
 /**
  * The job is done when the handler returns. If it throws, the job is retried with a growing delay, unless the error is
- * `Permanent` or `RetryAfter`. A job can arrive twice, so the handler must be safe to repeat.
+ * `Permanent`, `RetryAfter` or `Snooze`. A job can arrive twice, so the handler must be safe to repeat.
  *
  * @typedef {(job: Job) => unknown} Handler
  */
@@ -73,6 +116,8 @@
 
 /**
  * @typedef {object} Worker
+ * @property {boolean} healthy For a liveness probe. It's true during `run()`, unless the worker's thread has failed or its
+ *   slots are stuck. An outage of the queue doesn't change it, because a restart wouldn't help.
  * @property {(options?: { signal?: AbortSignal }) => Promise<void>} run Handles jobs until `signal` is aborted or, without
  *   one, until SIGTERM or SIGINT. Running handlers then get `graceMs`. Those that need longer are aborted, and their jobs go
  *   back to the queue without using an attempt. Reporting the last outcomes can take another five seconds.
@@ -81,4 +126,4 @@
  *   stuck handler can hold a socket or a timer open, so call `process.exit()` when you're done.
  */
 
-export {};
+module.exports = {};

@@ -1,42 +1,40 @@
-// The entry point: publishes and cancels jobs, and makes workers.
-import { setTimeout as sleep } from 'node:timers/promises';
-import { inspect } from 'node:util';
+// The entry point: publishes, cancels and looks up jobs, and makes workers.
+'use strict';
 
-import { resolveEndpoint } from './endpoint.js';
-import { PartialPublish, QueueError } from './errors.js';
-import { Backoff, Warnings } from './retry.js';
-import { batchSettings, refuseUnknown, singleSettings } from './settings.js';
-import { Transport, header } from './transport.js';
-import { runWorker } from './worker.js';
+const { inspect } = require('node:util');
 
-// One request of publishMany stays well below the limits of any Broker.
-const CHUNK_BYTES = 1 << 20;
-const CHUNK_JOBS = 10_000;
-// Without a limit, Promise.all() over many publishes would open a connection for each.
-const CONNECTIONS = 128;
-// A new Topic has no Channel until a worker's receive reaches its Broker, so E_UNROUTED is retried for this long.
-const UNROUTED_MS = 5000;
+const { resolveEndpoint } = require('./endpoint.js');
+const { PartialPublish, QueueError } = require('./errors.js');
+const { Log } = require('./log.js');
+const { cancelResult, chunks, deferMs, encode, ids, publish, states } = require('./requests.js');
+const { Warnings } = require('./retry.js');
+const { Sender } = require('./sender.js');
+const { batchSettings, refuseUnknown, singleSettings } = require('./settings.js');
+const { Transport } = require('./transport.js');
+const { QueueWorker } = require('./worker.js');
 
-/** A connection to a queue. Make one and share it. It needs no closing, and doesn't keep the process alive. */
-export class Client {
+// Without a limit, Promise.all() over many Topics would open a connection for each.
+const CONNECTIONS = 256;
+const PUBLISH_OPTIONS = ['delayMs', 'key', 'traceparent'];
+
+/** A connection to a queue. Make one and share it. It doesn't keep the process alive. */
+class Client {
   #endpoint;
   #transport;
-  #timeoutMs;
   #log;
-  #warnings;
+  #sender;
 
   /** @param {import('./api.js').ClientOptions} [options] */
   constructor(options = {}) {
-    refuseUnknown(options, ['url', 'token', 'caFile', 'timeoutMs', 'logger']);
+    refuseUnknown(options, ['url', 'token', 'caFile', 'timeoutMs', 'logger', 'name']);
     const { timeoutMs = 70_000, logger = console } = options;
     if (typeof timeoutMs !== 'number' || !(timeoutMs > 0)) {
       throw new RangeError(`timeoutMs must be a positive number, not ${inspect(timeoutMs)}`);
     }
     this.#endpoint = resolveEndpoint(options);
     this.#transport = new Transport(this.#endpoint, CONNECTIONS);
-    this.#timeoutMs = timeoutMs;
-    this.#log = (/** @type {string} */ message) => logger.warn(`rustqueue: ${message}`);
-    this.#warnings = new Warnings(this.#log);
+    this.#log = new Log(logger);
+    this.#sender = new Sender(this.#transport, timeoutMs, new Warnings((message) => this.#log.warn(message)));
   }
 
   /** The address that requests go to. */
@@ -44,23 +42,30 @@ export class Client {
     return this.#endpoint.url;
   }
 
+  /** Closes the idle connections, which all clients share. A later request opens a new one. */
+  close() {
+    this.#transport.closeIdle();
+  }
+
   /**
-   * Stores a job, and returns its ID once it's on disk. Network errors and overload are retried, so the job can be
-   * stored twice.
+   * Stores a job, and returns its ID once it's on disk. Concurrent calls share their requests. Network errors and
+   * overload are retried, so the job can be stored twice.
    *
    * @param {string} topic
    * @param {string | Uint8Array} body
-   * @param {{ delayMs?: number }} [options] No worker gets the job for `delayMs`. A negative delay means now.
+   * @param {import('./api.js').PublishOptions} [options]
    * @returns {Promise<string>}
    */
   async publish(topic, body, options = {}) {
-    refuseUnknown(options, ['delayMs']);
-    const { delayMs = 0 } = options;
-    if (!Number.isFinite(delayMs)) {
-      throw new RangeError(`delayMs must be a number of milliseconds, not ${inspect(delayMs)}`);
-    }
-    const delay = delayMs > 0 ? { defer: String(Math.ceil(delayMs)) } : undefined;
-    return formatId(this.#firstId(await this.#post('/pub', { topic, ...delay }, encode(body))));
+    refuseUnknown(options, PUBLISH_OPTIONS);
+    const job = encode(body, options);
+    const delayMs = deferMs(options.delayMs);
+    return await this.#sender.send(
+      topic,
+      () => publish(topic, [job], delayMs),
+      (response) => /** @type {string} */ (ids(response, 1)[0]),
+      delayMs > 0 ? undefined : job, // One delay applies to a whole request, so a delayed job goes alone.
+    );
   }
 
   /**
@@ -68,7 +73,7 @@ export class Client {
    *
    * @param {string} topic
    * @param {unknown} value
-   * @param {{ delayMs?: number }} [options]
+   * @param {import('./api.js').PublishOptions} [options]
    * @returns {Promise<string>}
    */
   async publishJson(topic, value, options) {
@@ -78,29 +83,36 @@ export class Client {
   }
 
   /**
-   * Stores many jobs much faster than `publish`, and returns their IDs in order. A large input takes several requests.
-   * If one fails after the first, `PartialPublish` has the IDs so far.
+   * Stores many jobs in order, and returns their IDs. A large input takes several requests. If one fails after the
+   * first, `PartialPublish` has the IDs so far.
    *
    * @param {string} topic
-   * @param {readonly (string | Uint8Array)[]} bodies
-   * @param {undefined} [options] There are none. To delay jobs, use `publish` for each.
+   * @param {readonly (string | Uint8Array | import('./api.js').Message)[]} bodies
+   * @param {import('./api.js').PublishOptions} [options] They apply to all, unless a `Message` has its own.
    * @returns {Promise<string[]>}
    */
-  async publishMany(topic, bodies, options) {
-    if (options !== undefined) throw new TypeError('publishMany takes no options. To delay jobs, use publish for each');
-    if (!Array.isArray(bodies))
+  async publishMany(topic, bodies, options = {}) {
+    refuseUnknown(options, PUBLISH_OPTIONS);
+    if (!Array.isArray(bodies)) {
       throw new TypeError('publishMany takes an array of bodies. Use publish for a single one');
+    }
+    const delayMs = deferMs(options.delayMs);
+    const jobs = bodies.map((each) => {
+      if (each?.body === undefined) return encode(each, options);
+      refuseUnknown(each, ['body', 'key', 'traceparent']);
+      return encode(each.body, { key: each.key ?? options.key, traceparent: each.traceparent ?? options.traceparent });
+    });
     /** @type {string[]} */
-    const ids = [];
+    const stored = [];
     try {
-      for (const chunk of chunks(bodies.map(encode))) {
-        const first = this.#firstId(await this.#post('/mpub', { topic, binary: 'true' }, frame(chunk)));
-        ids.push(...chunk.map((_, index) => formatId(first + BigInt(index))));
+      for (const chunk of chunks(jobs, (job) => job.framedBytes)) {
+        const request = () => publish(topic, chunk, delayMs);
+        stored.push(...(await this.#sender.send(topic, request, (response) => ids(response, chunk.length))));
       }
     } catch (error) {
-      throw ids.length > 0 && error instanceof QueueError ? new PartialPublish(ids, error) : error;
+      throw stored.length > 0 && error instanceof QueueError ? new PartialPublish(stored, error) : error;
     }
-    return ids;
+    return stored;
   }
 
   /**
@@ -112,19 +124,29 @@ export class Client {
    * @returns {Promise<import('./api.js').CancelResult>}
    */
   async cancel(topic, id, options = {}) {
-    refuseUnknown(options, ['channel']);
-    const { channel } = options;
+    const query = about(topic, id, options);
     try {
-      const response = await this.#post(
-        '/topic/cancel',
-        { topic, id, ...(channel === undefined ? {} : { channel }) },
-        '',
-      );
-      return this.#transport.decoding(() => JSON.parse(response.body.toString()).results[0].result);
+      return await this.#sender.send(topic, () => ({ path: '/topic/cancel', query }), cancelResult);
     } catch (error) {
       if (error instanceof QueueError && error.code === 'E_MESSAGE_NOT_FOUND') return 'unknown';
       throw error;
     }
+  }
+
+  /**
+   * Returns the job's state by Channel, for one Channel or for all of them. A user's token needs `channel`.
+   *
+   * The result is empty if the Topic doesn't store the job, which is normal a few minutes after it has finished. While
+   * the Topic has no Channel, the state is under the name ''.
+   *
+   * @param {string} topic
+   * @param {string} id
+   * @param {{ channel?: string }} [options]
+   * @returns {Promise<Map<string, import('./api.js').JobState>>}
+   */
+  async status(topic, id, options = {}) {
+    const query = about(topic, id, options);
+    return await this.#sender.send(topic, () => ({ method: 'GET', path: '/v1/find', query }), states);
   }
 
   /**
@@ -135,110 +157,30 @@ export class Client {
    * @returns {import('./api.js').Worker}
    */
   worker(options, handler) {
-    return this.#worker(singleSettings(options, handler));
+    return new QueueWorker(this.#endpoint, singleSettings(options, handler), this.#log);
   }
 
   /**
    * Like `worker`, but `handler` gets several jobs at once. It never waits for a batch to fill. Jobs that have been
-   * delivered before arrive one at a time, so a bad job costs the rest of its batch only one attempt. A job that kills
-   * the process also costs an attempt for each job in the other slots, every time.
+   * delivered before arrive one at a time, so a bad job costs the rest of its batch only one attempt.
    *
    * @param {import('./api.js').BatchWorkerOptions} options
    * @param {import('./api.js').BatchHandler} handler
    * @returns {import('./api.js').Worker}
    */
   batchWorker(options, handler) {
-    return this.#worker(batchSettings(options, handler));
+    return new QueueWorker(this.#endpoint, batchSettings(options, handler), this.#log);
   }
-
-  /**
-   * @param {import('./settings.js').Settings} settings
-   * @returns {import('./api.js').Worker}
-   */
-  #worker(settings) {
-    return {
-      run: async (options = {}) => {
-        refuseUnknown(options, ['signal']);
-        await runWorker(this.#endpoint, settings, this.#log, options.signal);
-      },
-    };
-  }
-
-  /**
-   * @param {string} path
-   * @param {import('./transport.js').Query} query
-   * @param {Uint8Array | string} body
-   */
-  async #post(path, query, body) {
-    if (typeof query.topic !== 'string') throw new TypeError(`the Topic must be a string, not ${query.topic}`);
-    const deadline = performance.now() + this.#timeoutMs;
-    const unroutedUntil = performance.now() + UNROUTED_MS;
-    const backoff = new Backoff();
-    let remainingMs = this.#timeoutMs;
-    for (;;) {
-      try {
-        return await this.#transport.post(path, query, body, remainingMs);
-      } catch (error) {
-        const pauseMs = backoff.nextPauseMs();
-        remainingMs = deadline - performance.now() - pauseMs;
-        if (!(error instanceof QueueError) || remainingMs <= 0) throw error;
-        const unrouted = error.code === 'E_UNROUTED' && performance.now() < unroutedUntil;
-        if (!error.retryable && !unrouted) throw error;
-        if (!unrouted) this.#warnings.retrying(path, error);
-        await sleep(pauseMs);
-      }
-    }
-  }
-
-  /**
-   * The response names the first ID, and the others count up from it.
-   *
-   * @param {import('./transport.js').Response} response
-   */
-  #firstId(response) {
-    return this.#transport.decoding(() => BigInt(`0x${header(response, 'X-RustQueue-Message-Id')}`));
-  }
-}
-
-/** @param {bigint} id */
-function formatId(id) {
-  return id.toString(16).padStart(16, '0');
-}
-
-/** @param {string | Uint8Array} body */
-function encode(body) {
-  if (typeof body === 'string') return Buffer.from(body);
-  if (ArrayBuffer.isView(body)) return Buffer.from(body.buffer, body.byteOffset, body.byteLength);
-  throw new TypeError(`a body must be a string or a Uint8Array, not ${typeof body}. Use publishJson for other values`);
-}
-
-/** @param {Buffer[]} bodies */
-function* chunks(bodies) {
-  let chunk = [];
-  let bytes = 0;
-  for (const body of bodies) {
-    if (chunk.length > 0 && (bytes + body.length > CHUNK_BYTES || chunk.length === CHUNK_JOBS)) {
-      yield chunk;
-      chunk = [];
-      bytes = 0;
-    }
-    chunk.push(body);
-    bytes += body.length;
-  }
-  if (chunk.length > 0) yield chunk;
 }
 
 /**
- * The binary form of /mpub: a count, and then each body after its size.
- *
- * @param {Buffer[]} bodies
+ * @param {string} topic
+ * @param {string} id
+ * @param {{ channel?: string }} options
  */
-function frame(bodies) {
-  const out = Buffer.alloc(bodies.reduce((bytes, body) => bytes + 4 + body.length, 4));
-  let offset = out.writeUInt32BE(bodies.length);
-  for (const body of bodies) {
-    offset = out.writeUInt32BE(body.length, offset);
-    offset += body.copy(out, offset);
-  }
-  return out;
+function about(topic, id, options) {
+  refuseUnknown(options, ['channel']);
+  return options.channel === undefined ? { topic, id } : { topic, id, channel: options.channel };
 }
+
+module.exports = { Client };

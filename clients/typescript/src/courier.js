@@ -1,9 +1,14 @@
 // The main thread's side of network/thread.js, which makes all of a worker's requests.
 // A handler that blocks the event loop therefore can't make leases expire.
-import { Worker as Thread } from 'node:worker_threads';
+'use strict';
 
-import { QueueError } from './errors.js';
-import { Condition } from './waiting.js';
+const { existsSync } = require('node:fs');
+const { join } = require('node:path');
+const tls = require('node:tls');
+const { Worker: Thread } = require('node:worker_threads');
+
+const { QueueError } = require('./errors.js');
+const { Condition } = require('./waiting.js');
 
 const HEARTBEAT_MS = 1000;
 
@@ -17,7 +22,7 @@ const HEARTBEAT_MS = 1000;
  * @typedef {{ delivery: import('./network/receiver.js').Delivery, lost: boolean, onLost?: () => void }} Held
  */
 
-export class Courier {
+class Courier {
   #thread;
   #heartbeat;
   #log;
@@ -31,22 +36,28 @@ export class Courier {
   #received;
   #needsConfirming = false;
   #confirmed = false;
-  #flushed = false;
+  #flushes = 0; // that the thread has yet to confirm
   #exited = false;
 
   /**
    * @param {import('./endpoint.js').Endpoint} endpoint
    * @param {import('./settings.js').Settings} settings
-   * @param {(message: string) => void} log
+   * @param {import('./log.js').Log} log
    * @param {(error: unknown) => void} fail Stops the worker.
    */
   constructor(endpoint, { topics, channel, concurrency, size, timeoutMs }, log, fail) {
     this.#log = log;
     this.#fail = fail;
     /** @type {import('./network/thread.js').Setup} */
-    const workerData = { endpoint, topics, channel, capacity: concurrency * size, timeoutMs };
+    const workerData = {
+      endpoint: withSystemCertificates(endpoint),
+      topics,
+      channel,
+      capacity: concurrency * size,
+      timeoutMs,
+    };
     // The thread runs none of the application's code, so it needs none of its loaders and flags.
-    this.#thread = new Thread(new URL('./network/thread.js', import.meta.url), { workerData, execArgv: [] });
+    this.#thread = new Thread(threadFile(), { workerData, execArgv: [] });
     this.#thread.on('message', (report) => this.#onReport(report));
     this.#thread.on('error', fail);
     this.#thread.on('exit', () => {
@@ -57,14 +68,15 @@ export class Courier {
   }
 
   /**
-   * Resolves to at most `count` jobs, and often to none.
+   * Resolves to at most `count` jobs of at most `free` Topics, and often to none.
    *
    * @param {number} count
+   * @param {number} free
    * @returns {Promise<Held[]>}
    */
-  async receive(count) {
+  async receive(count, free) {
     this.#sendOutcomes();
-    this.#send({ kind: 'receive', count });
+    this.#send({ kind: 'receive', count, free });
     await this.#changed.until(() => this.#received !== undefined || this.#exited);
     const held = this.#received ?? [];
     this.#received = undefined;
@@ -101,8 +113,9 @@ export class Courier {
   /** Resolves when every outcome is acknowledged. */
   async flush() {
     this.#sendOutcomes();
+    this.#flushes += 1;
     this.#send({ kind: 'flush' });
-    await this.#changed.until(() => this.#flushed || this.#exited);
+    await this.#changed.until(() => this.#flushes === 0 || this.#exited);
   }
 
   async close() {
@@ -129,10 +142,10 @@ export class Courier {
         this.#confirmed = true;
         break;
       case 'flushed':
-        this.#flushed = true;
+        this.#flushes -= 1;
         break;
       case 'log':
-        this.#log(report.message);
+        this.#log.warn(report.message);
         break;
     }
     this.#changed.notify();
@@ -156,3 +169,21 @@ export class Courier {
     this.#thread.postMessage(command);
   }
 }
+
+function threadFile() {
+  const file = join(__dirname, 'network', 'thread.js');
+  if (existsSync(file)) return file;
+  throw new QueueError(`a worker needs the file ${file}. Tell your bundler to keep rustqueue external`);
+}
+
+/**
+ * The flag --use-system-ca applies only to the thread that got it.
+ *
+ * @param {import('./endpoint.js').Endpoint} endpoint
+ */
+function withSystemCertificates(endpoint) {
+  if (endpoint.ca || !process.execArgv.includes('--use-system-ca')) return endpoint;
+  return { ...endpoint, ca: /** @type {any} */ (tls).getCACertificates('default') };
+}
+
+module.exports = { Courier };

@@ -1,10 +1,21 @@
 // Where the queue is, and how to authenticate. It's plain data, so that it can be passed to a thread.
-import { X509Certificate } from 'node:crypto';
-import { readFileSync } from 'node:fs';
+'use strict';
+
+const { X509Certificate } = require('node:crypto');
+const { readFileSync } = require('node:fs');
+const { hostname } = require('node:os');
+const { resolve } = require('node:path');
 
 const DEFAULT_URL = 'http://127.0.0.1:4151';
 
-/** @typedef {{ url: string, token: string, ca: string | undefined }} Endpoint */
+/**
+ * @typedef {object} Endpoint
+ * @property {string} url
+ * @property {string} token
+ * @property {string} name It tells operators which worker holds a job.
+ * @property {string} caFile
+ * @property {string | string[] | undefined} ca What to trust while there is no readable `caFile`.
+ */
 
 /**
  * Fills in what's missing from the environment, and throws a TypeError for what can't work.
@@ -12,12 +23,14 @@ const DEFAULT_URL = 'http://127.0.0.1:4151';
  * @param {import('./api.js').ClientOptions} options
  * @returns {Endpoint}
  */
-export function resolveEndpoint(options) {
+function resolveEndpoint(options) {
   const url = checkUrl(options.url || process.env.RUSTQUEUE_URL || DEFAULT_URL);
   const token = (options.token || process.env.RUSTQUEUE_TOKEN || '').trim();
   if (!/^[ -~]*$/.test(token)) throw new TypeError('the token must be one line of ASCII text');
-  const caFile = options.caFile || process.env.RUSTQUEUE_CA_FILE;
-  return { url, token, ca: caFile && url.startsWith('https:') ? readCertificates(caFile) : undefined };
+  const name = options.name || `${hostname()}:${process.pid}`;
+  const caFile = url.startsWith('https:') && (options.caFile || process.env.RUSTQUEUE_CA_FILE);
+  if (!caFile) return { url, token, name, caFile: '', ca: undefined };
+  return { url, token, name, caFile: resolve(caFile), ca: readCertificates(caFile) };
 }
 
 /** @param {string} url */
@@ -41,3 +54,5 @@ function readCertificates(file) {
     throw new TypeError(`cannot read PEM certificates from the CA file ${file}: ${cause}`, { cause });
   }
 }
+
+module.exports = { readCertificates, resolveEndpoint };

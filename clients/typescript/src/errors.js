@@ -1,8 +1,10 @@
-// The errors that the library throws, and the two that a handler can throw.
-import { inspect } from 'node:util';
+// The errors that the library throws, and the three that a handler can throw.
+'use strict';
+
+const { inspect } = require('node:util');
 
 /** A request failed, or a worker can't go on. */
-export class QueueError extends Error {
+class QueueError extends Error {
   /**
    * @param {string} message
    * @param {{ status?: number | undefined, code?: string, retryable?: boolean, cause?: unknown }} [details]
@@ -20,7 +22,7 @@ export class QueueError extends Error {
 }
 
 /** `publishMany` failed after it had stored some of the jobs. */
-export class PartialPublish extends QueueError {
+class PartialPublish extends QueueError {
   /**
    * @param {string[]} ids
    * @param {QueueError} cause
@@ -35,7 +37,7 @@ export class PartialPublish extends QueueError {
 }
 
 /** Throw this in a handler when retrying won't help. The job becomes a dead letter with this message. */
-export class Permanent extends Error {
+class Permanent extends Error {
   /**
    * @param {string} message
    * @param {{ cause?: unknown }} [options]
@@ -47,18 +49,36 @@ export class Permanent extends Error {
 }
 
 /** Throw this in a handler to choose the delay before the next attempt. It counts as a failed attempt. */
-export class RetryAfter extends Error {
+class RetryAfter extends Error {
   /**
    * @param {number} delayMs
    * @param {string} [message]
    */
   constructor(delayMs, message = `the handler asked for a retry after ${delayMs} ms`) {
-    if (!Number.isFinite(delayMs)) {
-      throw new RangeError(`the delay must be a number of milliseconds, not ${inspect(delayMs)}`);
-    }
     super(message);
     this.name = 'RetryAfter';
     /** The delay before the next attempt. */
-    this.delayMs = Math.max(0, delayMs);
+    this.delayMs = checkedDelay(delayMs);
   }
 }
+
+/** Throw this in a handler to postpone the job. It's not a failure, so it uses no attempt. */
+class Snooze extends Error {
+  /** @param {number} delayMs */
+  constructor(delayMs) {
+    super(`the handler postponed the job by ${delayMs} ms`);
+    this.name = 'Snooze';
+    /** The delay before the job comes again. */
+    this.delayMs = checkedDelay(delayMs);
+  }
+}
+
+/** @param {number} delayMs */
+function checkedDelay(delayMs) {
+  if (!Number.isFinite(delayMs)) {
+    throw new RangeError(`the delay must be a number of milliseconds, not ${inspect(delayMs)}`);
+  }
+  return Math.max(0, delayMs);
+}
+
+module.exports = { PartialPublish, Permanent, QueueError, RetryAfter, Snooze };

@@ -1,5 +1,8 @@
-export { Client } from './client.js';
-export { PartialPublish, Permanent, QueueError, RetryAfter } from './errors.js';
+// The package is CommonJS, because Jest and older tools can't load an ES module. `import` works for both kinds.
+'use strict';
+
+const { Client } = require('./client.js');
+const { PartialPublish, Permanent, QueueError, RetryAfter, Snooze } = require('./errors.js');
 
 /** @typedef {import('./api.js').BatchHandler} BatchHandler */
 /** @typedef {import('./api.js').BatchWorkerOptions} BatchWorkerOptions */
@@ -7,6 +10,11 @@ export { PartialPublish, Permanent, QueueError, RetryAfter } from './errors.js';
 /** @typedef {import('./api.js').ClientOptions} ClientOptions */
 /** @typedef {import('./api.js').Handler} Handler */
 /** @typedef {import('./api.js').Job} Job */
+/** @typedef {import('./api.js').JobState} JobState */
 /** @typedef {import('./api.js').Logger} Logger */
+/** @typedef {import('./api.js').Message} Message */
+/** @typedef {import('./api.js').PublishOptions} PublishOptions */
 /** @typedef {import('./api.js').Worker} Worker */
 /** @typedef {import('./api.js').WorkerOptions} WorkerOptions */
+
+module.exports = { Client, PartialPublish, Permanent, QueueError, RetryAfter, Snooze };

@@ -1,10 +1,12 @@
 // What a handler receives. api.js describes its members.
-import { Permanent } from './errors.js';
+'use strict';
+
+const { Permanent } = require('./errors.js');
 
 /** @typedef {import('./api.js').Job} Job */
 
 /** @implements {Job} */
-export class ReceivedJob {
+class ReceivedJob {
   #controller;
 
   /**
@@ -12,11 +14,15 @@ export class ReceivedJob {
    * @param {number} deadline
    * @param {AbortController} controller
    */
-  constructor({ id, topic, body, attempts }, deadline, controller) {
+  constructor({ id, topic, body, key, traceparent, timestampMs, attempts, lastAttempt }, deadline, controller) {
     this.id = id;
     this.topic = topic;
     this.body = typeof body === 'string' ? Buffer.from(body) : Buffer.from(body.buffer, body.byteOffset, body.length);
+    this.key = key;
+    this.traceparent = traceparent;
+    this.publishedAt = new Date(timestampMs);
     this.attempts = attempts;
+    this.lastAttempt = lastAttempt;
     this.deadline = deadline;
     this.#controller = controller;
   }
@@ -42,3 +48,5 @@ export class ReceivedJob {
     }
   }
 }
+
+module.exports = { ReceivedJob };

@@ -1,11 +1,12 @@
 // What every retry loop needs: growing pauses, and warnings that don't flood the log.
+'use strict';
 
 const FIRST_PAUSE_MS = 100;
 const LONGEST_PAUSE_MS = 5000;
 const WARNING_INTERVAL_MS = 60_000;
 
 /** Pauses that double. They are jittered, so that workers don't all come back at once after an outage. */
-export class Backoff {
+class Backoff {
   #ceilingMs = FIRST_PAUSE_MS;
 
   nextPauseMs() {
@@ -20,7 +21,7 @@ export class Backoff {
 }
 
 /** Logs each kind of warning at most once a minute. */
-export class Warnings {
+class Warnings {
   #log;
   /** @type {Map<string, number>} */
   #quietUntil = new Map();
@@ -49,3 +50,5 @@ export class Warnings {
     this.warn(`${action} ${error.status}`, `${error.message} (retrying)`);
   }
 }
+
+module.exports = { Backoff, Warnings };

@@ -1,13 +1,15 @@
 // A worker's options, checked and with their defaults.
-import { inspect, types } from 'node:util';
+'use strict';
+
+const { inspect, types } = require('node:util');
 
 const NO_GENERATORS = 'a handler must not be or return a generator, because its code would never run';
 
 /** The most jobs in one response, and the most receipts in one request. */
-export const BATCH_LIMIT = 100;
+const BATCH_LIMIT = 100;
 
 /** How long a handler may ignore its timeout. */
-export const STUCK_MS = 10_000;
+const STUCK_MS = 10_000;
 
 /** @typedef {import('./api.js').Job} Job */
 
@@ -18,6 +20,7 @@ export const STUCK_MS = 10_000;
  * @property {number} concurrency
  * @property {number} timeoutMs
  * @property {number} graceMs
+ * @property {import('./api.js').WorkerOptions['onError']} onError
  * @property {number} size The most jobs in one call of the handler.
  * @property {(jobs: Job[]) => unknown} handler A handler of single jobs is wrapped to look like one of batches.
  */
@@ -26,7 +29,7 @@ export const STUCK_MS = 10_000;
  * @param {import('./api.js').WorkerOptions} options
  * @param {import('./api.js').Handler} handler
  */
-export function singleSettings(options, handler) {
+function singleSettings(options, handler) {
   const settings = checked(options, 1, handler);
   const handleOne = async (/** @type {Job[]} */ [job]) => {
     // A batch handler needs no such check, since anything but a Map fails its jobs.
@@ -39,7 +42,7 @@ export function singleSettings(options, handler) {
  * @param {import('./api.js').BatchWorkerOptions} options
  * @param {import('./api.js').BatchHandler} handler
  */
-export function batchSettings({ size = BATCH_LIMIT, ...options }, handler) {
+function batchSettings({ size = BATCH_LIMIT, ...options }, handler) {
   return { ...checked(options, size, handler), handler };
 }
 
@@ -50,8 +53,8 @@ export function batchSettings({ size = BATCH_LIMIT, ...options }, handler) {
  * @returns {Omit<Settings, 'handler'>}
  */
 function checked(options, size, handler) {
-  refuseUnknown(options, ['topics', 'channel', 'concurrency', 'timeoutMs', 'graceMs']);
-  const { channel, concurrency = 8, timeoutMs = 600_000, graceMs = 20_000 } = options;
+  refuseUnknown(options, ['topics', 'channel', 'concurrency', 'timeoutMs', 'graceMs', 'onError']);
+  const { channel, concurrency = 8, timeoutMs = 600_000, graceMs = 20_000, onError } = options;
   const topics = [options.topics].flat();
   if (topics.length === 0 || topics.some((topic) => typeof topic !== 'string')) {
     throw new TypeError('topics must name at least one Topic');
@@ -59,6 +62,9 @@ function checked(options, size, handler) {
   if (typeof channel !== 'string') throw new TypeError('channel must name a Channel');
   if (typeof handler !== 'function') throw new TypeError(`the handler must be a function, not ${typeof handler}`);
   if (types.isGeneratorFunction(handler)) throw new TypeError(NO_GENERATORS);
+  if (onError !== undefined && typeof onError !== 'function') {
+    throw new TypeError(`onError must be a function, not ${typeof onError}`);
+  }
   if (!Number.isInteger(concurrency) || concurrency < 1) {
     throw new RangeError(`concurrency must be a whole number of at least 1, not ${inspect(concurrency)}`);
   }
@@ -68,7 +74,7 @@ function checked(options, size, handler) {
   if (!Number.isInteger(size) || size < 1 || size > BATCH_LIMIT) {
     throw new RangeError(`size must be a whole number from 1 to ${BATCH_LIMIT}, not ${inspect(size)}`);
   }
-  return { topics, channel, concurrency, timeoutMs, graceMs, size };
+  return { topics, channel, concurrency, timeoutMs, graceMs, onError, size };
 }
 
 /**
@@ -77,8 +83,10 @@ function checked(options, size, handler) {
  * @param {object} options
  * @param {string[]} known
  */
-export function refuseUnknown(options, known) {
+function refuseUnknown(options, known) {
   if (typeof options !== 'object') throw new TypeError(`expected an object with the options ${known.join(', ')}`);
   const unknown = Object.keys(options).find((key) => !known.includes(key));
   if (unknown) throw new TypeError(`there is no option "${unknown}", only ${known.join(', ')}`);
 }
+
+module.exports = { BATCH_LIMIT, STUCK_MS, batchSettings, refuseUnknown, singleSettings };

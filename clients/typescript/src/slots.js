@@ -1,9 +1,14 @@
 // Runs handlers, and frees the slot of one that hangs.
-import { QueueError } from './errors.js';
-import { ReceivedJob } from './job.js';
-import { GIVE_BACK, afterError, afterReturn } from './outcomes.js';
-import { STUCK_MS } from './settings.js';
-import { Condition, LONGEST_TIMER_MS } from './waiting.js';
+'use strict';
+
+const { AsyncResource } = require('node:async_hooks');
+
+const { QueueError } = require('./errors.js');
+const { gate } = require('./gate.js');
+const { ReceivedJob } = require('./job.js');
+const { GIVE_BACK, Judge } = require('./outcomes.js');
+const { STUCK_MS } = require('./settings.js');
+const { Condition, LONGEST_TIMER_MS } = require('./waiting.js');
 
 /** @typedef {import('./courier.js').Held} Held */
 /** @typedef {import('./network/receipts.js').Action} Action */
@@ -13,15 +18,17 @@ import { Condition, LONGEST_TIMER_MS } from './waiting.js';
  *
  * @typedef {object} Call
  * @property {Held[]} held
+ * @property {import('./api.js').Job[]} jobs
  * @property {AbortController} controller
  * @property {NodeJS.Timeout} timer
- * @property {string} prefix What goes in front of an error's text once the call has timed out.
+ * @property {number} timesOutAt On the clock of `performance.now()`, since a blocking handler also delays the timer.
  */
 
-export class Slots {
+class Slots {
   #settings;
   #courier;
   #log;
+  #judge;
   #fail;
   #changed = new Condition();
   /** @type {Set<Call>} */
@@ -34,13 +41,14 @@ export class Slots {
   /**
    * @param {import('./settings.js').Settings} settings
    * @param {import('./courier.js').Courier} courier
-   * @param {(message: string) => void} log
+   * @param {import('./log.js').Log} log
    * @param {(error: unknown) => void} fail Stops the worker.
    */
   constructor(settings, courier, log, fail) {
     this.#settings = settings;
     this.#courier = courier;
     this.#log = log;
+    this.#judge = new Judge(settings, log);
     this.#fail = fail;
   }
 
@@ -62,47 +70,60 @@ export class Slots {
   }
 
   /**
-   * Calls the handler in a free slot. After `interrupt`, it gives the jobs back instead.
+   * Calls the handler in a free slot, and resolves when that has ended.
+   *
+   * @param {Held} held
+   */
+  runAlone(held) {
+    const call = this.start([held], true);
+    return this.#changed.until(() => !call || !this.#running.has(call));
+  }
+
+  /**
+   * Calls the handler in a free slot. After `interrupt`, or while another job runs alone, it gives the jobs back instead.
    *
    * @param {Held[]} group
+   * @param {boolean} [alone]
    */
-  start(group) {
+  start(group, alone = false) {
     const held = group.filter((one) => !one.lost);
-    if (this.#interrupted || held.length === 0) {
+    if (this.#interrupted || held.length === 0 || !gate.enter(alone)) {
       for (const one of held) this.#courier.settle(one, GIVE_BACK);
-      return;
+      return undefined;
     }
-    const timer = setTimeout(() => this.#timeOut(call), Math.min(this.#settings.timeoutMs, LONGEST_TIMER_MS));
+    const { timeoutMs } = this.#settings;
+    const timer = setTimeout(() => this.#timeOut(call), Math.min(timeoutMs, LONGEST_TIMER_MS));
+    const controller = new AbortController();
+    const deadline = Date.now() + timeoutMs;
+    const jobs = held.map(({ delivery }) => new ReceivedJob(delivery, deadline, controller));
     /** @type {Call} */
-    const call = { held, controller: new AbortController(), timer, prefix: '' };
-    const onLost = () => isLost(call) && call.controller.abort(new Error('the lease is lost'));
+    const call = { held, jobs, controller, timer, timesOutAt: performance.now() + timeoutMs };
+    const onLost = () => isLost(call) && controller.abort(new Error('the lease is lost'));
     for (const one of held) one.onLost = onLost;
     this.#running.add(call);
-    this.#invoke(call).catch(this.#fail);
+    // What a handler puts into an AsyncLocalStorage with enterWith() must not reach the next job.
+    new AsyncResource('rustqueue').runInAsyncScope(() => this.#invoke(call).catch(this.#fail));
+    return call;
   }
 
   /** Aborts every handler, and gives its jobs back. */
   interrupt() {
     this.#interrupted = true;
     for (const call of this.#running) {
-      this.#log(`shutting down, so giving back job ${call.held.map(({ delivery }) => delivery.id).join(', ')}`);
-      this.#end(call, (jobs) => jobs.map(() => GIVE_BACK));
+      this.#log.warn(`shutting down, so giving back job ${call.jobs.map(({ id }) => id).join(', ')}`);
+      this.#end(call, () => call.jobs.map(() => GIVE_BACK));
       call.controller.abort(new Error('the worker is shutting down'));
     }
   }
 
   /** @param {Call} call */
   async #invoke(call) {
-    const { handler, timeoutMs } = this.#settings;
-    const deadline = Date.now() + timeoutMs;
     this.#unfinished += 1;
     try {
-      const failures = await handler(
-        call.held.map(({ delivery }) => new ReceivedJob(delivery, deadline, call.controller)),
-      );
-      this.#end(call, (jobs) => afterReturn(jobs, failures, call.prefix, this.#log));
+      const failures = await this.#settings.handler([...call.jobs]);
+      this.#end(call, (timedOut) => this.#judge.afterReturn(call.jobs, failures, timedOut));
     } catch (error) {
-      this.#end(call, (jobs) => afterError(jobs, error, call.prefix, this.#log));
+      this.#end(call, (timedOut) => this.#judge.afterError(call.jobs, error, timedOut));
     } finally {
       this.#unfinished -= 1;
       this.#stuck.delete(call);
@@ -112,7 +133,7 @@ export class Slots {
 
   /** @param {Call} call */
   #timeOut(call) {
-    call.prefix = `timed out after ${this.#settings.timeoutMs / 1000} s: `;
+    call.timesOutAt = 0; // A timer can fire a little early.
     call.timer = setTimeout(() => this.#abandon(call), STUCK_MS);
     call.controller.abort(new DOMException('the job timed out', 'TimeoutError'));
   }
@@ -125,23 +146,23 @@ export class Slots {
         new QueueError(`${this.#stuck.size} handlers are stuck after their timeout, so this process needs a restart`),
       );
     }
-    this.#end(call, (jobs) =>
-      afterError(jobs, 'the handler is stuck, and ignores its cancellation', call.prefix, this.#log),
-    );
+    const stuck = new DOMException('the handler is stuck, and ignores its cancellation', 'TimeoutError');
+    this.#end(call, () => this.#judge.afterError(call.jobs, stuck, true));
   }
 
   /**
    * Frees the call's slot and settles its jobs, unless that has happened already.
    *
    * @param {Call} call
-   * @param {(jobs: import('./network/receiver.js').Delivery[]) => Action[]} judge
+   * @param {(timedOut: boolean) => Action[]} judge
    */
   #end(call, judge) {
     if (!this.#running.has(call)) return;
-    const outcomes = isLost(call) ? [] : judge(call.held.map(({ delivery }) => delivery));
+    const outcomes = isLost(call) ? [] : judge(performance.now() >= call.timesOutAt);
     outcomes.forEach((outcome, index) => this.#courier.settle(/** @type {Held} */ (call.held[index]), outcome));
     clearTimeout(call.timer);
     this.#running.delete(call);
+    gate.leave();
     this.#changed.notify();
   }
 }
@@ -150,3 +171,5 @@ export class Slots {
 function isLost(call) {
   return call.held.every((one) => one.lost);
 }
+
+module.exports = { Slots };

@@ -1,11 +1,12 @@
 // A real, throwaway Broker for your tests.
-import { spawn } from 'node:child_process';
-import { access } from 'node:fs/promises';
-import { resolve as absolute } from 'node:path';
-import { createInterface } from 'node:readline';
+'use strict';
 
-import { Client } from './client.js';
-import { QueueError } from './errors.js';
+const { spawn } = require('node:child_process');
+const { resolve: absolute } = require('node:path');
+const { createInterface } = require('node:readline');
+
+const { Client } = require('./client.js');
+const { QueueError } = require('./errors.js');
 
 const START_MS = 60_000;
 const SETTINGS = {
@@ -27,13 +28,10 @@ const SETTINGS = {
  * @param {{ topicsFile?: string }} [options] The topics file declares Topics, Channels and their limits.
  * @returns {Promise<TestBroker>}
  */
-export async function startBroker({ topicsFile } = {}) {
+async function startBroker({ topicsFile } = {}) {
   /** @type {NodeJS.ProcessEnv} */
   const env = { ...process.env, ...SETTINGS };
-  if (topicsFile !== undefined) {
-    await access(topicsFile); // The Broker would only log a warning for a missing file.
-    env.RUSTQUEUE_TOPICS_FILE = absolute(topicsFile);
-  }
+  if (topicsFile !== undefined) env.RUSTQUEUE_TOPICS_FILE = absolute(topicsFile);
 
   const broker = spawn('rustqueued', ['--dev'], { env });
   const terminate = () => broker.kill();
@@ -72,3 +70,5 @@ function readPort(broker) {
     broker.on('close', () => reject(new QueueError(`rustqueued did not start:\n${lastLines.join('\n')}`)));
   });
 }
+
+module.exports = { startBroker };

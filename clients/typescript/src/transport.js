@@ -1,38 +1,53 @@
-// HTTP requests over a pool of connections. Every failure becomes a QueueError that says what to check.
+// Sends HTTP requests. Every failure becomes a QueueError that says what to check.
 // This uses node:http, because fetch() accepts no CA without a dependency.
-import http from 'node:http';
-import https from 'node:https';
-import { hostname } from 'node:os';
-import { TLSSocket } from 'node:tls';
+'use strict';
 
-import { QueueError } from './errors.js';
-import { LONGEST_TIMER_MS } from './waiting.js';
+const http = require('node:http');
+const https = require('node:https');
+const { TLSSocket } = require('node:tls');
+const { urlToHttpOptions } = require('node:url');
+
+const { Timeout, agentFor, limitConnecting } = require('./connections.js');
+const { QueueError } = require('./errors.js');
 
 const VERSION = '0.17.0';
-const CONNECT_TIMEOUT_MS = 2000;
+// Node can't tell a slow server from a connection whose other end has vanished, so a kept one gets only this long.
+const REUSED_TIMEOUT_MS = 15_000;
 const URL_ADVICE =
   "Check that the URL names the HTTP port of a running proxy or Broker, or for https:// the proxy's HTTPS port";
-export const DELAY_ADVICE = "For longer delays, raise the Topic's max_defer_seconds";
+const DELAY_ADVICE = "For longer delays, raise the Topic's max_defer_seconds";
+const SIZE_ADVICE = "Raise the size limit of what is in front of the queue, such as nginx's client_max_body_size";
 // The server sends these codes without an explanation.
 const ADVICE = new Map([
   ['INVALID_TOPIC', "A name has 1 to 64 letters, digits, '.', '_' or '-'"],
   ['INVALID_DEFER', DELAY_ADVICE],
   ['BAD_MESSAGE', "A body must not be empty, or exceed the Broker's queue.max_message_bytes"],
+  ['MSG_EMPTY', 'A body must not be empty'],
   ['MSG_TOO_BIG', "A body must not exceed the Broker's queue.max_message_bytes"],
 ]);
 
-/** @typedef {{ topic: string } & Record<string, string>} Query */
+/** @typedef {{ topic: string } & Record<string, string | undefined>} Query */
+/** @typedef {{ method?: string, path: string, query: Query, body?: Uint8Array | string }} Request */
 /** @typedef {{ status: number, headers: http.IncomingHttpHeaders, body: Buffer }} Response */
 
-/** The server stayed silent for too long. */
-export class Timeout extends Error {}
 class StaleConnection extends Error {}
 class BadCertificate extends Error {}
 
-export class Transport {
-  #url;
+/** Ends a request that nobody waits for, so that the proxy doesn't store it once a Broker is back. */
+class Abort {
+  /** @type {http.ClientRequest | undefined} */
+  request;
+
+  set() {
+    this.request?.destroy(new Timeout('nobody waits for the response'));
+  }
+}
+
+class Transport {
   #protocol;
   #agent;
+  #server;
+  #prefix;
   /** @type {Record<string, string>} */
   #headers;
 
@@ -40,15 +55,17 @@ export class Transport {
    * @param {import('./endpoint.js').Endpoint} endpoint
    * @param {number} [maxSockets] Further requests wait for a connection.
    */
-  constructor({ url, token, ca }, maxSockets = Infinity) {
-    this.#url = url;
+  constructor(endpoint, maxSockets = Infinity) {
+    const { url, token, name } = endpoint;
+    const { hostname, port, path } = urlToHttpOptions(new URL(url));
+    this.url = url;
     this.#protocol = url.startsWith('https:') ? https : http;
-    // With rejectUnauthorized spelled out, NODE_TLS_REJECT_UNAUTHORIZED can't turn the check off.
-    this.#agent = new this.#protocol.Agent({ keepAlive: true, maxSockets, ca, rejectUnauthorized: true });
+    this.#agent = agentFor(endpoint, maxSockets);
+    this.#server = { host: hostname ?? '', port };
+    this.#prefix = path?.replace(/\/$/, '');
     this.#headers = {
       Accept: 'application/json',
-      // The host name tells operators which worker holds a job.
-      'User-Agent': `rustqueue-node/${VERSION} (${encodeURIComponent(hostname())})`,
+      'User-Agent': `rustqueue-node/${VERSION} (${encodeURIComponent(name).replaceAll('%3A', ':')})`,
     };
     if (token) this.#headers.Authorization = `Bearer ${token}`;
   }
@@ -56,23 +73,24 @@ export class Transport {
   /**
    * Throws a QueueError unless the status is 200 or 204.
    *
-   * @param {string} path
-   * @param {Query} query
-   * @param {Uint8Array | string} body
+   * @param {Request} request
    * @param {number} timeoutMs How long the server may be silent.
+   * @param {Abort} [abort]
    * @returns {Promise<Response>}
    */
-  async post(path, query, body, timeoutMs) {
-    const target = `${this.#url}${path}?${new URLSearchParams(query)}`;
-    const failed = `${path.split('/').at(-1)} failed for the Topic "${query.topic}"`;
+  async send(request, timeoutMs, abort) {
     let response;
     try {
-      response = await this.#send(target, body, Math.min(timeoutMs, LONGEST_TIMER_MS));
+      response = await this.#exchange(request, timeoutMs, abort).catch((error) => {
+        if (!(error instanceof StaleConnection)) throw error;
+        this.closeIdle();
+        return this.#exchange(request, timeoutMs, abort);
+      });
     } catch (error) {
-      this.#closeIdle(); // Whatever broke this connection has probably broken the idle ones too.
-      throw this.#unreachable(failed, /** @type {NodeJS.ErrnoException} */ (error));
+      this.closeIdle(); // Whatever broke this connection has probably broken the idle ones too.
+      throw this.#unreachable(failed(request), /** @type {NodeJS.ErrnoException} */ (error));
     }
-    if (![200, 204].includes(response.status)) throw refusal(failed, response);
+    if (response.status !== 200 && response.status !== 204) throw refusal(failed(request), response);
     return response;
   }
 
@@ -86,39 +104,34 @@ export class Transport {
     try {
       return decode();
     } catch (cause) {
-      throw new QueueError(`unexpected response from ${this.#url} (${cause}). ${URL_ADVICE}`, { cause });
+      if (cause instanceof QueueError) throw cause;
+      throw new QueueError(`unexpected response from ${this.url} (${cause}). ${URL_ADVICE}`, { cause });
     }
   }
 
-  /**
-   * @param {string} target
-   * @param {Uint8Array | string} body
-   * @param {number} timeoutMs
-   */
-  async #send(target, body, timeoutMs) {
-    try {
-      return await this.#exchange(target, body, timeoutMs);
-    } catch (error) {
-      if (!(error instanceof StaleConnection)) throw error;
-      this.#closeIdle();
-      return await this.#exchange(target, body, timeoutMs);
-    }
+  closeIdle() {
+    for (const socket of Object.values(this.#agent.freeSockets).flat()) socket?.destroy();
   }
 
   /**
-   * @param {string} target
-   * @param {Uint8Array | string} body
+   * @param {Request} request
    * @param {number} timeoutMs
+   * @param {Abort} [abort]
    * @returns {Promise<Response>}
    */
-  #exchange(target, body, timeoutMs) {
+  #exchange({ method = 'POST', path, query, body }, timeoutMs, abort) {
+    const { host, port } = this.#server;
+    const target = `${this.#prefix}${path}?${queryText(query)}`;
     return new Promise((resolve, reject) => {
-      const request = this.#protocol.request(target, { method: 'POST', agent: this.#agent, headers: this.#headers });
-      request.setTimeout(timeoutMs, () => {
-        reject(new Timeout(`timed out after ${Math.round(timeoutMs)} ms`));
+      const options = { host, port, method, path: target, agent: this.#agent, headers: this.#headers };
+      const request = this.#protocol.request(options);
+      if (abort) abort.request = request;
+      const isShortened = request.reusedSocket && timeoutMs > REUSED_TIMEOUT_MS;
+      request.setTimeout(isShortened ? REUSED_TIMEOUT_MS : timeoutMs, () => {
+        reject(new (isShortened ? StaleConnection : Timeout)(`timed out after ${Math.round(timeoutMs)} ms`));
         request.destroy();
       });
-      request.on('socket', (socket) => socket.connecting && limitConnecting(socket, timeoutMs));
+      request.on('socket', (socket) => socket.connecting && limitConnecting(socket, host, timeoutMs));
       request.on('error', (error) => reject(classify(request, error)));
       request.on('response', (reply) => {
         /** @type {Buffer[]} */
@@ -133,10 +146,6 @@ export class Transport {
     });
   }
 
-  #closeIdle() {
-    for (const socket of Object.values(this.#agent.freeSockets).flat()) socket?.destroy();
-  }
-
   /**
    * @param {string} failed
    * @param {NodeJS.ErrnoException} cause
@@ -145,9 +154,9 @@ export class Transport {
     const why = cause.message.trim() || cause.code;
     if (cause instanceof BadCertificate) {
       const advice = "Check the URL's host name, and caFile or RUSTQUEUE_CA_FILE";
-      return new QueueError(`${failed}: cannot verify the certificate of ${this.#url} (${why}). ${advice}`);
+      return new QueueError(`${failed}: cannot verify the certificate of ${this.url} (${why}). ${advice}`);
     }
-    return new QueueError(`${failed}: no response from ${this.#url} (${why}). ${URL_ADVICE}`, {
+    return new QueueError(`${failed}: no response from ${this.url} (${why}). ${URL_ADVICE}`, {
       retryable: true,
       cause,
     });
@@ -160,27 +169,20 @@ export class Transport {
  * @param {Response} response
  * @param {string} name
  */
-export function header(response, name) {
+function header(response, name) {
   const value = response.headers[name.toLowerCase()];
   if (typeof value !== 'string') throw new Error(`it has no header ${name}`);
   return value;
 }
 
-/**
- * The TLS handshake gets the request's timeout, because giving up sooner would only add work for a busy server.
- *
- * @param {import('node:net').Socket} socket
- * @param {number} timeoutMs
- */
-function limitConnecting(socket, timeoutMs) {
-  /** @type {(event: string, ms: number, message: string) => void} */
-  const expect = (event, ms, message) => {
-    const timer = setTimeout(() => socket.destroy(new Timeout(message)), ms);
-    socket.once(event, () => clearTimeout(timer));
-    socket.once('close', () => clearTimeout(timer));
-  };
-  expect('connect', CONNECT_TIMEOUT_MS, 'connecting timed out');
-  if (socket instanceof TLSSocket) expect('secureConnect', timeoutMs, 'the TLS handshake timed out');
+/** @param {Query} query */
+function queryText(query) {
+  return new URLSearchParams(/** @type {Record<string, string>} */ (query)).toString();
+}
+
+/** @param {Request} request */
+function failed({ path, query }) {
+  return `${path.split('/').at(-1)} failed for the Topic "${query.topic}"`;
 }
 
 /**
@@ -207,6 +209,8 @@ function refusal(failed, { status, body }) {
   if (detail) message += ` (${detail})`;
   if (status === 401) {
     message += '. Check token or RUSTQUEUE_TOKEN';
+  } else if (status === 413 && !code) {
+    message += `. ${SIZE_ADVICE}`;
   } else if (ADVICE.has(code) && !detail) {
     message += `. ${ADVICE.get(code)}`;
   } else if (['', 'NOT_FOUND', 'METHOD_NOT_ALLOWED'].includes(code) && !retryable) {
@@ -228,3 +232,5 @@ function parseError(body) {
   }
   return { code: '', detail: body.toString('utf8', 0, 200).replace(/\s+/g, ' ').trim() };
 }
+
+module.exports = { Abort, DELAY_ADVICE, Transport, URL_ADVICE, header };

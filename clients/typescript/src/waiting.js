@@ -1,7 +1,8 @@
 // Ways to wait that leave no timer behind.
+'use strict';
 
 /** Node fires a timer at once if its delay is any longer. */
-export const LONGEST_TIMER_MS = 2 ** 31 - 1;
+const LONGEST_TIMER_MS = 2 ** 31 - 1;
 
 /**
  * Waits until the promise settles, but at most `ms`.
@@ -10,7 +11,7 @@ export const LONGEST_TIMER_MS = 2 ** 31 - 1;
  * @param {number} ms
  * @returns {Promise<void>}
  */
-export function atMost(promise, ms) {
+function atMost(promise, ms) {
   return new Promise((resolve) => {
     const timer = setTimeout(resolve, Math.max(0, Math.min(ms, LONGEST_TIMER_MS)));
     const done = () => {
@@ -22,7 +23,7 @@ export function atMost(promise, ms) {
 }
 
 /** Lets async code wait for a state that other code changes. */
-export class Condition {
+class Condition {
   /** @type {(() => void)[]} */
   #waiters = [];
 
@@ -31,6 +32,7 @@ export class Condition {
    * @param {AbortSignal} [signal] Ends the wait early.
    */
   async until(holds, signal) {
+    if (holds()) return;
     const notify = () => this.notify();
     signal?.addEventListener('abort', notify);
     while (!holds() && !signal?.aborted) await new Promise((resolve) => this.#waiters.push(() => resolve(undefined)));
@@ -41,3 +43,5 @@ export class Condition {
     for (const wake of this.#waiters.splice(0)) wake();
   }
 }
+
+module.exports = { Condition, LONGEST_TIMER_MS, atMost };

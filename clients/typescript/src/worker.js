@@ -1,105 +1,71 @@
-// Moves jobs from the queue to free slots, and shuts down in order.
-import { Courier } from './courier.js';
-import { Intake } from './intake.js';
-import { GIVE_BACK } from './outcomes.js';
-import { Slots } from './slots.js';
-import { atMost } from './waiting.js';
+// A worker as the application sees it: how it starts and stops, and whether it's healthy.
+'use strict';
 
-const FLUSH_MS = 5000;
-const CLEANUP_MS = 1000;
+const { Run } = require('./run.js');
+const { refuseUnknown } = require('./settings.js');
+
+/** @type {NodeJS.Signals[]} */
 const SIGNALS = ['SIGINT', 'SIGTERM'];
+const SERVER_CLOSE_MS = 5000;
 
-/** @typedef {import('./settings.js').Settings} Settings */
-
-/**
- * @param {import('./endpoint.js').Endpoint} endpoint
- * @param {Settings} settings
- * @param {(message: string) => void} log
- * @param {AbortSignal} [signal]
- */
-export async function runWorker(endpoint, settings, log, signal) {
-  if (signal?.aborted) return;
-  const run = new Run(endpoint, settings, log);
-  const stop = () => run.stop();
-  const names = signal ? [] : SIGNALS;
-  signal?.addEventListener('abort', stop);
-  for (const name of names) process.on(name, stop);
-  try {
-    await run.untilStopped();
-  } finally {
-    signal?.removeEventListener('abort', stop);
-    for (const name of names) process.off(name, stop);
-  }
-}
-
-class Run {
-  #settings;
-  #courier;
-  #intake;
-  #slots;
-  #stopping = new AbortController();
-  /** @type {unknown} */
-  #failure;
+class QueueWorker {
+  #start;
+  /** @type {Set<Run>} */
+  #runs = new Set();
 
   /**
    * @param {import('./endpoint.js').Endpoint} endpoint
-   * @param {Settings} settings
-   * @param {(message: string) => void} log
+   * @param {import('./settings.js').Settings} settings
+   * @param {import('./log.js').Log} log
    */
   constructor(endpoint, settings, log) {
-    const fail = (/** @type {unknown} */ error) => this.#fail(error);
-    this.#settings = settings;
-    this.#courier = new Courier(endpoint, settings, log, fail);
-    this.#intake = new Intake(settings.size);
-    this.#slots = new Slots(settings, this.#courier, log, fail);
+    this.#start = () => new Run(endpoint, settings, log);
   }
 
-  async untilStopped() {
-    const stopped = new Promise((resolve) => this.#stopping.signal.addEventListener('abort', resolve));
-    const receiving = this.#keepReceiving().catch((error) => this.#fail(error));
-    await stopped;
-
-    this.#courier.stopReceiving();
-    const drained = receiving.then(() => this.#slots.idle());
-    await atMost(drained, this.#settings.graceMs);
-
-    this.#slots.interrupt();
-    const flushed = receiving.then(() => this.#courier.flush());
-    await Promise.all([atMost(flushed, FLUSH_MS), atMost(this.#slots.unwound(), CLEANUP_MS)]);
-    await this.#courier.close();
-    if (this.#failure) throw this.#failure;
+  get healthy() {
+    return this.#runs.size > 0 && [...this.#runs].every((run) => !run.hasFailed);
   }
 
-  stop() {
-    this.#stopping.abort();
-  }
-
-  /** @param {unknown} error */
-  #fail(error) {
-    this.#failure ??= error;
-    this.stop();
-  }
-
-  async #keepReceiving() {
-    for (;;) {
-      await this.#slots.available();
-      if (this.#stopping.signal.aborted) return;
-      await this.#start(await this.#courier.receive(this.#intake.count(this.#slots.free)));
+  /** @param {{ signal?: AbortSignal }} [options] */
+  run = async (options = {}) => {
+    refuseUnknown(options, ['signal']);
+    const { signal } = options;
+    if (signal?.aborted) return;
+    const run = this.#start();
+    /** @type {NodeJS.Signals | undefined} */
+    let received;
+    const stop = () => run.stop();
+    const onSignal = (/** @type {NodeJS.Signals} */ name) => {
+      received = name;
+      stop();
+    };
+    const names = signal ? [] : SIGNALS;
+    signal?.addEventListener('abort', stop);
+    for (const name of names) process.on(name, onSignal);
+    this.#runs.add(run);
+    try {
+      await run.untilStopped();
+    } finally {
+      this.#runs.delete(run);
+      signal?.removeEventListener('abort', stop);
+      for (const name of names) process.off(name, onSignal);
+      if (received) passOn(received);
     }
-  }
-
-  /** @param {import('./courier.js').Held[]} held */
-  async #start(held) {
-    const { free } = this.#slots;
-    const { groups, surplus } = this.#intake.split(held, free);
-    for (const one of surplus) this.#courier.settle(one, GIVE_BACK);
-    for (const [index, group] of groups.entries()) {
-      // The groups in between start together with the first.
-      if (index === 0 || index >= free) {
-        await this.#slots.available();
-        await this.#courier.confirmRetried();
-      }
-      this.#slots.start(group);
-    }
-  }
+  };
 }
+
+/**
+ * Without our listener, the signal would have ended the process. If nothing else takes care of it, a web server would
+ * go on without its worker, so it gets the signal again.
+ *
+ * @param {NodeJS.Signals} name
+ */
+function passOn(name) {
+  const resend = () => {
+    const serves = process.getActiveResourcesInfo().includes('TCPServerWrap');
+    if (serves && process.listenerCount(name) === 0) process.kill(process.pid, name);
+  };
+  setTimeout(resend, SERVER_CLOSE_MS).unref();
+}
+
+module.exports = { QueueWorker };

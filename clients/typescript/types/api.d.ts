@@ -14,20 +14,68 @@ export type ClientOptions = {
      */
     caFile?: string | undefined;
     /**
-     * How long a publish or a cancellation is retried before it fails. Defaults to 70 seconds.
+     * How long a call is retried before it fails. Defaults to 70 seconds.
      */
     timeoutMs?: number | undefined;
     /**
-     * Where warnings go. Defaults to the console.
+     * Where warnings and errors go. Defaults to the console.
      */
     logger?: Logger | undefined;
+    /**
+     * What operators see as the holder of this process's jobs. Defaults to the host and
+     * the process ID.
+     */
+    name?: string | undefined;
 };
 export type Logger = {
     /**
-     * Logs a failed job, a lost lease or an outage.
+     * Logs a failed attempt, a lost lease or an outage.
      */
     warn: (message: string) => void;
+    /**
+     * Logs a
+     * job's last failure. Without it, `warn` does.
+     */
+    error?: ((message: string, fields: {
+        jobId: string;
+        jobTopic: string;
+        jobAttempt: number;
+    }) => void) | undefined;
 };
+export type Attributes = {
+    /**
+     * What a Channel's `max_running_per_key` counts the job under, such
+     * as a customer's ID.
+     */
+    key?: string | number | bigint | undefined;
+    /**
+     * The W3C trace context to pass to its handler.
+     */
+    traceparent?: string | undefined;
+};
+/**
+ * No worker gets the job for `delayMs`. A negative delay means now.
+ */
+export type PublishOptions = Attributes & {
+    delayMs?: number;
+};
+/**
+ * A body for `publishMany` with a key or a trace context of its own.
+ */
+export type Message = Attributes & {
+    body: string | Uint8Array;
+};
+/**
+ * What one Channel has done with a job, or with its latest copy if it was redriven.
+ * - `waiting`, `deferred`, `in_flight`: It waits for a worker, waits for its delay or its next retry, or a worker has it.
+ * - `finished`: It has run.
+ * - `cancelled`: It was cancelled, although a worker that already had it may have completed it.
+ * - `dead_letter`: It has failed.
+ * - `letter_removed`: It has failed, and its dead letter was purged or consumed.
+ * - `finished_or_letter`: It is over, and the Broker can no longer tell whether it failed.
+ * - `skipped`: It was never meant for this Channel, which started later.
+ */
+export type JobState = "waiting" | "deferred" | "in_flight" | "finished" | "cancelled" | "dead_letter" | "letter_removed" | "finished_or_letter" | "skipped";
 /**
  * What a cancellation found.
  * - `cancelled`: The job won't be delivered again. A worker may already have started it.
@@ -58,6 +106,10 @@ export type WorkerOptions = {
      * How long running handlers get when the worker stops. Defaults to 20 seconds.
      */
     graceMs?: number | undefined;
+    /**
+     * Is called after every failed attempt.
+     */
+    onError?: ((job: Job, error: unknown) => unknown) | undefined;
 };
 /**
  * `size` is the most jobs in one call of the handler. It defaults to 100, which is also the limit.
@@ -82,16 +134,32 @@ export type Job = {
      */
     body: Uint8Array;
     /**
+     * The key that it was published with.
+     */
+    key: string | undefined;
+    /**
+     * The W3C trace context that it was published with.
+     */
+    traceparent: string | undefined;
+    /**
+     * When the Broker stored it.
+     */
+    publishedAt: Date;
+    /**
      * 1 for the first delivery.
      */
     attempts: number;
+    /**
+     * Whether a failure makes it a dead letter.
+     */
+    lastAttempt: boolean;
     /**
      * When the handler times out, on the clock of `Date.now()`.
      */
     deadline: number;
     /**
      * Aborted when the handler should stop, because it has timed out, its lease is lost, or the
-     * worker is shutting down. A handler that stops early must throw, since returning means success.
+     * worker is shutting down. The job then counts as unfinished, even if the handler returns.
      */
     signal: AbortSignal;
     /**
@@ -105,7 +173,7 @@ export type Job = {
 };
 /**
  * The job is done when the handler returns. If it throws, the job is retried with a growing delay, unless the error is
- * `Permanent` or `RetryAfter`. A job can arrive twice, so the handler must be safe to repeat.
+ * `Permanent`, `RetryAfter` or `Snooze`. A job can arrive twice, so the handler must be safe to repeat.
  */
 export type Handler = (job: Job) => unknown;
 /**
@@ -114,6 +182,11 @@ export type Handler = (job: Job) => unknown;
  */
 export type BatchHandler = (jobs: Job[]) => void | Map<string, unknown> | Promise<void | Map<string, unknown>>;
 export type Worker = {
+    /**
+     * For a liveness probe. It's true during `run()`, unless the worker's thread has failed or its
+     * slots are stuck. An outage of the queue doesn't change it, because a restart wouldn't help.
+     */
+    healthy: boolean;
     /**
      * Handles jobs until `signal` is aborted or, without
      * one, until SIGTERM or SIGINT. Running handlers then get `graceMs`. Those that need longer are aborted, and their jobs go

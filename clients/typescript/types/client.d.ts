@@ -1,42 +1,40 @@
-/** A connection to a queue. Make one and share it. It needs no closing, and doesn't keep the process alive. */
+/** A connection to a queue. Make one and share it. It doesn't keep the process alive. */
 export class Client {
     /** @param {import('./api.js').ClientOptions} [options] */
     constructor(options?: import("./api.js").ClientOptions);
     /** The address that requests go to. */
     get url(): string;
+    /** Closes the idle connections, which all clients share. A later request opens a new one. */
+    close(): void;
     /**
-     * Stores a job, and returns its ID once it's on disk. Network errors and overload are retried, so the job can be
-     * stored twice.
+     * Stores a job, and returns its ID once it's on disk. Concurrent calls share their requests. Network errors and
+     * overload are retried, so the job can be stored twice.
      *
      * @param {string} topic
      * @param {string | Uint8Array} body
-     * @param {{ delayMs?: number }} [options] No worker gets the job for `delayMs`. A negative delay means now.
+     * @param {import('./api.js').PublishOptions} [options]
      * @returns {Promise<string>}
      */
-    publish(topic: string, body: string | Uint8Array, options?: {
-        delayMs?: number;
-    }): Promise<string>;
+    publish(topic: string, body: string | Uint8Array, options?: import("./api.js").PublishOptions): Promise<string>;
     /**
      * Like `publish`, but encodes `value` as JSON.
      *
      * @param {string} topic
      * @param {unknown} value
-     * @param {{ delayMs?: number }} [options]
+     * @param {import('./api.js').PublishOptions} [options]
      * @returns {Promise<string>}
      */
-    publishJson(topic: string, value: unknown, options?: {
-        delayMs?: number;
-    }): Promise<string>;
+    publishJson(topic: string, value: unknown, options?: import("./api.js").PublishOptions): Promise<string>;
     /**
-     * Stores many jobs much faster than `publish`, and returns their IDs in order. A large input takes several requests.
-     * If one fails after the first, `PartialPublish` has the IDs so far.
+     * Stores many jobs in order, and returns their IDs. A large input takes several requests. If one fails after the
+     * first, `PartialPublish` has the IDs so far.
      *
      * @param {string} topic
-     * @param {readonly (string | Uint8Array)[]} bodies
-     * @param {undefined} [options] There are none. To delay jobs, use `publish` for each.
+     * @param {readonly (string | Uint8Array | import('./api.js').Message)[]} bodies
+     * @param {import('./api.js').PublishOptions} [options] They apply to all, unless a `Message` has its own.
      * @returns {Promise<string[]>}
      */
-    publishMany(topic: string, bodies: readonly (string | Uint8Array)[], options?: undefined): Promise<string[]>;
+    publishMany(topic: string, bodies: readonly (string | Uint8Array | import("./api.js").Message)[], options?: import("./api.js").PublishOptions): Promise<string[]>;
     /**
      * Cancels a job in one Channel, or in all of them. A user's token needs `channel`.
      *
@@ -49,6 +47,20 @@ export class Client {
         channel?: string;
     }): Promise<import("./api.js").CancelResult>;
     /**
+     * Returns the job's state by Channel, for one Channel or for all of them. A user's token needs `channel`.
+     *
+     * The result is empty if the Topic doesn't store the job, which is normal a few minutes after it has finished. While
+     * the Topic has no Channel, the state is under the name ''.
+     *
+     * @param {string} topic
+     * @param {string} id
+     * @param {{ channel?: string }} [options]
+     * @returns {Promise<Map<string, import('./api.js').JobState>>}
+     */
+    status(topic: string, id: string, options?: {
+        channel?: string;
+    }): Promise<Map<string, import("./api.js").JobState>>;
+    /**
      * Makes a worker that calls `handler` for each job. Start it with `run()`.
      *
      * @param {import('./api.js').WorkerOptions} options
@@ -58,8 +70,7 @@ export class Client {
     worker(options: import("./api.js").WorkerOptions, handler: import("./api.js").Handler): import("./api.js").Worker;
     /**
      * Like `worker`, but `handler` gets several jobs at once. It never waits for a batch to fill. Jobs that have been
-     * delivered before arrive one at a time, so a bad job costs the rest of its batch only one attempt. A job that kills
-     * the process also costs an attempt for each job in the other slots, every time.
+     * delivered before arrive one at a time, so a bad job costs the rest of its batch only one attempt.
      *
      * @param {import('./api.js').BatchWorkerOptions} options
      * @param {import('./api.js').BatchHandler} handler

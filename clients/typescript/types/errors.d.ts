@@ -1,22 +1,3 @@
-/** A request failed, or a worker can't go on. */
-export class QueueError extends Error {
-    /**
-     * @param {string} message
-     * @param {{ status?: number | undefined, code?: string, retryable?: boolean, cause?: unknown }} [details]
-     */
-    constructor(message: string, { status, code, retryable, cause }?: {
-        status?: number | undefined;
-        code?: string;
-        retryable?: boolean;
-        cause?: unknown;
-    });
-    /** The HTTP status, if there was a response. */
-    status: number | undefined;
-    /** The server's error code, such as `E_UNAUTHORIZED`, or '' if there is none. */
-    code: string;
-    /** Whether the same request may succeed later. */
-    retryable: boolean;
-}
 /** `publishMany` failed after it had stored some of the jobs. */
 export class PartialPublish extends QueueError {
     /**
@@ -37,6 +18,25 @@ export class Permanent extends Error {
         cause?: unknown;
     });
 }
+/** A request failed, or a worker can't go on. */
+export class QueueError extends Error {
+    /**
+     * @param {string} message
+     * @param {{ status?: number | undefined, code?: string, retryable?: boolean, cause?: unknown }} [details]
+     */
+    constructor(message: string, { status, code, retryable, cause }?: {
+        status?: number | undefined;
+        code?: string;
+        retryable?: boolean;
+        cause?: unknown;
+    });
+    /** The HTTP status, if there was a response. */
+    status: number | undefined;
+    /** The server's error code, such as `E_UNAUTHORIZED`, or '' if there is none. */
+    code: string;
+    /** Whether the same request may succeed later. */
+    retryable: boolean;
+}
 /** Throw this in a handler to choose the delay before the next attempt. It counts as a failed attempt. */
 export class RetryAfter extends Error {
     /**
@@ -45,5 +45,12 @@ export class RetryAfter extends Error {
      */
     constructor(delayMs: number, message?: string);
     /** The delay before the next attempt. */
+    delayMs: number;
+}
+/** Throw this in a handler to postpone the job. It's not a failure, so it uses no attempt. */
+export class Snooze extends Error {
+    /** @param {number} delayMs */
+    constructor(delayMs: number);
+    /** The delay before the job comes again. */
     delayMs: number;
 }

@@ -1,3 +1,13 @@
+export type TestBroker = {
+    /**
+     * A client for this Broker.
+     */
+    client: Client;
+    /**
+     * Stops the Broker, which deletes its data.
+     */
+    stop: () => Promise<void>;
+};
 /**
  * @typedef {object} TestBroker
  * @property {Client} client A client for this Broker.
@@ -12,14 +22,4 @@
 export function startBroker({ topicsFile }?: {
     topicsFile?: string;
 }): Promise<TestBroker>;
-export type TestBroker = {
-    /**
-     * A client for this Broker.
-     */
-    client: Client;
-    /**
-     * Stops the Broker, which deletes its data.
-     */
-    stop: () => Promise<void>;
-};
-import { Client } from './client.js';
+import { Client } from "./client.js";

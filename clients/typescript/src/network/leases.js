@@ -1,26 +1,31 @@
 // Renews each job's lease until the Broker has acknowledged the job's outcome.
 // Every Topic on every Broker has a lane with loops of its own, so a silent Broker doesn't delay the others.
-import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
+'use strict';
 
-import { QueueError } from '../errors.js';
-import { Backoff, Warnings } from '../retry.js';
-import { BATCH_LIMIT } from '../settings.js';
-import { Condition, atMost } from '../waiting.js';
-import { Receipts, equalActions } from './receipts.js';
+const { setImmediate: nextTurn, setTimeout: sleep } = require('node:timers/promises');
+
+const { QueueError } = require('../errors.js');
+const { Backoff, Warnings } = require('../retry.js');
+const { BATCH_LIMIT } = require('../settings.js');
+const { Condition, atMost } = require('../waiting.js');
+const { Receipts, equalActions } = require('./receipts.js');
 
 const RENEWAL_TICK_MS = 100;
 const RENEWAL_RETRY_MS = 1000;
-const REQUEST_TIMEOUT_MS = 7000;
+const SHORTEST_TIMEOUT_MS = 1000;
+const LONGEST_TIMEOUT_MS = 7000;
 const REPORT_MS = 15 * 60_000; // How long an outcome is retried.
 const CONFIRM_MS = 5000;
 const REPORTERS_PER_LANE = 8;
 const CAP_ADVICE = "For longer jobs, raise the Topic's max_lease_seconds or the Broker's queue.max_message_timeout_ms";
+const TTL_OR_CAP = `Either the Topic's TTL ends then, or the longest lease does. ${CAP_ADVICE}`;
 
 /** @type {Record<string, string>} */
 const EXPLANATIONS = {
   expired: 'expired (it was not renewed in time, so the job may run again)',
   limit: `limit (it reached the longest lease, so the job may run again). ${CAP_ADVICE}`,
-  removed: 'removed (the job was cancelled, or its Channel was emptied or rewound)',
+  removed: 'removed (the job was cancelled, its TTL has ended, or its Channel was emptied or rewound)',
+  redelivered: "redelivered (it has arrived again, for example after its Broker's crash)",
 };
 
 /** @typedef {import('./receipts.js').Action} Action */
@@ -30,9 +35,14 @@ const EXPLANATIONS = {
  *   capped: boolean }} Lease
  */
 /** @typedef {{ lease: Lease, outcome: Action, giveUpAt: number }} Settled */
-/** @typedef {{ receipts: Receipts, held: Set<Lease>, unsent: Settled[], renewing: boolean, reporters: number }} Lane */
+/**
+ * `running` has the leases without an outcome, by their job's ID.
+ *
+ * @typedef {{ receipts: Receipts, held: Set<Lease>, running: Map<string, Lease>, unsent: Settled[], renewing: boolean,
+ *   reporters: number }} Lane
+ */
 
-export class Leases {
+class Leases {
   #transport;
   #channel;
   #log;
@@ -70,7 +80,10 @@ export class Leases {
     const lane = this.#laneOf(topic, id);
     const renewAt = performance.now() + leaseMs / 3;
     const lease = { id, receipt, retried: attempts > 1, lengthMs: leaseMs, lane, renewAt, capped: false };
+    const older = lane.running.get(id);
+    if (older) this.#noteLoss(older, { status: 410, reason: 'redelivered' });
     lane.held.add(lease);
+    lane.running.set(id, lease);
     this.#open.set(receipt, lease);
     if (!lane.renewing) void this.#keepRenewing(lane);
   }
@@ -85,6 +98,7 @@ export class Leases {
     const lease = this.#open.get(receipt);
     if (!lease) return;
     this.#open.delete(receipt);
+    lease.lane.running.delete(lease.id);
     lease.lane.unsent.push({ lease, outcome, giveUpAt: performance.now() + REPORT_MS });
     this.#unreported += 1;
     if (lease.retried) this.#unconfirmed.add(lease);
@@ -131,7 +145,7 @@ export class Leases {
     let lane = this.#lanes.get(key);
     if (!lane) {
       const receipts = new Receipts(this.#transport, topic, this.#channel, this.#warnings);
-      lane = { receipts, held: new Set(), unsent: [], renewing: false, reporters: 0 };
+      lane = { receipts, held: new Set(), running: new Map(), unsent: [], renewing: false, reporters: 0 };
       this.#lanes.set(key, lane);
     }
     return lane;
@@ -181,7 +195,7 @@ export class Leases {
     if (remainingMs >= 0.9 * lease.lengthMs || lease.capped || !this.#open.has(lease.receipt)) return;
     lease.capped = true;
     const seconds = (remainingMs / 1000).toFixed(1);
-    this.#log(`the lease of job ${lease.id} ends in ${seconds} s and cannot be extended. ${CAP_ADVICE}`);
+    this.#log(`the lease of job ${lease.id} ends in ${seconds} s and cannot be extended. ${TTL_OR_CAP}`);
   }
 
   /**
@@ -192,6 +206,7 @@ export class Leases {
     lease.lane.held.delete(lease);
     // If the job has an outcome, our own report may have ended the lease, and its response will tell.
     if (!this.#open.delete(lease.receipt)) return;
+    lease.lane.running.delete(lease.id);
     this.#log(`job ${lease.id} lost its lease, so its handler is cancelled: ${explain(result)}`);
     this.#onLost(lease.receipt);
   }
@@ -252,8 +267,10 @@ export class Leases {
    * @param {Lease[]} leases
    */
   async #send(lane, action, leases) {
-    // A request that hangs must leave time for another before the lease ends.
-    const timeoutMs = leases.reduce((ms, lease) => Math.min(ms, lease.lengthMs / 3), REQUEST_TIMEOUT_MS);
+    // A request that hangs must leave time for another before the lease ends. But a TTL can leave a lease only
+    // milliseconds, and that must not fail the others in the request.
+    const shortestMs = leases.reduce((ms, lease) => Math.min(ms, lease.lengthMs / 3), LONGEST_TIMEOUT_MS);
+    const timeoutMs = Math.max(shortestMs, SHORTEST_TIMEOUT_MS);
     const receipts = leases.map((lease) => lease.receipt);
     try {
       return await lane.receipts.send(action, receipts, timeoutMs);
@@ -286,3 +303,5 @@ function takeUnsent(lane, outcome) {
 function explain({ reason = 'unknown' }) {
   return EXPLANATIONS[reason] ?? `${reason} (the job may run again)`;
 }
+
+module.exports = { Leases };

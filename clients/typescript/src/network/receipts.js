@@ -1,6 +1,12 @@
 // The requests that take receipts: finish, requeue, reject and extend.
-import { BATCH_LIMIT } from '../settings.js';
-import { DELAY_ADVICE } from '../transport.js';
+'use strict';
+
+const { QueueError } = require('../errors.js');
+const { BATCH_LIMIT } = require('../settings.js');
+const { DELAY_ADVICE } = require('../transport.js');
+
+const FIREWALL_STATUSES = [403, 414, 431];
+const FIREWALL_LIMIT = 32; // This many receipts fit into the 2,048 bytes that common firewalls allow for a query.
 
 /**
  * What to do with a lease. Leases with equal actions can share a request.
@@ -23,15 +29,16 @@ import { DELAY_ADVICE } from '../transport.js';
  * @param {Action} a
  * @param {Action} b
  */
-export function equalActions(a, b) {
+function equalActions(a, b) {
   return a.verb === b.verb && a.error === b.error && a.delayMs === b.delayMs && a.keepsAttempt === b.keepsAttempt;
 }
 
 /** Sends the receipts of one Topic on one Broker. */
-export class Receipts {
+class Receipts {
   #transport;
   #names;
   #warnings;
+  #limit = BATCH_LIMIT;
 
   /**
    * @param {import('../transport.js').Transport} transport
@@ -51,14 +58,32 @@ export class Receipts {
    * @param {Action} action
    * @param {string[]} receipts
    * @param {number} timeoutMs
+   * @returns {Promise<Result[]>}
    */
-  async send({ verb, error = '', delayMs, keepsAttempt }, receipts, timeoutMs) {
-    const sent = receipts.slice(0, BATCH_LIMIT);
+  async send(action, receipts, timeoutMs) {
+    const sent = receipts.slice(0, this.#limit);
+    try {
+      return await this.#sendAll(action, sent, timeoutMs);
+    } catch (error) {
+      const isFirewall =
+        error instanceof QueueError && FIREWALL_STATUSES.includes(error.status ?? 0) && !error.code.startsWith('E_');
+      if (!isFirewall || sent.length <= FIREWALL_LIMIT) throw error;
+      this.#limit = FIREWALL_LIMIT;
+      return await this.send(action, sent, timeoutMs);
+    }
+  }
+
+  /**
+   * @param {Action} action
+   * @param {string[]} sent
+   * @param {number} timeoutMs
+   */
+  async #sendAll({ verb, error = '', delayMs, keepsAttempt }, sent, timeoutMs) {
     /** @type {import('../transport.js').Query} */
     const query = { ...this.#names, receipts: sent.join() };
     if (keepsAttempt) query.attempt = 'false';
     if (delayMs) query.defer = String(delayMs);
-    const { headers, body } = await this.#transport.post(`/v1/${verb}`, query, error, timeoutMs);
+    const { headers, body } = await this.#transport.send({ path: `/v1/${verb}`, query, body: error }, timeoutMs);
     const shortenedMs = headers['x-rustqueue-defer-shortened'];
     if (shortenedMs) {
       const { topic } = this.#names;
@@ -73,3 +98,5 @@ export class Receipts {
     });
   }
 }
+
+module.exports = { Receipts, equalActions };

@@ -1,10 +1,13 @@
-// Asks the queue for jobs, one request at a time.
-import { setTimeout as sleep } from 'node:timers/promises';
+// Asks the queue for jobs.
+'use strict';
 
-import { QueueError } from '../errors.js';
-import { Backoff, Warnings } from '../retry.js';
-import { Timeout, header } from '../transport.js';
-import { Rotation } from './rotation.js';
+const { setTimeout: sleep } = require('node:timers/promises');
+
+const { Timeout } = require('../connections.js');
+const { QueueError } = require('../errors.js');
+const { Backoff, Warnings } = require('../retry.js');
+const { header } = require('../transport.js');
+const { Rotation } = require('./rotation.js');
 
 const SHORTEST_SILENCE_MS = 10_000;
 const LONGEST_SILENCE_MS = 60_000;
@@ -18,10 +21,15 @@ const LONGEST_SILENCE_MS = 60_000;
  * @property {string} receipt
  * @property {number} attempts
  * @property {number} leaseMs
+ * @property {number} timestampMs
+ * @property {string | undefined} key
+ * @property {string | undefined} traceparent
+ * @property {boolean} lastAttempt
+ * @property {boolean} runAlone
  * @property {string | Uint8Array} body Text stays a string, which is cheaper to pass between threads.
  */
 
-export class Receiver {
+class Receiver {
   #transport;
   #channel;
   #stopping;
@@ -48,28 +56,44 @@ export class Receiver {
   }
 
   /**
-   * Returns up to `count` jobs, or none after a failure and a pause. If a Topic is refused before it has ever worked,
-   * the worker is probably misconfigured, so that throws.
+   * Returns up to `count` jobs of at most `free` Topics, or none after a failure and a pause. If a Topic is refused before
+   * it has ever worked, the worker is probably misconfigured, so that throws.
    *
    * @param {number} count
+   * @param {number} free
    */
-  async receive(count) {
-    const { topic, waitMs } = this.#rotation.nextTurn();
-    /** @type {Delivery[]} */
-    let deliveries = [];
-    try {
-      deliveries = this.#decode(topic, await this.#request(topic, waitMs, count));
-      this.#workingTopics.add(topic);
+  async receive(count, free) {
+    const { topics, waitMs } = this.#rotation.nextTurn(Math.min(count, free));
+    /** @type {Map<string, unknown>} */
+    const errors = new Map();
+    const ask = (/** @type {string} */ topic) =>
+      this.#ask(topic, waitMs, Math.floor(count / topics.length)).catch((error) => {
+        errors.set(topic, error);
+        return [];
+      });
+    const answers = await Promise.all(topics.map(ask));
+    const deliveries = answers.flat();
+    if (deliveries.length > 0 || errors.size === 0) {
       this.#silenceMs = SHORTEST_SILENCE_MS;
       this.#backoff.reset();
-    } catch (error) {
-      if (!(error instanceof QueueError) || !(error.retryable || this.#workingTopics.has(topic))) throw error;
-      if (error.cause instanceof Timeout) this.#silenceMs = Math.min(2 * this.#silenceMs, LONGEST_SILENCE_MS);
-      this.#warnings.retrying(topic, error);
-      await sleep(this.#backoff.nextPauseMs(), undefined, { signal: this.#stopping }).catch(() => {});
+    } else {
+      await this.#pauseAfter(errors);
     }
-    this.#rotation.record(topic, deliveries.length > 0);
+    const empty = topics.filter((_, index) => answers[index]?.length === 0);
+    this.#rotation.record(empty, deliveries.length > 0);
     return deliveries;
+  }
+
+  /** @param {Map<string, unknown>} errors */
+  async #pauseAfter(errors) {
+    let timedOut = false;
+    for (const [topic, error] of errors) {
+      if (!(error instanceof QueueError) || !(error.retryable || this.#workingTopics.has(topic))) throw error;
+      timedOut ||= error.cause instanceof Timeout;
+      this.#warnings.retrying(topic, error);
+    }
+    if (timedOut) this.#silenceMs = Math.min(2 * this.#silenceMs, LONGEST_SILENCE_MS);
+    await sleep(this.#backoff.nextPauseMs(), undefined, { signal: this.#stopping }).catch(() => {});
   }
 
   /**
@@ -77,24 +101,15 @@ export class Receiver {
    * @param {number} waitMs
    * @param {number} count
    */
-  #request(topic, waitMs, count) {
+  async #ask(topic, waitMs, count) {
     const query = { topic, channel: this.#channel, wait: String(waitMs), max: String(count) };
-    return this.#transport.post('/v1/receive', query, '', waitMs + this.#silenceMs);
-  }
-
-  /**
-   * @param {string} topic
-   * @param {Response} response
-   */
-  #decode(topic, response) {
-    if (response.status === 204) {
-      if (response.headers['x-rustqueue-no-topic']) {
-        this.#warnings.warn(topic, `the Topic "${topic}" does not exist yet. Check its name, or publish to it`);
-      }
-      return [];
+    const response = await this.#transport.send({ path: '/v1/receive', query }, waitMs + this.#silenceMs);
+    if (response.headers['x-rustqueue-no-topic']) {
+      this.#warnings.warn(topic, `the Topic "${topic}" does not exist yet. Check its name, or publish to it`);
     }
-    const isBatch = response.headers['content-type']?.startsWith('application/json');
-    return this.#transport.decoding(() => (isBatch ? decodeBatch(topic, response) : [decodeSingle(topic, response)]));
+    const deliveries = this.#transport.decoding(() => decode(topic, response));
+    this.#workingTopics.add(topic);
+    return deliveries;
   }
 }
 
@@ -103,8 +118,10 @@ export class Receiver {
  * @param {Response} response
  * @returns {Delivery[]}
  */
-function decodeBatch(topic, response) {
-  /** @type {{ id: string, receipt: string, attempts: number, lease_ms: number, body?: string, body_base64: string }[]} */
+function decode(topic, response) {
+  if (response.status === 204) return [];
+  if (!response.headers['content-type']?.startsWith('application/json')) return [decodeSingle(topic, response)];
+  /** @type {Record<string, any>[]} */
   const messages = JSON.parse(response.body.toString()).messages;
   return messages.map((message) => ({
     topic,
@@ -112,6 +129,11 @@ function decodeBatch(topic, response) {
     receipt: message.receipt,
     attempts: message.attempts,
     leaseMs: message.lease_ms,
+    timestampMs: message.timestamp_ms,
+    key: message.key,
+    traceparent: message.traceparent,
+    lastAttempt: message.last_attempt === true,
+    runAlone: message.run_alone === true,
     body: message.body ?? Buffer.from(message.body_base64, 'base64'),
   }));
 }
@@ -124,12 +146,20 @@ function decodeBatch(topic, response) {
  * @returns {Delivery}
  */
 function decodeSingle(topic, response) {
+  const { headers } = response;
   return {
     topic,
     id: header(response, 'X-RustQueue-Message-Id'),
     receipt: header(response, 'X-RustQueue-Receipt'),
     attempts: Number(header(response, 'X-RustQueue-Attempts')),
     leaseMs: Number(header(response, 'X-RustQueue-Lease')),
+    timestampMs: Number(BigInt(header(response, 'X-RustQueue-Timestamp')) / 1_000_000n),
+    key: headers['x-rustqueue-key'] && decodeURIComponent(header(response, 'X-RustQueue-Key')),
+    traceparent: headers['x-rustqueue-traceparent']?.toString(),
+    lastAttempt: 'x-rustqueue-last-attempt' in headers,
+    runAlone: 'x-rustqueue-run-alone' in headers,
     body: response.body,
   };
 }
+
+module.exports = { Receiver };

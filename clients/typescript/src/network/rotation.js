@@ -1,43 +1,60 @@
-// Decides which Topic to ask next.
+// Decides which Topics to ask next.
 //
 // A round asks each Topic in order without waiting, and ends at the first that has jobs. If none has, it waits on the
 // most urgent one. Every tenth round starts at one of the later Topics, so that none of them starves.
+//
+// An empty Topic takes the proxy 10 ms, so a long round asks more and more Topics at once. The empty ones are then skipped
+// for as long as the round took, which leaves a busy Topic at least half of the time.
+'use strict';
 
 const WAIT_MS = 1000; // A receive is never interrupted, so an idle worker takes this long to stop.
-const EMPTY_MS = 100; // A Topic that was just empty is skipped for this long.
+const SHORTEST_SKIP_MS = 100;
+const LONGEST_SKIP_MS = 1000;
 const FAIR_ROUND = 10;
+const WIDENING = 4; // A turn asks one Topic for each this many that the round has found empty.
 
-/** @typedef {{ topic: string, waitMs: number }} Turn */
-
-export class Rotation {
+class Rotation {
   #topics;
   #rounds = 0;
   /** @type {Map<string, number>} */
   #skipUntil = new Map();
-  /** @type {string[] | undefined} The Topics that the current round has yet to ask. */
-  #round;
+  /** @type {string[] | undefined} Of the current round. */
+  #unasked;
+  /** @type {string[]} */
+  #empty = [];
+  #began = 0;
 
   /** @param {string[]} topics */
   constructor(topics) {
     this.#topics = topics;
   }
 
-  /** @returns {Turn} */
-  nextTurn() {
-    this.#round ??= this.#startRound();
-    const topic = this.#round.shift();
-    if (topic !== undefined) return { topic, waitMs: 0 };
-    this.#round = undefined;
-    return { topic: /** @type {string} */ (this.#topics[0]), waitMs: WAIT_MS };
+  /**
+   * Returns up to `most` Topics, and how long to wait on them.
+   *
+   * @param {number} most
+   */
+  nextTurn(most) {
+    if (!this.#unasked) {
+      this.#unasked = this.#startRound();
+      this.#began = performance.now();
+    }
+    if (this.#unasked.length === 0) {
+      this.#endRound();
+      return { topics: this.#topics.slice(0, 1), waitMs: WAIT_MS };
+    }
+    const width = Math.max(1, Math.min(Math.floor(this.#empty.length / WIDENING), most));
+    return { topics: this.#unasked.splice(0, width), waitMs: 0 };
   }
 
   /**
-   * @param {string} topic
+   * @param {string[]} empty
    * @param {boolean} hadJobs
    */
-  record(topic, hadJobs) {
-    if (hadJobs) this.#round = undefined;
-    else this.#skipUntil.set(topic, performance.now() + EMPTY_MS);
+  record(empty, hadJobs) {
+    this.#empty.push(...empty);
+    if (!this.#unasked) this.#began = performance.now(); // The wait was no part of a round.
+    if (hadJobs || !this.#unasked) this.#endRound();
   }
 
   #startRound() {
@@ -49,4 +66,13 @@ export class Rotation {
     const order = [...this.#topics.slice(first), ...this.#topics.slice(0, first)];
     return order.filter((topic) => (this.#skipUntil.get(topic) ?? 0) <= now);
   }
+
+  #endRound() {
+    const now = performance.now();
+    const until = now + Math.min(Math.max(now - this.#began, SHORTEST_SKIP_MS), LONGEST_SKIP_MS);
+    for (const topic of this.#empty.splice(0)) this.#skipUntil.set(topic, until);
+    this.#unasked = undefined;
+  }
 }
+
+module.exports = { Rotation };

@@ -1,13 +1,15 @@
 // The thread that receives jobs, renews their leases and reports their outcomes. ../courier.js commands it.
-import { writeSync } from 'node:fs';
-import { parentPort, workerData } from 'node:worker_threads';
+'use strict';
 
-import { QueueError } from '../errors.js';
-import { STUCK_MS } from '../settings.js';
-import { Transport } from '../transport.js';
-import { LONGEST_TIMER_MS } from '../waiting.js';
-import { Leases } from './leases.js';
-import { Receiver } from './receiver.js';
+const { writeSync } = require('node:fs');
+const { parentPort, workerData } = require('node:worker_threads');
+
+const { QueueError } = require('../errors.js');
+const { STUCK_MS } = require('../settings.js');
+const { Transport } = require('../transport.js');
+const { LONGEST_TIMER_MS } = require('../waiting.js');
+const { Leases } = require('./leases.js');
+const { Receiver } = require('./receiver.js');
 
 // With more unacknowledged outcomes than this and one for each slot, receiving pauses.
 const OUTCOME_BACKLOG = 1000;
@@ -22,7 +24,7 @@ const OUTCOME_BACKLOG = 1000;
  */
 
 /**
- * @typedef {{ kind: 'receive', count: number }
+ * @typedef {{ kind: 'receive', count: number, free: number }
  *   | { kind: 'settle', outcomes: [receipt: string, outcome: import('./receipts.js').Action][] }
  *   | { kind: 'confirm' | 'heartbeat' | 'stop' | 'flush' | 'close' }} Command
  */
@@ -46,11 +48,14 @@ const receiver = new Receiver(transport, topics, channel, log, stopping.signal);
 const leases = new Leases(transport, channel, log, (receipt) => report({ kind: 'lost', receipt }));
 const watchdog = setTimeout(onBlockedLoop, Math.min(timeoutMs + STUCK_MS, LONGEST_TIMER_MS));
 
-/** @param {number} count */
-async function receive(count) {
+/**
+ * @param {number} count
+ * @param {number} free
+ */
+async function receive(count, free) {
   await leases.reported(OUTCOME_BACKLOG + capacity, stopping.signal);
   try {
-    const deliveries = stopping.signal.aborted ? [] : await receiver.receive(count);
+    const deliveries = stopping.signal.aborted ? [] : await receiver.receive(count, free);
     for (const delivery of deliveries) leases.hold(delivery);
     report({ kind: 'received', deliveries });
   } catch (error) {
@@ -72,7 +77,7 @@ function onBlockedLoop() {
 port.on('message', async (/** @type {Command} */ command) => {
   switch (command.kind) {
     case 'receive':
-      await receive(command.count);
+      await receive(command.count, command.free);
       break;
     case 'settle':
       for (const [receipt, outcome] of command.outcomes) leases.settle(receipt, outcome);

@@ -1,0 +1,274 @@
+// Sends a client's requests and retries them. Publishes that would have to wait anyway share a request.
+//
+// Each Topic has a lane for plain jobs, one for jobs with attributes, and one for calls that go alone. Calls wait in their
+// lane until the current turn of the event loop has made all of its own, or until the lane has room for another request.
+'use strict';
+
+const { setTimeout: sleep } = require('node:timers/promises');
+
+const { QueueError } = require('./errors.js');
+const { REQUEST_BYTES, chunks, ids, isPlain, publish } = require('./requests.js');
+const { Backoff } = require('./retry.js');
+const { Abort, URL_ADVICE } = require('./transport.js');
+const { LONGEST_TIMER_MS } = require('./waiting.js');
+
+const FEW_REQUESTS = 2; // With this many open, publishes wait to share the next one.
+const OPEN_MS = 100; // An older request no longer counts among them.
+const MOST_REQUESTS = 32; // This bounds the memory of a lane.
+// A new Topic has no Channel until a worker's receive reaches its Broker, so E_UNROUTED is retried for this long.
+const UNROUTED_MS = 5000;
+
+/** @typedef {import('./requests.js').Encoded} Encoded */
+/** @typedef {import('./transport.js').Request} Request */
+/** @typedef {import('./transport.js').Response} Response */
+
+/**
+ * One caller's wait for a response. With a `job`, it's a publish that may share a request instead of making its own.
+ *
+ * @typedef {object} Call
+ * @property {Encoded | undefined} job
+ * @property {() => Request} request
+ * @property {(response: Response) => unknown} decode
+ * @property {number} deadline
+ * @property {NodeJS.Timeout} timer
+ * @property {(result: any) => void} resolve
+ * @property {(error: unknown) => void} reject
+ * @property {Lane} lane
+ * @property {Flight | undefined} flight
+ */
+
+/**
+ * A request with all its tries. `calls` has those who still wait for it.
+ *
+ * @typedef {{ calls: Set<Call>, began: number, abort: Abort }} Flight
+ */
+
+class Lane {
+  /** @type {Set<Call>} */
+  waiting = new Set();
+  waitingBytes = 0;
+  /** @type {Flight[]} The oldest comes first. */
+  flights = [];
+  isDue = false; // It will be tended at the end of this turn.
+  /** @type {NodeJS.Timeout | undefined} */
+  timer;
+  /** @type {QueueError | undefined} That of the latest try. */
+  error;
+
+  /**
+   * @param {string} topic
+   * @param {'plain' | 'attributes' | 'alone'} kind
+   */
+  constructor(topic, kind) {
+    this.topic = topic;
+    this.kind = kind;
+  }
+
+  /** How long the next request has to wait, unless another one ends. */
+  pauseMs() {
+    if (this.flights.length >= MOST_REQUESTS) return Infinity;
+    const oldestOpen = this.flights.at(-FEW_REQUESTS);
+    if (!oldestOpen || this.kind === 'alone' || this.waitingBytes >= REQUEST_BYTES) return 0;
+    return oldestOpen.began + OPEN_MS - performance.now();
+  }
+
+  /** @param {Call} call */
+  add(call) {
+    this.waiting.add(call);
+    this.waitingBytes += call.job?.framedBytes ?? 0;
+  }
+
+  /** @param {Call} call */
+  remove(call) {
+    this.waiting.delete(call);
+    this.waitingBytes -= call.job?.framedBytes ?? 0;
+  }
+
+  open() {
+    const calls = chunks(this.waiting, (call) => call.job?.framedBytes ?? Infinity).next().value ?? [];
+    const flight = { calls: new Set(calls), began: performance.now(), abort: new Abort() };
+    for (const call of calls) {
+      this.remove(call);
+      call.flight = flight;
+    }
+    this.flights.push(flight);
+    return flight;
+  }
+}
+
+class Sender {
+  #transport;
+  #timeoutMs;
+  #warnings;
+  /** @type {Map<string, Lane>} */
+  #lanes = new Map();
+
+  /**
+   * @param {import('./transport.js').Transport} transport
+   * @param {number} timeoutMs
+   * @param {import('./retry.js').Warnings} warnings
+   */
+  constructor(transport, timeoutMs, warnings) {
+    this.#transport = transport;
+    this.#timeoutMs = Math.min(timeoutMs, LONGEST_TIMER_MS);
+    this.#warnings = warnings;
+  }
+
+  /**
+   * @template T
+   * @param {string} topic
+   * @param {() => Request} request
+   * @param {(response: Response) => T} decode
+   * @param {Encoded} [job]
+   * @returns {Promise<T>}
+   */
+  send(topic, request, decode, job) {
+    if (typeof topic !== 'string') throw new TypeError(`the Topic must be a string, not ${topic}`);
+    return new Promise((resolve, reject) => {
+      const lane = this.#laneOf(topic, job);
+      const deadline = performance.now() + this.#timeoutMs;
+      const timer = setTimeout(() => this.#timeOut(call), this.#timeoutMs);
+      /** @type {Call} */
+      const call = { job, request, decode, deadline, timer, resolve, reject, lane, flight: undefined };
+      this.#enqueue(call);
+    });
+  }
+
+  /**
+   * @param {string} topic
+   * @param {Encoded | undefined} job
+   */
+  #laneOf(topic, job) {
+    const kind = !job ? 'alone' : isPlain(job) ? 'plain' : 'attributes';
+    let lane = this.#lanes.get(kind + topic);
+    if (!lane) this.#lanes.set(kind + topic, (lane = new Lane(topic, kind)));
+    return lane;
+  }
+
+  /** @param {Call} call */
+  #enqueue(call) {
+    const { lane } = call;
+    lane.add(call);
+    if (lane.isDue) return;
+    lane.isDue = true;
+    process.nextTick(() => {
+      lane.isDue = false;
+      this.#tend(lane);
+    });
+  }
+
+  /** @param {Lane} lane */
+  #tend(lane) {
+    let pauseMs = 0;
+    while (lane.waiting.size > 0 && (pauseMs = lane.pauseMs()) <= 0) void this.#fly(lane, lane.open());
+    clearTimeout(lane.timer);
+    if (lane.waiting.size > 0) {
+      if (pauseMs < Infinity) lane.timer = setTimeout(() => this.#tend(lane), pauseMs);
+    } else if (lane.flights.length === 0 && !lane.isDue) {
+      this.#lanes.delete(lane.kind + lane.topic);
+    }
+  }
+
+  /**
+   * Leaves the caller out of all further tries.
+   *
+   * @param {Call} call
+   */
+  #timeOut(call) {
+    const { lane, flight } = call;
+    const silence = `the Topic "${lane.topic}" got no response from ${this.#transport.url} in time. ${URL_ADVICE}`;
+    fail([call], lane.error ?? new QueueError(silence, { retryable: true }));
+    if (!flight) {
+      lane.remove(call);
+      this.#tend(lane);
+    } else if (flight.calls.size === 0) {
+      flight.abort.set();
+    }
+  }
+
+  /**
+   * @param {Lane} lane
+   * @param {Flight} flight
+   */
+  async #fly(lane, flight) {
+    const backoff = new Backoff();
+    while (flight.calls.size > 0) {
+      try {
+        await this.#try(lane, flight);
+      } catch (error) {
+        const pauseMs = this.#afterFailure(lane, flight, error, backoff);
+        if (flight.calls.size > 0) await sleep(pauseMs, undefined, { ref: false });
+      }
+    }
+    lane.flights.splice(lane.flights.indexOf(flight), 1);
+    this.#tend(lane);
+  }
+
+  /**
+   * @param {Lane} lane
+   * @param {Flight} flight
+   */
+  async #try(lane, flight) {
+    const calls = [...flight.calls];
+    const last = /** @type {Call} */ (calls.at(-1));
+    const jobs = last.job && calls.map((call) => /** @type {Encoded} */ (call.job));
+    const request = jobs ? publish(lane.topic, jobs) : last.request();
+    const response = await this.#transport.send(request, Math.max(last.deadline - performance.now(), 1), flight.abort);
+    const results = this.#transport.decoding(() => (jobs ? ids(response, jobs.length) : [last.decode(response)]));
+    lane.error = undefined;
+    flight.calls.clear();
+    calls.forEach((call, index) => {
+      clearTimeout(call.timer);
+      call.resolve(results[index]);
+    });
+  }
+
+  /**
+   * Returns the pause before the next try, for the calls that it leaves in the flight.
+   *
+   * @param {Lane} lane
+   * @param {Flight} flight
+   * @param {unknown} error
+   * @param {Backoff} backoff
+   */
+  #afterFailure(lane, flight, error, backoff) {
+    const calls = [...flight.calls];
+    const failure = error instanceof QueueError ? error : undefined;
+    const unrouted = failure?.code === 'E_UNROUTED' && performance.now() < flight.began + UNROUTED_MS;
+    if (failure && (failure.retryable || unrouted)) {
+      const pauseMs = backoff.nextPauseMs();
+      const nextTry = performance.now() + pauseMs;
+      fail(
+        calls.filter((call) => call.deadline <= nextTry),
+        failure,
+      );
+      if (flight.calls.size === 0) return 0;
+      lane.error = failure;
+      if (!unrouted) this.#warnings.retrying(lane.kind, failure);
+      return pauseMs;
+    }
+    if (calls.length > 1 && failure?.status) {
+      // The refusal may be the fault of one job, so each goes alone.
+      flight.calls.clear();
+      const alone = { job: undefined, flight: undefined, lane: this.#laneOf(lane.topic, undefined) };
+      for (const call of calls) this.#enqueue(Object.assign(call, alone));
+    } else {
+      fail(calls, error);
+    }
+    return 0;
+  }
+}
+
+/**
+ * @param {Call[]} calls
+ * @param {unknown} error
+ */
+function fail(calls, error) {
+  for (const call of calls) {
+    clearTimeout(call.timer);
+    call.flight?.calls.delete(call);
+    call.reject(error);
+  }
+}
+
+module.exports = { Sender };
