@@ -16,8 +16,9 @@ const (
 
 // heldJob is a job whose lease is being renewed.
 type heldJob struct {
-	job   Job
-	lease *lease
+	job      Job
+	lease    *lease
+	runAlone bool
 }
 
 // call is one call of the handler.
@@ -66,13 +67,13 @@ func (c *call) invoke(ctx context.Context, handler BatchHandler) {
 	c.err = handler(ctx, jobs)
 }
 
-func (c *call) settle(outcomes []action) {
+func (c *call) settle(outcomes []outcome) {
 	for i, held := range c.leases {
-		held.lane.settle(held, outcomes[i])
+		held.lane.settle(held, outcomes[i].action)
 	}
 }
 
-func (c *call) giveBack() { c.settle(repeat(giveBack, len(c.leases))) }
+func (c *call) giveBack() { c.settle(repeat(outcome{action: giveBack}, len(c.leases))) }
 
 type panicError struct {
 	value any
@@ -114,10 +115,37 @@ func (w *worker) run(group []heldJob) {
 	} else if c.live.Load() > 0 {
 		judge := judge{logger: w.logger}
 		if !time.Now().Before(deadline) {
-			judge.prefix = fmt.Sprintf("timed out after %g s: ", w.config.Timeout.Seconds())
+			judge.overran = w.config.Timeout
 		}
-		c.settle(judge.outcomes(c.jobs, err))
+		outcomes := judge.outcomes(c.jobs, err)
+		c.settle(outcomes)
+		w.reportFailures(c.jobs, outcomes)
 	}
+}
+
+// reportFailures waits only briefly for the hook, so that one that hangs costs no slot.
+func (w *worker) reportFailures(jobs []Job, outcomes []outcome) {
+	if w.config.OnError == nil {
+		return
+	}
+	report := func(job Job, err error) {
+		defer func() {
+			if value := recover(); value != nil {
+				w.logger.error(&job, "OnError failed for job %s: %v", job.ID, value)
+			}
+		}()
+		w.config.OnError(&job, err)
+	}
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		for i, outcome := range outcomes {
+			if outcome.err != nil {
+				report(jobs[i], outcome.err)
+			}
+		}
+	}()
+	waitFor(done, cleanupPeriod)
 }
 
 // noteStuck counts a handler as stuck until it ends.

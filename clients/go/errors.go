@@ -54,6 +54,14 @@ func RetryAfter(delay time.Duration, err error) error {
 	return &retryError{err, delay}
 }
 
+// Snooze lets a handler postpone its job. It's not a failure, so it uses no attempt. Like [Permanent], it can be wrapped,
+// but not joined with another error.
+func Snooze(delay time.Duration) error { return &snoozeError{delay} }
+
+type snoozeError struct{ delay time.Duration }
+
+func (e *snoozeError) Error() string { return fmt.Sprint("the handler postponed the job by ", e.delay) }
+
 type permanentError struct{ error }
 
 func (e *permanentError) Unwrap() error { return e.error }

@@ -2,17 +2,22 @@ package rustqueue
 
 // intake decides how many jobs to ask for, and which of them to keep.
 //
-// A job that has been delivered before runs alone, in case it's the bad one. If it kills the process, every job that the
-// worker holds loses an attempt, so the worker keeps only as many such jobs as it can start at once.
+// A job that has been delivered before gets a handler call of its own, in case it's the bad one. If it kills the process,
+// every job that the worker holds loses an attempt, so the worker keeps only as many such jobs as it can start at once.
+// Beside a job that the Broker has marked to run alone, it keeps none.
 //
 // After giving jobs back, the worker asks for one job per slot until it has received as many again, and then for as
 // long as retries keep coming. Otherwise it would receive and give back a whole batch for each job that it runs.
 type intake struct {
-	size int
-	owed int // how many more jobs to receive before asking for whole batches again
+	size     int
+	owed     int  // how many more jobs to receive before asking for whole batches again
+	ranAlone bool // Such jobs come in groups, because they have crashed together.
 }
 
 func (in *intake) count(free int) int {
+	if in.ranAlone {
+		return 1
+	}
 	if in.owed > 0 {
 		return least(free, batchLimit)
 	}
@@ -21,6 +26,14 @@ func (in *intake) count(free int) int {
 
 // split returns the jobs of each handler call in order, and the jobs to give back.
 func (in *intake) split(held []heldJob, free int) (groups [][]heldJob, surplus []heldJob) {
+	for i, one := range held {
+		if one.runAlone {
+			in.ranAlone = true
+			return [][]heldJob{{one}}, append(held[:i:i], held[i+1:]...)
+		}
+	}
+	in.ranAlone = false
+
 	var fresh []heldJob
 	for i, one := range held {
 		switch {
@@ -37,13 +50,14 @@ func (in *intake) split(held []heldJob, free int) (groups [][]heldJob, surplus [
 	if owed == 0 && in.owed > 0 && len(fresh) < len(held) {
 		owed = 1
 	}
-	if owed < len(surplus) {
-		owed = len(surplus)
-	}
-	in.owed = owed
+	in.owed = greatest(owed, len(surplus))
 
-	for start := 0; start < len(fresh); start += in.size {
-		groups = append(groups, fresh[start:least(start+in.size, len(fresh))])
+	for len(fresh) > 0 {
+		count := 1
+		for count < least(in.size, len(fresh)) && fresh[count].job.Topic == fresh[0].job.Topic {
+			count++
+		}
+		groups, fresh = append(groups, fresh[:count]), fresh[count:]
 	}
 	return groups, surplus
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"time"
 )
 
 // Job is one delivery of a message. To call a handler in a unit test, make your own.
@@ -16,6 +17,14 @@ type Job struct {
 	Body []byte
 	// Attempts is 1 for the first delivery.
 	Attempts int
+	// LastAttempt says whether a failure makes the job a dead letter.
+	LastAttempt bool
+	// Key is what it was published with, or empty.
+	Key string
+	// Traceparent is the W3C trace context that it was published with, or empty.
+	Traceparent string
+	// PublishedAt is when the Broker stored it.
+	PublishedAt time.Time
 }
 
 // JSON decodes the body into v. Its error is [Permanent], because no retry would change the body.
@@ -27,10 +36,10 @@ func (j *Job) JSON(v any) error {
 }
 
 // A Handler does one job, which is done when it returns nil. After an error or a panic, the job is retried with a
-// growing delay, unless the error is [Permanent] or [RetryAfter].
+// growing delay, unless the error is [Permanent], [RetryAfter] or [Snooze].
 //
 // The context ends when the handler should stop, because it has timed out, its lease is lost, or the worker's grace
-// period is over. A handler that stops early must return an error, since nil means success.
+// period is over. The job then counts as unfinished, even if the handler returns nil.
 type Handler func(ctx context.Context, job *Job) error
 
 // A BatchHandler does several jobs at once. A [BatchError] fails the jobs that it names, and any other error fails them

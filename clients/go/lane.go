@@ -9,11 +9,13 @@ import (
 const (
 	renewalTick      = 100 * time.Millisecond
 	renewalRetry     = time.Second
-	requestTimeout   = 7 * time.Second
+	shortestTimeout  = time.Second
+	longestTimeout   = 7 * time.Second
 	reportPeriod     = 15 * time.Minute // how long an outcome is retried
 	reportersPerLane = 8
 
 	capAdvice = "For longer jobs, raise the Topic's max_lease_seconds or the Broker's queue.max_message_timeout_ms"
+	ttlOrCap  = "Either the Topic's TTL ends then, or the longest lease does. " + capAdvice
 )
 
 // lane renews the leases of one Topic on one Broker, and reports their outcomes. Its goroutines exist only while they
@@ -25,7 +27,8 @@ type lane struct {
 
 	mu        sync.Mutex
 	held      map[*lease]struct{}
-	unsent    []*lease // The oldest outcome comes first.
+	running   map[string]*lease // those without an outcome, by their job's ID
+	unsent    []*lease          // The oldest outcome comes first.
 	renewing  bool
 	reporters int
 }
@@ -36,6 +39,7 @@ func newLane(leases *leases, topic string) *lane {
 		logger:   leases.client.logger,
 		receipts: &receipts{transport: leases.client.transport, logger: leases.client.logger, topic: topic, channel: leases.channel},
 		held:     map[*lease]struct{}{},
+		running:  map[string]*lease{},
 	}
 }
 
@@ -44,7 +48,10 @@ func (l *lane) hold(d delivery) *lease {
 	held.retried = d.job.Attempts > 1
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.held[held] = struct{}{}
+	if older := l.running[held.id]; older != nil {
+		l.noteLoss(older, result{Reason: "redelivered"})
+	}
+	l.held[held], l.running[held.id] = struct{}{}, held
 	if !l.renewing {
 		l.renewing = true
 		l.leases.spawn(l.keepRenewing)
@@ -67,6 +74,7 @@ func (l *lane) settle(held *lease, outcome action) {
 	if held.lost {
 		return
 	}
+	delete(l.running, held.id)
 	held.settled, held.outcome, held.onLost = true, outcome, nil
 	held.giveUpAt = time.Now().Add(reportPeriod)
 	l.unsent = append(l.unsent, held)
@@ -132,7 +140,7 @@ func (l *lane) noteExtension(held *lease, sentAt time.Time, remaining time.Durat
 	held.renewAt = sentAt.Add(least(held.length/3, remaining))
 	if remaining < held.length/10*9 && !held.capped && !held.settled {
 		held.capped = true
-		l.logger.warn("the lease of job %s ends in %v and cannot be extended. %s", held.id, remaining, capAdvice)
+		l.logger.warn("the lease of job %s ends in %v and cannot be extended. %s", held.id, remaining, ttlOrCap)
 	}
 }
 
@@ -141,7 +149,11 @@ func (l *lane) noteLoss(held *lease, result result) {
 	if held.settled {
 		return // Our own report may have ended the lease, and its response will tell.
 	}
+	if held.lost {
+		return
+	}
 	held.lost = true
+	delete(l.running, held.id)
 	l.logger.warn("job %s lost its lease, so its handler is cancelled: %s", held.id, explain(result))
 	if held.onLost != nil {
 		held.onLost()
@@ -216,13 +228,14 @@ func (l *lane) endReport(taken []*lease, results []result) {
 
 // send returns no results if the request failed.
 func (l *lane) send(a action, leases []*lease) []result {
-	timeout := requestTimeout
+	timeout := longestTimeout
 	receipts := make([]string, len(leases))
 	for i, held := range leases {
 		receipts[i] = held.receipt
 		timeout = least(timeout, held.length/3) // A request that hangs must leave time for another.
 	}
-	results, err := l.receipts.send(l.leases.ctx, a, receipts, timeout)
+	// But a TTL can leave a lease only milliseconds, and that must not fail the others in the request.
+	results, err := l.receipts.send(l.leases.ctx, a, receipts, greatest(timeout, shortestTimeout))
 	if err != nil && l.leases.ctx.Err() == nil {
 		l.logger.retrying(a.verb, err)
 	}
@@ -236,7 +249,9 @@ func explain(r result) string {
 	case "limit":
 		return "limit (it reached the longest lease, so the job may run again). " + capAdvice
 	case "removed":
-		return "removed (the job was cancelled, or its Channel was emptied or rewound)"
+		return "removed (the job was cancelled, its TTL has ended, or its Channel was emptied or rewound)"
+	case "redelivered":
+		return "redelivered (it has arrived again, for example after its Broker's crash)"
 	default:
 		return firstOf(r.Reason, "unknown") + " (the job may run again)"
 	}

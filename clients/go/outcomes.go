@@ -1,6 +1,7 @@
 package rustqueue
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"math"
@@ -15,11 +16,16 @@ const (
 
 // judge turns what a handler returned into an outcome for each of its jobs.
 type judge struct {
-	logger *logger
-	prefix string // goes in front of each error's text
+	logger  *logger
+	overran time.Duration // the timeout, if the handler has reached it
 }
 
-func (j judge) outcomes(jobs []Job, err error) (outcomes []action) {
+type outcome struct {
+	action action
+	err    error // is set if the attempt has failed
+}
+
+func (j judge) outcomes(jobs []Job, err error) (outcomes []outcome) {
 	// The error's methods are the application's code too, and those of a nil pointer often panic.
 	defer func() {
 		if value := recover(); value != nil {
@@ -27,14 +33,17 @@ func (j judge) outcomes(jobs []Job, err error) (outcomes []action) {
 		}
 	}()
 	failures, partial := asBatchError(err)
-	if err != nil && !partial {
+	switch {
+	case err != nil && !partial:
 		return repeat(j.failure(jobs, err), len(jobs))
-	}
-	if !namesOnly(failures, jobs) {
+	case j.overran > 0:
+		// A handler that obeys its cancellation returns without having done its work.
+		return repeat(j.failure(jobs, fmt.Errorf("the handler returned too late: %w", context.DeadlineExceeded)), len(jobs))
+	case !namesOnly(failures, jobs):
 		// Finishing the batch could lose a job that the handler meant to fail.
 		return repeat(j.failure(jobs, errors.New("a BatchError must have only IDs of the handler's jobs")), len(jobs))
 	}
-	outcomes = repeat(finish, len(jobs))
+	outcomes = repeat(outcome{action: finish}, len(jobs))
 	for i, job := range jobs {
 		if err := failures[job.ID]; err != nil {
 			outcomes[i] = j.failure(jobs[i:i+1], err)
@@ -44,30 +53,43 @@ func (j judge) outcomes(jobs []Job, err error) (outcomes []action) {
 }
 
 // failure returns one outcome for all the jobs, so that they share a request.
-func (j judge) failure(jobs []Job, err error) action {
-	full := j.prefix + err.Error()
-	text := strings.ToValidUTF8(full[:least(len(full), errorBytes)], "")
+func (j judge) failure(jobs []Job, err error) outcome {
 	mark := markOf(err)
-	if retry, ok := mark.(*retryError); ok {
-		return action{verb: "requeue", errorText: text, delay: retry.delay}
+	if snooze, ok := mark.(*snoozeError); ok && j.overran == 0 {
+		return outcome{action: action{verb: "requeue", delay: snooze.delay, keepsAttempt: true}}
+	}
+	text := err.Error()
+	if j.overran > 0 {
+		text = fmt.Sprintf("timed out after %g s: %s", j.overran.Seconds(), text)
+	}
+	a := action{verb: "requeue", errorText: strings.ToValidUTF8(text[:least(len(text), errorBytes)], "")}
+	retry, chosen := mark.(*retryError)
+	_, permanent := mark.(*permanentError)
+	switch {
+	case chosen:
+		a.delay = retry.delay
+	case permanent && len(jobs) == 1:
+		a.verb = "reject"
+	default: // In a batch, we can't tell which job is the permanently bad one. Each comes back alone, and then we can.
+		a.delay = retryDelay(jobs[0].Attempts)
 	}
 
-	first := jobs[0]
-	which := "job " + first.ID
-	if len(jobs) > 1 {
-		which = fmt.Sprintf("a batch of %d jobs", len(jobs))
-	}
-	// In a batch, we can't tell which job is the bad one. Each comes back alone, and then we can.
-	if _, permanent := mark.(*permanentError); permanent && len(jobs) == 1 {
-		j.logger.warn("%s of %q failed permanently: %s", which, first.Topic, full)
-		return action{verb: "reject", errorText: text}
-	}
 	var crash *panicError
 	if errors.As(err, &crash) {
-		full += "\n" + string(crash.stack)
+		text += "\n" + string(crash.stack)
 	}
-	j.logger.warn("%s of %q failed on attempt %d: %s", which, first.Topic, first.Attempts, full)
-	return action{verb: "requeue", errorText: text, delay: retryDelay(first.Attempts)}
+	if a.verb == "reject" || jobs[0].LastAttempt {
+		for i := range jobs {
+			j.logger.error(&jobs[i], "job %s of %q failed permanently on attempt %d: %s", jobs[i].ID, jobs[i].Topic, jobs[i].Attempts, text)
+		}
+	} else if !chosen {
+		which := "job " + jobs[0].ID
+		if len(jobs) > 1 {
+			which = fmt.Sprintf("a batch of %d jobs", len(jobs))
+		}
+		j.logger.warn("%s of %q failed on attempt %d: %s", which, jobs[0].Topic, jobs[0].Attempts, text)
+	}
+	return outcome{a, err}
 }
 
 // asBatchError doesn't use errors.As, because whatever wraps or joins a BatchError may be a failure of the other jobs.
@@ -79,12 +101,12 @@ func asBatchError(err error) (BatchError, bool) {
 	return failures, ok
 }
 
-// markOf returns the outermost Permanent or RetryAfter, or nil. One that is joined with another error doesn't count,
+// markOf returns the outermost Permanent, RetryAfter or Snooze, or nil. One that is joined with another error doesn't count,
 // because it says nothing about that error.
 func markOf(err error) error {
 	for err != nil {
 		switch err.(type) {
-		case *permanentError, *retryError:
+		case *permanentError, *retryError, *snoozeError:
 			return err
 		}
 		if member := soleMember(err); member != nil {
@@ -119,10 +141,10 @@ func namesOnly(failures BatchError, jobs []Job) bool {
 	return named >= len(failures)
 }
 
-func repeat(outcome action, count int) []action {
-	outcomes := make([]action, count)
+func repeat(one outcome, count int) []outcome {
+	outcomes := make([]outcome, count)
 	for i := range outcomes {
-		outcomes[i] = outcome
+		outcomes[i] = one
 	}
 	return outcomes
 }

@@ -10,29 +10,74 @@ import (
 	"time"
 )
 
-// One request of PublishMany stays well below the limits of any Broker.
+// With its framing, a request fits the default limit of nginx, and stays well below those of a Broker.
 const (
-	chunkBytes = 1 << 20
-	chunkJobs  = 10_000
+	requestBytes   = 1 << 20
+	requestJobs    = 10_000
+	headerBytes    = 8
+	attributeBytes = 128
 )
 
-// PublishOption is an option of [Client.Publish].
-type PublishOption struct{ delay time.Duration }
+// Message is a job for [Client.PublishMessages].
+type Message struct {
+	// Body is its content.
+	Body []byte
+	// Key is optional. See [Key].
+	Key string
+	// Traceparent is optional. See [Traceparent].
+	Traceparent string
+}
+
+func (m *Message) isPlain() bool    { return m.Key == "" && m.Traceparent == "" }
+func (m *Message) framedBytes() int { return 6 + len(m.Key) + len(m.Traceparent) + len(m.Body) }
+
+// PublishOption is an option of [Client.Publish] and its variants.
+type PublishOption struct {
+	delay            time.Duration
+	key, traceparent string
+}
 
 // Delay keeps the job from workers for that long. A negative delay means now, as for a job that is overdue.
-func Delay(delay time.Duration) PublishOption { return PublishOption{delay} }
+func Delay(delay time.Duration) PublishOption { return PublishOption{delay: delay} }
 
-// Publish stores a job, and returns its ID once it's on disk.
-func (c *Client) Publish(ctx context.Context, topic string, body []byte, options ...PublishOption) (string, error) {
-	query := url.Values{"topic": {topic}}
-	for _, option := range options {
-		setDelay(query, option.delay)
+// Key is what a Channel's max_running_per_key counts the job under, such as a customer's ID. An empty one means none.
+func Key(key string) PublishOption { return PublishOption{key: key} }
+
+// Traceparent is the W3C trace context to pass to the job's handler. An empty one means none.
+func Traceparent(traceparent string) PublishOption { return PublishOption{traceparent: traceparent} }
+
+func merged(options []PublishOption) (all PublishOption) {
+	for _, one := range options {
+		all = PublishOption{firstOf(one.delay, all.delay), firstOf(one.key, all.key), firstOf(one.traceparent, all.traceparent)}
 	}
-	ids, err := c.store(ctx, request{path: "/pub", query: query, body: body}, 1)
+	return all
+}
+
+// apply gives a message the attributes that it lacks. The Broker checks all but their length, which has to fit a byte.
+func (o PublishOption) apply(m Message) (*Message, error) {
+	m.Key, m.Traceparent = firstOf(m.Key, o.key), firstOf(m.Traceparent, o.traceparent)
+	if len(m.Key) > attributeBytes || len(m.Traceparent) > attributeBytes {
+		return nil, fmt.Errorf("a key or a traceparent must have 1 to %d bytes", attributeBytes)
+	}
+	return &m, nil
+}
+
+// Publish stores a job, and returns its ID once it's on disk. Concurrent calls share their requests.
+func (c *Client) Publish(ctx context.Context, topic string, body []byte, options ...PublishOption) (string, error) {
+	all := merged(options)
+	job, err := all.apply(Message{Body: body})
 	if err != nil {
 		return "", err
 	}
-	return ids[0], nil
+	call := &pending{topic: topic, request: func() request { return publishRequest(topic, []*Message{job}, all.delay) }}
+	if all.delay <= 0 { // One delay applies to a whole request, so a delayed job goes alone.
+		call.job = job
+	}
+	first, err := c.store(ctx, call)
+	if err != nil {
+		return "", err
+	}
+	return formatID(first), nil
 }
 
 // PublishJSON is like [Client.Publish], but encodes the value as JSON.
@@ -44,39 +89,58 @@ func (c *Client) PublishJSON(ctx context.Context, topic string, value any, optio
 	return c.Publish(ctx, topic, body, options...)
 }
 
-// PublishMany stores many jobs much faster than [Client.Publish], and returns their IDs in order.
+// PublishMany stores many jobs in order, and returns their IDs. The options apply to all of them.
 //
 // A large input takes several requests. If one fails, the IDs are those of the jobs that were already stored.
-func (c *Client) PublishMany(ctx context.Context, topic string, bodies [][]byte) ([]string, error) {
-	ids := make([]string, 0, len(bodies))
-	query := url.Values{"topic": {topic}, "binary": {"true"}}
-	for len(ids) < len(bodies) {
-		chunk := firstChunk(bodies[len(ids):])
-		stored, err := c.store(ctx, request{path: "/mpub", query: query, body: frame(chunk)}, len(chunk))
+func (c *Client) PublishMany(ctx context.Context, topic string, bodies [][]byte, options ...PublishOption) ([]string, error) {
+	messages := make([]Message, len(bodies))
+	for i, body := range bodies {
+		messages[i].Body = body
+	}
+	return c.PublishMessages(ctx, topic, messages, options...)
+}
+
+// PublishMessages is like [Client.PublishMany], but each job can have a key and a trace context of its own.
+func (c *Client) PublishMessages(ctx context.Context, topic string, messages []Message, options ...PublishOption) ([]string, error) {
+	all := merged(options)
+	ids := make([]string, 0, len(messages))
+	jobs := make([]*Message, len(messages))
+	for i, message := range messages {
+		var err error
+		if jobs[i], err = all.apply(message); err != nil {
+			return ids, err
+		}
+	}
+	for len(jobs) > 0 {
+		var room room
+		for room.jobs < len(jobs) && room.takes(jobs[room.jobs]) {
+		}
+		chunk := jobs[:room.jobs]
+		first, err := c.store(ctx, &pending{topic: topic, request: func() request { return publishRequest(topic, chunk, all.delay) }})
 		if err != nil {
 			return ids, err
 		}
-		ids = append(ids, stored...)
+		for i := range chunk {
+			ids = append(ids, formatID(first+uint64(i)))
+		}
+		jobs = jobs[len(chunk):]
 	}
 	return ids, nil
 }
 
-// store publishes count jobs. The response names the first ID, and the others count up from it.
-func (c *Client) store(ctx context.Context, r request, count int) ([]string, error) {
-	reply, err := c.post(ctx, r)
+// store returns the ID of the call's first job. The response names the request's first, and the others count up from it.
+func (c *Client) store(ctx context.Context, call *pending) (uint64, error) {
+	if err := c.sender.send(ctx, call); err != nil {
+		return 0, err
+	}
+	first, err := strconv.ParseUint(call.reply.header.Get("X-Rustqueue-Message-Id"), 16, 64)
 	if err != nil {
-		return nil, err
+		return 0, c.transport.unexpected(fmt.Errorf("it has no message ID: %w", err))
 	}
-	first, err := strconv.ParseUint(reply.header.Get("X-RustQueue-Message-Id"), 16, 64)
-	if err != nil {
-		return nil, c.transport.unexpected(fmt.Errorf("it has no message ID: %w", err))
-	}
-	ids := make([]string, count)
-	for i := range ids {
-		ids[i] = fmt.Sprintf("%016x", first+uint64(i))
-	}
-	return ids, nil
+	return first + uint64(call.index), nil
 }
+
+func formatID(id uint64) string { return fmt.Sprintf("%016x", id) }
 
 // setDelay rounds up, so that no job runs early.
 func setDelay(query url.Values, delay time.Duration) {
@@ -85,23 +149,48 @@ func setDelay(query url.Values, delay time.Duration) {
 	}
 }
 
-func firstChunk(bodies [][]byte) [][]byte {
-	size := 0
-	for i, body := range bodies {
-		size += len(body)
-		if i == chunkJobs || (i > 0 && size > chunkBytes) {
-			return bodies[:i]
-		}
+// room counts what a request holds.
+type room struct{ jobs, bytes int }
+
+// takes adds the job if it fits, which the first one always does.
+func (r *room) takes(job *Message) bool {
+	if r.jobs == requestJobs || (r.jobs > 0 && headerBytes+r.bytes+job.framedBytes() > requestBytes) {
+		return false
 	}
-	return bodies
+	r.jobs++
+	r.bytes += job.framedBytes()
+	return true
 }
 
-// frame returns the binary form of /mpub: a count, and then each body after its size.
-func frame(bodies [][]byte) []byte {
-	out := binary.BigEndian.AppendUint32(nil, uint32(len(bodies)))
-	for _, body := range bodies {
-		out = binary.BigEndian.AppendUint32(out, uint32(len(body)))
-		out = append(out, body...)
+// publishRequest copies the bodies, because a caller whose context has ended may reuse its own.
+//
+// A Broker of 0.16.0 would ignore a key in the URL and a batch's delay, so those use a form that it refuses.
+func publishRequest(topic string, jobs []*Message, delay time.Duration) request {
+	query := url.Values{"topic": {topic}}
+	setDelay(query, delay)
+	plain, size := true, headerBytes
+	for _, job := range jobs {
+		plain, size = plain && job.isPlain(), size+job.framedBytes()
 	}
-	return out
+	out := make([]byte, 0, size)
+	switch {
+	case plain && len(jobs) == 1:
+		return request{path: "/pub", query: query, body: append(out, jobs[0].Body...)}
+	case plain && delay <= 0:
+		query.Set("binary", "true")
+		out = binary.BigEndian.AppendUint32(out, uint32(len(jobs)))
+		for _, job := range jobs {
+			out = append(binary.BigEndian.AppendUint32(out, uint32(len(job.Body))), job.Body...)
+		}
+	default:
+		query.Set("binary", "attributes")
+		out = binary.BigEndian.AppendUint32(append(out, 0, 0, 0, 0), uint32(len(jobs)))
+		for _, job := range jobs {
+			out = binary.BigEndian.AppendUint32(out, uint32(job.framedBytes()-4))
+			out = append(append(out, byte(len(job.Key))), job.Key...)
+			out = append(append(out, byte(len(job.Traceparent))), job.Traceparent...)
+			out = append(out, job.Body...)
+		}
+	}
+	return request{path: "/mpub", query: query, body: out}
 }

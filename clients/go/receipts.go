@@ -4,13 +4,17 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"net/http"
 	"net/url"
 	"strings"
+	"sync/atomic"
 	"time"
 )
 
-// batchLimit is the most jobs in one response, and the most receipts in one request.
-const batchLimit = 100
+const (
+	batchLimit    = 100 // the most jobs in one response, and the most receipts in one request
+	firewallLimit = 32  // This many receipts fit into the 2,048 bytes that common firewalls allow for a query.
+)
 
 // action is what to do with a lease. Leases with equal actions can share a request.
 type action struct {
@@ -37,17 +41,25 @@ type receipts struct {
 	transport      *transport
 	logger         *logger
 	topic, channel string
+	hasFirewall    atomic.Bool
 }
 
 // send returns results for as many of the receipts as fit in one request, in order.
 func (r *receipts) send(ctx context.Context, a action, receipts []string, timeout time.Duration) ([]result, error) {
 	receipts = receipts[:least(len(receipts), batchLimit)]
+	if r.hasFirewall.Load() {
+		receipts = receipts[:least(len(receipts), firewallLimit)]
+	}
 	query := url.Values{"topic": {r.topic}, "channel": {r.channel}, "receipts": {strings.Join(receipts, ",")}}
 	if a.keepsAttempt {
 		query.Set("attempt", "false")
 	}
 	setDelay(query, a.delay)
-	reply, err := r.transport.post(ctx, request{path: "/v1/" + a.verb, query: query, body: []byte(a.errorText), timeout: timeout})
+	reply, err := r.transport.send(ctx, request{path: "/v1/" + a.verb, query: query, body: []byte(a.errorText), timeout: timeout})
+	if err != nil && len(receipts) > firewallLimit && isFirewall(requestError(err)) {
+		r.hasFirewall.Store(true)
+		return r.send(ctx, a, receipts, timeout)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -63,4 +75,13 @@ func (r *receipts) send(ctx context.Context, a action, receipts []string, timeou
 		return nil, r.transport.unexpected(fmt.Errorf("it has %d of %d results", len(body.Results), len(receipts)))
 	}
 	return body.Results, nil
+}
+
+func isFirewall(refusal *Error) bool {
+	switch refusal.Status {
+	case http.StatusForbidden, http.StatusRequestURITooLong, http.StatusRequestHeaderFieldsTooLarge:
+		return !strings.HasPrefix(refusal.Code, "E_")
+	default:
+		return false
+	}
 }

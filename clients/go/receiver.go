@@ -8,6 +8,7 @@ import (
 	"net/url"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 )
 
@@ -17,12 +18,19 @@ const (
 )
 
 type delivery struct {
-	job     Job
-	receipt string
-	lease   time.Duration
+	job      Job
+	receipt  string
+	lease    time.Duration
+	runAlone bool
 }
 
-// receiver asks the queue for jobs, one request at a time.
+type answer struct {
+	topic      string
+	deliveries []delivery
+	err        error
+}
+
+// receiver asks the queue for jobs.
 type receiver struct {
 	transport     *transport
 	logger        *logger
@@ -44,44 +52,81 @@ func newReceiver(client *Client, topics []string, channel string) *receiver {
 	}
 }
 
-// receive returns up to count jobs, or none after a failure and a pause. If a Topic is refused before it has ever
-// worked, the worker is probably misconfigured, so that returns an error.
+// receive returns up to count jobs of at most free Topics, or none after a failure and a pause. If a Topic is refused
+// before it has ever worked, the worker is probably misconfigured, so that returns an error.
 //
-// stopping cuts the pause short, but only ctx ends the request, whose jobs may already be on their way.
-func (r *receiver) receive(ctx, stopping context.Context, count int) ([]delivery, error) {
-	turn := r.rotation.next()
-	deliveries, err := r.ask(ctx, turn, count)
-	switch {
-	case ctx.Err() != nil:
+// stopping cuts the pause short, but only ctx ends the requests, whose jobs may already be on their way.
+func (r *receiver) receive(ctx, stopping context.Context, count, free int) (deliveries []delivery, _ error) {
+	topics, wait := r.rotation.next(least(count, free))
+	answers := r.askAll(ctx, topics, wait, count/len(topics))
+	if ctx.Err() != nil {
 		return nil, nil
-	case err == nil:
-		r.workingTopics[turn.topic] = true
+	}
+	var empty []string
+	var failed []answer
+	for _, one := range answers {
+		if one.err != nil {
+			failed = append(failed, one)
+		} else {
+			r.workingTopics[one.topic] = true
+		}
+		if deliveries = append(deliveries, one.deliveries...); len(one.deliveries) == 0 {
+			empty = append(empty, one.topic)
+		}
+	}
+	if len(deliveries) > 0 || len(failed) == 0 {
 		r.silence = shortestSilence
 		r.backoff.reset()
-	case !requestError(err).Retryable && !r.workingTopics[turn.topic]:
+	} else if err := r.pauseAfter(stopping, failed); err != nil {
 		return nil, err
-	default:
-		if errors.Is(err, errSilence) {
-			r.silence = least(2*r.silence, longestSilence)
-		}
-		r.logger.retrying("receive "+turn.topic, err)
-		sleep(stopping, r.backoff.next())
 	}
-	r.rotation.record(turn.topic, len(deliveries) > 0)
+	r.rotation.record(empty, len(deliveries) > 0)
 	return deliveries, nil
 }
 
-func (r *receiver) ask(ctx context.Context, turn turn, count int) ([]delivery, error) {
-	wait := strconv.FormatInt(turn.wait.Milliseconds(), 10)
-	query := url.Values{"topic": {turn.topic}, "channel": {r.channel}, "wait": {wait}, "max": {strconv.Itoa(count)}}
-	reply, err := r.transport.post(ctx, request{path: "/v1/receive", query: query, timeout: turn.wait + r.silence})
+func (r *receiver) pauseAfter(stopping context.Context, failed []answer) error {
+	longer := least(2*r.silence, longestSilence)
+	for _, one := range failed {
+		if !requestError(one.err).Retryable && !r.workingTopics[one.topic] {
+			return one.err
+		}
+		if errors.Is(one.err, errSilence) {
+			r.silence = longer
+		}
+		r.logger.retrying("receive "+one.topic, one.err)
+	}
+	sleep(stopping, r.backoff.next())
+	return nil
+}
+
+func (r *receiver) askAll(ctx context.Context, topics []string, wait time.Duration, count int) []answer {
+	answers := make([]answer, len(topics))
+	var asking sync.WaitGroup
+	asking.Add(len(topics))
+	ask := func(i int) {
+		defer asking.Done()
+		deliveries, err := r.ask(ctx, topics[i], wait, count)
+		answers[i] = answer{topics[i], deliveries, err}
+	}
+	for i := 1; i < len(topics); i++ {
+		go ask(i)
+	}
+	ask(0)
+	asking.Wait()
+	return answers
+}
+
+func (r *receiver) ask(ctx context.Context, topic string, wait time.Duration, count int) ([]delivery, error) {
+	waitMs := strconv.FormatInt(wait.Milliseconds(), 10)
+	query := url.Values{"topic": {topic}, "channel": {r.channel}, "wait": {waitMs}, "max": {strconv.Itoa(count)}}
+	reply, err := r.transport.send(ctx, request{path: "/v1/receive", query: query, timeout: wait + r.silence})
 	if err != nil {
 		return nil, err
 	}
 	if reply.header.Get("X-RustQueue-No-Topic") != "" {
-		r.logger.warnRarely(turn.topic, "the Topic %q does not exist yet. Check its name, or publish to it", turn.topic)
+		r.logger.warnRarely(topic, "the Topic %q does not exist yet. Check its name, or publish to it", topic)
 	}
-	deliveries, err := decodeDeliveries(turn.topic, reply)
+	deliveries, err := decodeDeliveries(topic, reply)
 	if err != nil {
 		return nil, r.transport.unexpected(err)
 	}
@@ -102,12 +147,17 @@ func decodeDeliveries(topic string, reply *response) ([]delivery, error) {
 func decodeBatch(topic string, body []byte) ([]delivery, error) {
 	var batch struct {
 		Messages []struct {
-			ID       string `json:"id"`
-			Receipt  string `json:"receipt"`
-			Attempts int    `json:"attempts"`
-			LeaseMs  int    `json:"lease_ms"`
-			Text     string `json:"body"`
-			Bytes    []byte `json:"body_base64"`
+			ID          string `json:"id"`
+			Receipt     string `json:"receipt"`
+			Attempts    int    `json:"attempts"`
+			LeaseMs     int    `json:"lease_ms"`
+			TimestampMs int64  `json:"timestamp_ms"`
+			Key         string `json:"key"`
+			Traceparent string `json:"traceparent"`
+			LastAttempt bool   `json:"last_attempt"`
+			RunAlone    bool   `json:"run_alone"`
+			Text        string `json:"body"`
+			Bytes       []byte `json:"body_base64"`
 		} `json:"messages"`
 	}
 	if err := json.Unmarshal(body, &batch); err != nil {
@@ -118,21 +168,42 @@ func decodeBatch(topic string, body []byte) ([]delivery, error) {
 	}
 	deliveries := make([]delivery, len(batch.Messages))
 	for i, message := range batch.Messages {
-		job := Job{ID: message.ID, Topic: topic, Body: append(message.Bytes, message.Text...), Attempts: message.Attempts}
-		deliveries[i] = delivery{job, message.Receipt, milliseconds(message.LeaseMs)}
+		job := Job{
+			ID:          message.ID,
+			Topic:       topic,
+			Body:        append(message.Bytes, message.Text...),
+			Attempts:    message.Attempts,
+			LastAttempt: message.LastAttempt,
+			Key:         message.Key,
+			Traceparent: message.Traceparent,
+			PublishedAt: time.UnixMilli(message.TimestampMs),
+		}
+		deliveries[i] = delivery{job, message.Receipt, milliseconds(message.LeaseMs), message.RunAlone}
 	}
 	return deliveries, nil
 }
 
 // decodeSingle decodes a job that is too large for a batch, and so arrives alone.
 func decodeSingle(topic string, reply *response) ([]delivery, error) {
-	attempts, attemptsErr := strconv.Atoi(reply.header.Get("X-RustQueue-Attempts"))
-	leaseMs, leaseErr := strconv.Atoi(reply.header.Get("X-RustQueue-Lease"))
-	if attemptsErr != nil || leaseErr != nil {
+	header := func(name string) string { return reply.header.Get("X-RustQueue-" + name) }
+	attempts, attemptsErr := strconv.Atoi(header("Attempts"))
+	leaseMs, leaseErr := strconv.Atoi(header("Lease"))
+	timestampNs, timestampErr := strconv.ParseInt(header("Timestamp"), 10, 64)
+	key, keyErr := url.PathUnescape(header("Key"))
+	if attemptsErr != nil || leaseErr != nil || timestampErr != nil || keyErr != nil {
 		return nil, errors.New("it lacks the headers of a message")
 	}
-	job := Job{ID: reply.header.Get("X-RustQueue-Message-Id"), Topic: topic, Body: reply.body, Attempts: attempts}
-	return []delivery{{job, reply.header.Get("X-RustQueue-Receipt"), milliseconds(leaseMs)}}, nil
+	job := Job{
+		ID:          header("Message-Id"),
+		Topic:       topic,
+		Body:        reply.body,
+		Attempts:    attempts,
+		LastAttempt: header("Last-Attempt") != "",
+		Key:         key,
+		Traceparent: header("Traceparent"),
+		PublishedAt: time.Unix(0, timestampNs),
+	}
+	return []delivery{{job, header("Receipt"), milliseconds(leaseMs), header("Run-Alone") != ""}}, nil
 }
 
 func milliseconds(count int) time.Duration { return time.Duration(count) * time.Millisecond }

@@ -63,6 +63,11 @@ func (l *logger) warn(format string, args ...any) {
 	l.out.Print("rustqueue: ", fmt.Sprintf(format, args...))
 }
 
+// error marks its line and gives it fields, because the package log has no levels.
+func (l *logger) error(job *Job, format string, args ...any) {
+	l.warn("level=ERROR job_id=%s job_topic=%s job_attempt=%d %s", job.ID, job.Topic, job.Attempts, fmt.Sprintf(format, args...))
+}
+
 // warnRarely logs each kind of warning at most once a minute.
 func (l *logger) warnRarely(kind, format string, args ...any) {
 	l.mu.Lock()

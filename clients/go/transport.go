@@ -3,38 +3,31 @@ package rustqueue
 import (
 	"bytes"
 	"context"
-	"crypto/tls"
 	"crypto/x509"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"net/url"
-	"os"
 	"path"
 	"strings"
 	"time"
 )
 
 const (
-	version        = "0.17.0"
-	connectTimeout = 2 * time.Second
-	urlAdvice      = "Check that the URL names the HTTP port of a running proxy or Broker, or for https:// the proxy's HTTPS port"
+	version     = "0.17.0"
+	urlAdvice   = "Check that the URL names the HTTP port of a running proxy or Broker, or for https:// the proxy's HTTPS port"
+	delayAdvice = "For longer delays, raise the Topic's max_defer_seconds"
+	sizeAdvice  = "Raise the size limit of what is in front of the queue, such as nginx's client_max_body_size"
 )
-
-// A request waits for the TLS handshake until its own timeout, because giving up sooner would only add work for a busy
-// server. This ends a handshake that net/http continues after that.
-const handshakeTimeout = time.Minute
-
-const delayAdvice = "For longer delays, raise the Topic's max_defer_seconds"
 
 // The server sends these codes without an explanation.
 var adviceFor = map[string]string{
 	"INVALID_TOPIC": "A name has 1 to 64 letters, digits, '.', '_' or '-'",
 	"INVALID_DEFER": delayAdvice,
 	"BAD_MESSAGE":   "A body must not be empty, or exceed the Broker's queue.max_message_bytes",
+	"MSG_EMPTY":     "A body must not be empty",
 	"MSG_TOO_BIG":   "A body must not exceed the Broker's queue.max_message_bytes",
 }
 
@@ -48,6 +41,7 @@ type transport struct {
 }
 
 type request struct {
+	method  string // POST, unless it is set
 	path    string
 	query   url.Values
 	body    []byte
@@ -60,7 +54,7 @@ type response struct {
 	body   []byte
 }
 
-func newTransport(address, token, caFile string) (*transport, error) {
+func newTransport(address, token, caFile, name string) (*transport, error) {
 	if strings.Contains(address, "@") {
 		return nil, errors.New("the URL must not contain credentials. Pass them as Token or RUSTQUEUE_TOKEN")
 	}
@@ -68,35 +62,27 @@ func newTransport(address, token, caFile string) (*transport, error) {
 	if err != nil || (u.Scheme != "http" && u.Scheme != "https") || u.Hostname() == "" || strings.ContainsAny(address, "?#") {
 		return nil, fmt.Errorf("the URL must look like http://HOST:4151 or https://HOST:PORT, not %q", address)
 	}
-	header, err := commonHeader(token)
+	header, err := commonHeader(token, name)
 	if err != nil {
 		return nil, err
 	}
-	pool := &http.Transport{
-		DialContext:         (&net.Dialer{Timeout: connectTimeout}).DialContext,
-		TLSHandshakeTimeout: handshakeTimeout,
-		MaxIdleConnsPerHost: 256,
-		IdleConnTimeout:     time.Minute,
-		DisableCompression:  true,
+	if u.Scheme != "https" {
+		caFile = ""
 	}
-	if u.Scheme == "https" && caFile != "" {
-		roots, err := readCertificates(caFile)
-		if err != nil {
-			return nil, fmt.Errorf("cannot read PEM certificates from the CA file %s: %w", caFile, err)
-		}
-		pool.TLSClientConfig = &tls.Config{RootCAs: roots}
+	pool, err := poolFor(caFile)
+	if err != nil {
+		return nil, fmt.Errorf("cannot read PEM certificates from the CA file %s: %w", caFile, err)
 	}
 	return &transport{url: strings.TrimRight(address, "/"), header: header, pool: pool}, nil
 }
 
-func commonHeader(token string) (http.Header, error) {
+func commonHeader(token, name string) (http.Header, error) {
 	if strings.IndexFunc(token, func(r rune) bool { return r < ' ' || r > '~' }) >= 0 {
 		return nil, errors.New("the token must be one line of ASCII text")
 	}
-	host, _ := os.Hostname() // It tells operators which worker holds a job.
 	header := http.Header{
 		"Accept":     {"application/json"},
-		"User-Agent": {fmt.Sprintf("rustqueue-go/%s (%s)", version, url.PathEscape(host))},
+		"User-Agent": {fmt.Sprintf("rustqueue-go/%s (%s)", version, url.PathEscape(name))},
 		// This is not sent, but lets net/http repeat a POST if the server had closed the idle connection.
 		"Idempotency-Key": nil,
 	}
@@ -106,20 +92,8 @@ func commonHeader(token string) (http.Header, error) {
 	return header, nil
 }
 
-func readCertificates(file string) (*x509.CertPool, error) {
-	pem, err := os.ReadFile(file)
-	if err != nil {
-		return nil, err
-	}
-	roots := x509.NewCertPool()
-	if !roots.AppendCertsFromPEM(pem) {
-		return nil, errors.New("it has none")
-	}
-	return roots, nil
-}
-
-// post returns an error unless the status is 200 or 204.
-func (t *transport) post(ctx context.Context, r request) (*response, error) {
+// send returns an error unless the status is 200 or 204.
+func (t *transport) send(ctx context.Context, r request) (*response, error) {
 	reply, err := t.exchange(ctx, r)
 	if err != nil {
 		if ctx.Err() == nil {
@@ -156,7 +130,7 @@ func (t *transport) exchange(parent context.Context, r request) (*response, erro
 
 func (t *transport) roundTrip(ctx context.Context, r request, onProgress func()) (*response, error) {
 	target := t.url + r.path + "?" + r.query.Encode()
-	post, err := http.NewRequestWithContext(ctx, http.MethodPost, target, bytes.NewReader(r.body))
+	post, err := http.NewRequestWithContext(ctx, firstOf(r.method, http.MethodPost), target, bytes.NewReader(r.body))
 	if err != nil {
 		return nil, err
 	}
@@ -166,8 +140,9 @@ func (t *transport) roundTrip(ctx context.Context, r request, onProgress func())
 		return nil, err
 	}
 	defer reply.Body.Close()
-	body, err := io.ReadAll(progressReader{reply.Body, onProgress})
-	return &response{status: reply.StatusCode, header: reply.Header, body: body}, err
+	body := bytes.NewBuffer(make([]byte, 0, least(reply.ContentLength, requestBytes)+bytes.MinRead))
+	_, err = body.ReadFrom(progressReader{reply.Body, onProgress})
+	return &response{status: reply.StatusCode, header: reply.Header, body: body.Bytes()}, err
 }
 
 // progressReader lets a large response take as long as it needs, provided that it keeps coming.
@@ -216,6 +191,8 @@ func refusal(r request, reply *response) *Error {
 	switch {
 	case status == http.StatusUnauthorized:
 		message += ". Check Token or RUSTQUEUE_TOKEN"
+	case status == http.StatusRequestEntityTooLarge && code == "":
+		message += ". " + sizeAdvice
 	case adviceFor[code] != "" && body.Detail == "":
 		message += ". " + adviceFor[code]
 	case !retryable && (code == "" || code == "NOT_FOUND" || code == "METHOD_NOT_ALLOWED"):

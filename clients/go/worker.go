@@ -13,6 +13,7 @@ const (
 	// With more unacknowledged outcomes than this and one for each slot, receiving pauses.
 	outcomeBacklog = 1000
 	flushPeriod    = 5 * time.Second
+	alonePeriod    = 30 * time.Second // how long a job that should run alone waits for the running handlers
 )
 
 // WorkConfig describes a worker. Topics and Channel are required.
@@ -29,7 +30,18 @@ type WorkConfig struct {
 	Grace time.Duration
 	// BatchSize is the most jobs in one call of a [BatchHandler]. It defaults to 100, which is also the limit.
 	BatchSize int
+	// OnError is called after every failed attempt, possibly by several goroutines at once.
+	OnError func(job *Job, err error)
+	// Health is kept up to date by the worker.
+	Health *Health
 }
+
+// Health lets a liveness probe ask about a worker. Pass a new one in its [WorkConfig].
+type Health struct{ healthy atomic.Bool }
+
+// Healthy is true while the worker runs, unless its slots are stuck. An outage of the queue doesn't change it, because a
+// restart wouldn't help.
+func (h *Health) Healthy() bool { return h.healthy.Load() }
 
 // Work calls the handler for each job until ctx ends, and then returns nil. Use [os/signal.NotifyContext] to stop at
 // SIGTERM.
@@ -49,7 +61,7 @@ func (c *Client) Work(ctx context.Context, config WorkConfig, handler Handler) e
 
 // WorkBatches is like [Client.Work], but the handler gets up to BatchSize jobs at once. It never waits for a batch to
 // fill. Jobs that have been delivered before arrive one at a time, so a bad job costs the rest of its batch only one
-// attempt. A job that kills the process also costs an attempt for each job in the other slots, every time.
+// attempt.
 func (c *Client) WorkBatches(ctx context.Context, config WorkConfig, handler BatchHandler) error {
 	if handler == nil {
 		return errors.New("the handler must not be nil")
@@ -78,6 +90,7 @@ func (c WorkConfig) withDefaults() WorkConfig {
 	c.Timeout = firstOf(c.Timeout, 10*time.Minute)
 	c.Grace = firstOf(c.Grace, 20*time.Second)
 	c.BatchSize = firstOf(c.BatchSize, batchLimit)
+	c.Health = firstOf(c.Health, &Health{})
 	return c
 }
 
@@ -120,6 +133,8 @@ type worker struct {
 }
 
 func (w *worker) work() error {
+	w.config.Health.healthy.Store(true)
+	defer w.config.Health.healthy.Store(false)
 	drained := make(chan struct{})
 	go func() {
 		defer close(drained)
@@ -143,20 +158,22 @@ func (w *worker) work() error {
 
 func (w *worker) fail(err error) {
 	w.failOnce.Do(func() { w.failure = err })
+	w.config.Health.healthy.Store(false)
 	w.stop()
 }
 
 func (w *worker) keepReceiving() {
 	backlog := outcomeBacklog + w.config.Concurrency*w.config.BatchSize
-	for w.waitForSlot() && w.leases.waitForReports(w.stopping, backlog) {
-		deliveries, err := w.receiver.receive(w.leases.ctx, w.stopping, w.intake.count(w.free()))
+	for w.waitForSlot() && w.leases.waitForReports(w.stopping, backlog) && processGate.waitUntilOpen(w.stopping) {
+		free := w.free()
+		deliveries, err := w.receiver.receive(w.leases.ctx, w.stopping, w.intake.count(free), free)
 		if err != nil {
 			w.fail(err)
 			return
 		}
 		held := make([]heldJob, len(deliveries))
 		for i, d := range deliveries {
-			held[i] = heldJob{d.job, w.leases.hold(d)}
+			held[i] = heldJob{d.job, w.leases.hold(d), d.runAlone}
 		}
 		w.start(held)
 	}
@@ -177,20 +194,57 @@ func (w *worker) waitForSlot() bool {
 func (w *worker) start(held []heldJob) {
 	free := w.free()
 	groups, surplus := w.intake.split(held, free)
-	for _, one := range surplus {
-		one.lease.lane.settle(one.lease, giveBack)
+	giveBackAll(surplus)
+	if len(groups) > 0 && groups[0][0].runAlone {
+		w.runAlone(groups[0])
+		return
 	}
 	for i, group := range groups {
 		w.slots <- struct{}{}
 		if i == 0 || i >= free { // The groups in between start together with the first.
 			w.leases.confirmRetried()
 		}
+		if !processGate.enter(false) {
+			giveBackAll(group)
+			<-w.slots
+			continue
+		}
 		w.running.Add(1)
 		go func(group []heldJob) {
 			defer w.running.Done()
 			w.run(group)
+			processGate.leave()
 			<-w.slots
 		}(group)
+	}
+}
+
+// runAlone runs a job that may kill the process, and then no other job should lose an attempt.
+func (w *worker) runAlone(group []heldJob) {
+	if !processGate.close() {
+		giveBackAll(group)
+		return
+	}
+	defer processGate.open()
+	patience, cancel := context.WithTimeout(w.stopping, alonePeriod)
+	defer cancel()
+	processGate.waitUntilEmpty(patience)
+	confirming, cancel := context.WithTimeout(w.stopping, confirmPeriod)
+	defer cancel()
+	w.leases.waitForReports(confirming, 0)
+	if w.stopping.Err() != nil {
+		giveBackAll(group)
+		return
+	}
+	processGate.enter(true)
+	w.run(group)
+	processGate.leave()
+	w.leases.confirmRetried()
+}
+
+func giveBackAll(group []heldJob) {
+	for _, one := range group {
+		one.lease.lane.settle(one.lease, giveBack)
 	}
 }
 

@@ -1,0 +1,123 @@
+package rustqueue
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/url"
+)
+
+// CancelResult is what [Client.Cancel] found.
+type CancelResult string
+
+const (
+	// Cancelled means that the job won't be delivered again. A worker may already have started it.
+	Cancelled CancelResult = "cancelled"
+	// Finished means that the job has already run, or was already cancelled.
+	Finished CancelResult = "finished"
+	// DeadLetter means that the job is a dead letter, so a redrive would still run it.
+	DeadLetter CancelResult = "dead_letter"
+	// FinishedOrLetter means that the job is either finished or a dead letter.
+	FinishedOrLetter CancelResult = "finished_or_letter"
+	// Unknown means that the Topic doesn't store the job, which is normal a few minutes after it has finished.
+	Unknown CancelResult = "unknown"
+)
+
+// JobState is what one Channel has done with a job, or with its latest copy if it was redriven.
+type JobState string
+
+const (
+	// StateWaiting means that the job waits for a worker.
+	StateWaiting JobState = "waiting"
+	// StateDeferred means that it waits for its delay or its next retry.
+	StateDeferred JobState = "deferred"
+	// StateInFlight means that a worker has it.
+	StateInFlight JobState = "in_flight"
+	// StateFinished means that it has run.
+	StateFinished JobState = "finished"
+	// StateCancelled means that it was cancelled, although a worker that already had it may have completed it.
+	StateCancelled JobState = "cancelled"
+	// StateDeadLetter means that it has failed.
+	StateDeadLetter JobState = "dead_letter"
+	// StateLetterRemoved means that it has failed, and its dead letter was purged or consumed.
+	StateLetterRemoved JobState = "letter_removed"
+	// StateFinishedOrLetter means that it is over, and the Broker can no longer tell whether it failed.
+	StateFinishedOrLetter JobState = "finished_or_letter"
+	// StateSkipped means that it was never meant for this Channel, which started later.
+	StateSkipped JobState = "skipped"
+)
+
+// CancelOption is an option of [Client.Cancel] and [Client.Status].
+type CancelOption struct{ channel string }
+
+// InChannel limits the call to one Channel. A user's token needs this.
+func InChannel(channel string) CancelOption { return CancelOption{channel} }
+
+// Cancel cancels a job in all Channels of its Topic, unless [InChannel] names one.
+func (c *Client) Cancel(ctx context.Context, topic, id string, options ...CancelOption) (CancelResult, error) {
+	var body struct {
+		Results []struct{ Result CancelResult }
+	}
+	err := c.ask(ctx, request{path: "/topic/cancel", query: about(topic, id, options)}, &body)
+	switch {
+	case requestError(err).Code == "E_MESSAGE_NOT_FOUND":
+		return Unknown, nil
+	case err != nil:
+		return "", err
+	case len(body.Results) != 1:
+		return "", c.transport.unexpected(fmt.Errorf("it has %d results", len(body.Results)))
+	default:
+		return body.Results[0].Result, nil
+	}
+}
+
+// Status returns a job's state in each Channel of its Topic, unless [InChannel] names one.
+//
+// The result is empty if the Topic doesn't store the job, which is normal a few minutes after it has finished. While the
+// Topic has no Channel, the state is under the name "".
+func (c *Client) Status(ctx context.Context, topic, id string, options ...CancelOption) (map[string]JobState, error) {
+	var body struct {
+		Status   string
+		Channels []struct {
+			Channel       string
+			State         JobState
+			RedrivenState JobState `json:"redriven_state"`
+			Cancelled     bool
+		}
+	}
+	if err := c.ask(ctx, request{method: http.MethodGet, path: "/v1/find", query: about(topic, id, options)}, &body); err != nil {
+		return nil, err
+	}
+	if body.Status == "elsewhere" {
+		return nil, &Error{message: "the job is on a Broker that this URL doesn't reach. Use the URL of its cluster's proxy"}
+	}
+	states := map[string]JobState{}
+	for _, each := range body.Channels {
+		states[each.Channel] = firstOf(each.RedrivenState, each.State)
+		if each.Cancelled {
+			states[each.Channel] = StateCancelled
+		}
+	}
+	return states, nil
+}
+
+func about(topic, id string, options []CancelOption) url.Values {
+	query := url.Values{"topic": {topic}, "id": {id}}
+	for _, option := range options {
+		query.Set("channel", option.channel)
+	}
+	return query
+}
+
+// ask decodes the JSON of the response into body.
+func (c *Client) ask(ctx context.Context, r request, body any) error {
+	call := &pending{topic: r.query.Get("topic"), request: func() request { return r }}
+	if err := c.sender.send(ctx, call); err != nil {
+		return err
+	}
+	if err := json.Unmarshal(call.reply.body, body); err != nil {
+		return c.transport.unexpected(err)
+	}
+	return nil
+}

@@ -1,0 +1,299 @@
+package rustqueue
+
+import (
+	"container/list"
+	"context"
+	"fmt"
+	"sync"
+	"time"
+)
+
+const (
+	// retryPeriod outlasts the minute for which the proxy may wait for a Broker.
+	retryPeriod = 70 * time.Second
+	// A new Topic has no Channel until a worker's receive reaches its Broker, so E_UNROUTED is retried for this long.
+	unroutedPeriod = 5 * time.Second
+
+	fewRequests     = 2                      // With this many open, publishes wait to share the next one.
+	openPeriod      = 100 * time.Millisecond // An older request no longer counts among them.
+	mostRequests    = 32                     // This bounds the memory of a line.
+	mostConnections = 256                    // of all lines together
+)
+
+// sender sends a client's requests and retries them. Publishes that would have to wait anyway share a request.
+//
+// Each Topic has a line for plain jobs, one for jobs with attributes, and one for calls that go alone. A caller that finds
+// its line free sends its own request. The others wait in the line, and a goroutine sends as many of them as fit.
+type sender struct {
+	transport   *transport
+	logger      *logger
+	connections chan struct{} // has a value for each try that is under way
+
+	mu    sync.Mutex // guards the lines, their flights and their calls
+	lines map[lineKey]*line
+}
+
+// pending is one caller's wait for a response. With a job, it's a publish that may share a request instead of making its own.
+type pending struct {
+	topic   string
+	request func() request
+	job     *Message
+
+	deadline time.Time
+	line     *line
+	place    *list.Element // while it waits in its line
+	flight   *flight       // while it's part of one
+	done     chan struct{}
+
+	reply *response
+	index int // of its job in the request
+	err   error
+}
+
+// flight is a request with all its tries.
+type flight struct {
+	calls   []*pending // Those that are still part of it point back to it.
+	waiting int
+	began   time.Time
+	abort   context.CancelFunc
+}
+
+type lineKey struct{ topic, kind string }
+
+type line struct {
+	lineKey
+	waiting      list.List
+	waitingBytes int
+	flights      []*flight // The oldest comes first.
+	timer        *time.Timer
+	err          *Error // that of the latest try
+}
+
+// pause returns how long the next request has to wait, unless another one ends.
+func (l *line) pause() time.Duration {
+	switch {
+	case len(l.flights) >= mostRequests:
+		return retryPeriod
+	case len(l.flights) < fewRequests || l.kind == "alone" || l.waitingBytes >= requestBytes:
+		return 0
+	default:
+		return time.Until(l.flights[len(l.flights)-fewRequests].began.Add(openPeriod))
+	}
+}
+
+func (l *line) add(call *pending) {
+	call.place = l.waiting.PushBack(call)
+	if call.job != nil {
+		l.waitingBytes += call.job.framedBytes()
+	}
+}
+
+func (l *line) remove(call *pending) {
+	l.waiting.Remove(call.place)
+	call.place = nil
+	if call.job != nil {
+		l.waitingBytes -= call.job.framedBytes()
+	}
+}
+
+func (l *line) take() (calls []*pending) {
+	var room room
+	for l.waiting.Len() > 0 {
+		call := l.waiting.Front().Value.(*pending)
+		if (call.job == nil && len(calls) > 0) || (call.job != nil && !room.takes(call.job)) {
+			break
+		}
+		l.remove(call)
+		calls = append(calls, call)
+	}
+	return calls
+}
+
+func (l *line) open(parent context.Context, calls []*pending) (context.Context, *flight) {
+	ctx, abort := context.WithCancel(parent)
+	f := &flight{calls: calls, waiting: len(calls), began: time.Now(), abort: abort}
+	for _, call := range calls {
+		call.flight = f
+	}
+	l.flights = append(l.flights, f)
+	return ctx, f
+}
+
+func newSender(transport *transport, logger *logger) *sender {
+	connections := make(chan struct{}, mostConnections)
+	return &sender{transport: transport, logger: logger, connections: connections, lines: map[lineKey]*line{}}
+}
+
+// send fills in the call's reply, unless it returns an error.
+func (s *sender) send(ctx context.Context, call *pending) error {
+	call.deadline, call.done = time.Now().Add(retryPeriod), make(chan struct{})
+	s.mu.Lock()
+	l := s.enter(call)
+	if ctx.Err() != nil || (l.waiting.Len() == 0 && l.pause() <= 0) {
+		own, f := l.open(ctx, []*pending{call})
+		s.mu.Unlock()
+		s.fly(own, l, f)
+		return s.leave(ctx, call)
+	}
+	l.add(call)
+	s.tend(l)
+	s.mu.Unlock()
+
+	timer := time.NewTimer(retryPeriod)
+	defer timer.Stop()
+	select {
+	case <-call.done:
+		return call.err
+	case <-ctx.Done():
+	case <-timer.C:
+	}
+	return s.leave(ctx, call)
+}
+
+func (s *sender) enter(call *pending) *line {
+	key := lineKey{call.topic, "attributes"}
+	if call.job == nil {
+		key.kind = "alone"
+	} else if call.job.isPlain() {
+		key.kind = "plain"
+	}
+	if call.line = s.lines[key]; call.line == nil {
+		call.line = &line{lineKey: key}
+		s.lines[key] = call.line
+	}
+	return call.line
+}
+
+// leave returns the call's result. A caller that has none yet is left out of all further tries.
+func (s *sender) leave(ctx context.Context, call *pending) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	switch {
+	case call.place != nil:
+		call.line.remove(call)
+		s.tend(call.line)
+	case call.flight != nil:
+		if call.flight.waiting--; call.flight.waiting == 0 {
+			call.flight.abort() // The proxy would otherwise store the jobs once a Broker is back.
+		}
+		call.flight = nil
+	default:
+		return call.err
+	}
+	message := fmt.Sprintf("the Topic %q got no response from %s in time. %s", call.topic, s.transport.url, urlAdvice)
+	failure := *firstOf(call.line.err, &Error{Retryable: true, message: message})
+	failure.cause = firstError(ctx.Err(), failure.cause)
+	return &failure
+}
+
+func (s *sender) tend(l *line) {
+	for l.waiting.Len() > 0 && l.pause() <= 0 {
+		ctx, f := l.open(context.Background(), l.take())
+		go s.fly(ctx, l, f)
+	}
+	if l.waiting.Len() == 0 && len(l.flights) == 0 {
+		delete(s.lines, l.lineKey)
+	} else if l.waiting.Len() > 0 && l.timer == nil {
+		l.timer = time.AfterFunc(least(l.pause(), openPeriod), func() {
+			s.mu.Lock()
+			defer s.mu.Unlock()
+			if l.timer = nil; l.waiting.Len() > 0 {
+				s.tend(l)
+			}
+		})
+	}
+}
+
+func (s *sender) fly(ctx context.Context, l *line, f *flight) {
+	defer f.abort()
+	var backoff backoff
+	for again := true; again; {
+		pause := backoff.next()
+		again = s.try(ctx, l, f, pause) && sleep(ctx, pause)
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for i, each := range l.flights {
+		if each == f {
+			l.flights = append(l.flights[:i], l.flights[i+1:]...)
+			break
+		}
+	}
+	s.tend(l)
+}
+
+// try returns whether some callers still wait for another one after the pause.
+func (s *sender) try(ctx context.Context, l *line, f *flight, pause time.Duration) bool {
+	select {
+	case s.connections <- struct{}{}:
+		defer func() { <-s.connections }()
+	case <-ctx.Done():
+		return false
+	}
+	calls, r := s.build(l, f)
+	if len(calls) == 0 {
+		return false
+	}
+	reply, err := s.transport.send(ctx, r)
+	if err != nil && ctx.Err() != nil {
+		return false
+	}
+	failure := requestError(err)
+	unrouted := failure.Code == "E_UNROUTED" && time.Since(f.began) < unroutedPeriod
+	retries := failure.Retryable || unrouted
+
+	s.mu.Lock()
+	if l.err = nil; retries {
+		l.err = failure
+	}
+	for i, call := range calls {
+		if call.flight != f || (retries && time.Until(call.deadline) > pause) {
+			continue
+		}
+		call.flight = nil
+		f.waiting--
+		if len(calls) > 1 && failure.Status != 0 && !retries { // The refusal may be the fault of one job.
+			call.job = nil
+			s.enter(call).add(call)
+			s.tend(call.line)
+			continue
+		}
+		call.reply, call.index, call.err = reply, i, err
+		close(call.done)
+	}
+	again := f.waiting > 0
+	s.mu.Unlock()
+	if again && !unrouted {
+		s.logger.retrying(l.kind, err)
+	}
+	return again
+}
+
+// build makes a request for the callers who still wait.
+func (s *sender) build(l *line, f *flight) (calls []*pending, r request) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	var jobs []*Message
+	for _, call := range f.calls {
+		if call.flight == f {
+			calls, jobs = append(calls, call), append(jobs, call.job)
+		}
+	}
+	switch len(calls) {
+	case 0:
+		return nil, r
+	case 1:
+		r = calls[0].request()
+	default:
+		r = publishRequest(l.topic, jobs, 0)
+	}
+	r.timeout = time.Until(calls[len(calls)-1].deadline)
+	return calls, r
+}
+
+func firstError(a, b error) error {
+	if a != nil {
+		return a
+	}
+	return b
+}
