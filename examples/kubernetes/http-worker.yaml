@@ -17,7 +17,6 @@ spec:
       terminationGracePeriodSeconds: 30
       automountServiceAccountToken: false
       containers:
-        # It needs no probes: it rides out outages, and exits if its handlers are stuck.
         - name: worker
           image: registry.example/billing:1
           # Start it without a shell, which would not pass SIGTERM on.
@@ -25,10 +24,17 @@ spec:
           env:
             - name: RUSTQUEUE_URL
               value: http://rustqueue-proxy:4151
+            - name: HEALTH_ADDRESS
+              value: 0.0.0.0:8080
             # Only a secured cluster needs this: kubectl create secret generic billing-queue --from-file=token=billing.token
             - name: RUSTQUEUE_TOKEN
               valueFrom:
                 secretKeyRef: {name: billing-queue, key: token, optional: true}
+          # This restarts a worker that is frozen or stuck. An outage of the queue doesn't fail it.
+          livenessProbe:
+            httpGet: {path: /, port: 8080}
+            periodSeconds: 20
+            timeoutSeconds: 10
           resources:
             requests: {cpu: 100m, memory: 128Mi}
           securityContext:

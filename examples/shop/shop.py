@@ -36,7 +36,13 @@ def pay(db: sqlite3.Connection, order: int) -> None:
 
 def publish_outbox(db: sqlite3.Connection, queue: rustqueue.Client) -> None:
     for key, body, due_at in db.execute("SELECT key, body, due_at FROM outbox WHERE message_id IS NULL").fetchall():
-        message_id = queue.publish("emails", body, delay=due_at - time.time())
+        try:
+            message_id = queue.publish("emails", body, delay=due_at - time.time())
+        except rustqueue.Error as error:
+            if error.retryable:
+                raise
+            logging.error("the queue refused %s: %s", key, error)  # It stays in the outbox, and blocks no other job.
+            continue
         with db:
             db.execute("UPDATE outbox SET message_id = ? WHERE key = ?", [message_id, key])
 
@@ -95,7 +101,7 @@ def main() -> None:
     commands.add_parser("run", help="publish the outbox and send emails, until Ctrl-C")
     args, db = parser.parse_args(), connect()
     if args.command == "order":
-        if not 0 <= args.remind_in < 30 * 86400:  # The queue would refuse the job, which would block the outbox.
+        if not 0 <= args.remind_in < 30 * 86400:
             parser.error("topics.toml allows delays of up to 30 days")
         print(place_order(db, args.email, args.remind_in))
     elif args.command == "pay":

@@ -98,6 +98,12 @@ class ShopTest(unittest.TestCase):
         shop.publish_outbox(self.db, self.queue)
         self.assertCountEqual(self.unfinished(), ["confirmation-1", "reminder-1"])
 
+    def test_a_refused_job_blocks_no_other(self) -> None:
+        with self.assertLogs(level="ERROR"):
+            self.order(remind_in=365 * DAY)
+            self.order()
+        self.assertCountEqual(self.unfinished(), ["confirmation-1", "confirmation-2", "reminder-2"])
+
     def test_a_failing_job_is_retried_and_then_redriven(self) -> None:
         os.rmdir("sent")
         self.order()

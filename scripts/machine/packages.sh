@@ -38,7 +38,7 @@ packages_of() {
     images) echo skopeo ;;
     chroots) echo debootstrap iproute2 ;;
     builder) echo buildah ;;
-    prometheus) ;;
+    prometheus | postgres) ;;
     *) return 1 ;;
   esac
 }
@@ -48,6 +48,7 @@ packages_of() {
 unpacked_of() {
   case $1 in
     prometheus) echo prometheus ;;
+    postgres) echo postgresql ;;
     nodes) [ "$(id -u)" != 0 ] || echo containerd runc containernetworking-plugins busybox-static ;;
   esac
 }

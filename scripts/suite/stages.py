@@ -78,8 +78,9 @@ SUITE = (
     Stage("python-library", Load.WAITS, pytest("tests/clients -m 'not gate' -k python --ignore tests/clients/install_test.py"),
           prepare="build dev rustqueued rustqueue-discovery rustqueue-proxy"),
     Stage("libraries", Load.WAITS,
-          ("python3 -m tests.lint.libraries", *pytest("tests/clients -m 'not gate' -k 'install_test or not python'")),
+          ("python3 -m tests.lint.libraries", *pytest("tests/clients -m 'not gate' -k 'install_test or not python' --ignore tests/clients/recipes_test.py")),
           prepare="build dev rustqueued rustqueue-discovery rustqueue-proxy", needs="go node"),
+    Stage("recipes", Load.WAITS, pytest("tests/clients/recipes_test.py"), prepare="build dev rustqueued", needs="postgres"),
     Stage("oncall", Load.WAITS, pytest("tests/oncall -m 'not gate'"),
           prepare="build dev rustqueued rustqueue-discovery rustqueue-proxy rustqueue-console rustqueuectl "
                   "rustqueue-operator rustqueue-ledger"),
@@ -133,7 +134,7 @@ CPU_SECONDS = {
     "fresh": 140, "sim": 189, "k8s-tools": 147, "cluster": 132, "check": 85, "kill": 81, "chart": 77, "bench": 68, "volume": 62,
     "corpus": 58, "oncall": 50, "image": 38, "fixtures": 34, "applications": 31, "docs": 29, "scaling": 23, "alerts": 23,
     "roundtrip": 21, "search": 17, "runner": 16, "observe": 14, "client": 10, "migration": 10, "disks": 50, "dashboard": 9,
-    "libraries": 110, "python-library": 35, "pull": 60, "https": 60, "verify": 7, "openapi": 4, "schedules": 15, "gaps": 4,
+    "libraries": 150, "python-library": 80, "recipes": 25, "pull": 60, "https": 60, "verify": 7, "openapi": 4, "schedules": 15, "gaps": 4,
 }
 
 # What plain scripts/test runs. These stages need no more than scripts/setup gives an ordinary user on any Linux.

@@ -41,8 +41,8 @@ def test_the_shop_runs_as_its_page_says(tree):
     assert re.search(r"Ran [1-9]\d* tests .*\n\nOK\n", sandbox.screen(tests, folder, 300, TMPDIR=str(tree)))
 
 
-def test_the_guides_quote_the_shop():
-    source = "".join(path.read_text() for path in (ROOT / "examples/shop").glob("*.py"))
+def test_the_guides_quote_the_examples():
+    source = "".join(path.read_text() for folder in ("shop", "recipes") for path in (ROOT / "examples" / folder).glob("*.py"))
     quotes = [part for page in (ROOT / "docs/guides").glob("*.md") if page.name not in OWN_PROGRAMS
               for part in re.findall(r"(?ms)^```python\n(.*?)^```$", page.read_text())]
     assert quotes and [quote for quote in quotes if not any(textwrap.indent(quote, " " * depth) in source for depth in (0, 4, 8))] == []
