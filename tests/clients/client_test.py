@@ -1,5 +1,5 @@
 """Publishing, connections, credentials, and what a user is told about a mistake."""
-import base64, contextlib, json, signal, socket, subprocess, threading, time
+import base64, contextlib, json, os, signal, socket, subprocess, threading, time
 
 import pytest
 
@@ -120,26 +120,31 @@ def test_rule_11_a_forked_child_opens_its_own_connection(start):
     assert [each.connection for each in rig.relay.log] == [0, 1, 0]
 
 
-@pytest.mark.parametrize("language", ["python"])
-def test_a_child_that_a_handler_forks_still_ends_at_sigterm(start):
-    rig = start()
-    rig.put("parent fork")
-    rig.worker().wait_for("done")
+def test_rule_11_a_publish_replaces_a_connection_whose_other_end_has_vanished(start):
+    rig = start(proxy=False)
+    producer = rig.producer(patience=30)
+    producer.value("publish", bodies=[b"before"])
+    rig.relay.drop_packets()
+    producer.value("publish", bodies=[b"after"])
+    assert [each.connection for each in rig.relay.log] == [0, 1]
 
 
-@pytest.mark.parametrize("language", ["typescript"])
-def test_rule_11_promise_all_over_many_publishes_shares_connections(start):
-    rig = start()
+def test_rule_11_clients_release_their_connections(start):
+    rig = start(proxy=False)
     producer = rig.producer()
-    assert len(set(producer.value("publish_at_once", bodies=[b"x"] * 600))) == 600
-    assert len({each.connection for each in rig.relay.log}) < 300
+    producer.value("publish_with_new_clients", bodies=[b"x"] * 100)
+    until("those that were never closed hold almost none", lambda: len(rig.relay.sockets) <= 2)
+    producer.value("publish", bodies=[b"x"])
+    producer.value("close")
+    until("none is open", lambda: not rig.relay.sockets)
+    producer.value("publish", bodies=[b"it still works"])
 
 
 @pytest.mark.parametrize("language", ["typescript"])
 def test_a_misspelled_option_is_refused(start):
     rig = start(proxy=False)
     assert 'no option "delay", only delayMs' in rig.producer().value("publish_misspelled", bodies=[b"x"], delay=5)
-    assert "takes no options" in rig.producer().value("publish_many_delayed", bodies=[b"x"], delay=5)
+    assert 'no option "delay"' in rig.producer().value("publish_many_misspelled", bodies=[b"x"], delay=5)
     assert 'no option "abort", only signal' in rig.producer().value("run_misspelled", channel="workers")
     assert not rig.relay.log
 
@@ -192,6 +197,30 @@ def test_rule_12_tls_verifies_the_certificate_and_the_host_name(start, workspace
             assert "cannot verify the certificate" in error and "RUSTQUEUE_CA_FILE" in error
     for file in ("missing.pem", str(ours / "node-1.key")):
         assert f"cannot read PEM certificates from the CA file {file}" in rig.worker(url=url, ca_file=file).fatal()
+
+
+def test_rule_12_an_intermediate_ca_is_enough_and_a_new_one_needs_no_restart(start, workspace):
+    port = free_port()
+
+    def signed_by(ca):
+        """Puts that CA into the clients' file, and returns the Broker's settings."""
+        for name, issuer, extension in (("root", None, "basicConstraints=critical,CA:true"), (ca, "root", "basicConstraints=critical,CA:true"),
+                                        ("server", ca, "subjectAltName=IP:127.0.0.1")):
+            subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj", "/CN=" + name,
+                            "-config", os.devnull, "-addext", extension, "-keyout", name + ".key", "-out", name + ".pem",
+                            *(["-CA", issuer + ".pem", "-CAkey", issuer + ".key"] if issuer else [])],
+                           cwd=workspace.folder, check=True, capture_output=True)
+        workspace.file("trusted.pem", (workspace.folder / f"{ca}.pem").read_text())
+        return {"network": {"https_address": f"127.0.0.1:{port}"},
+                "security.tls": {"certificate_file": str(workspace.folder / "server.pem"), "private_key_file": str(workspace.folder / "server.key")}}
+    rig = start(proxy=False, config=signed_by("old"))
+    worker = rig.worker(url=f"https://127.0.0.1:{port}", ca_file="trusted.pem")
+    rig.put("before")
+    worker.wait_for("done")
+    rig.wait_until_empty()
+    rig.broker.restart(signed_by("new")).wait_ready()
+    rig.put("after")
+    worker.wait_for("done", name="after")
 
 
 def test_rule_13_a_wrong_token_fails_a_worker_only_at_startup_and_is_never_logged(start, workspace):

@@ -1,4 +1,4 @@
-"""A job that kills its worker must not take the rest of its batch with it."""
+"""A job that kills its worker must not take other jobs with it."""
 import json, time
 
 import pytest
@@ -37,6 +37,22 @@ def test_rule_4_a_job_that_kills_the_process_is_the_only_dead_letter(start):
     assert list(rig.dead_letters(1)) == ["bad"]
     retries = [event["name"] for worker in rig.drivers for event in worker.events("done") if event["attempts"] == 2]
     assert sorted(retries) == sorted(names(good))
+
+
+def test_a_job_that_kills_the_process_is_the_only_dead_letter_with_the_default_concurrency(start):
+    rig = start(deliveries=4, message_timeout_ms=3000)
+    good = numbered("good", 1000, "sleep 0.02")
+    rig.put(*good[:500], "bad die", *good[500:])
+    worker = rig.worker(url="http://" + rig.proxy.address)
+
+    def supervise():
+        nonlocal worker
+        if worker.process.poll() is not None:
+            worker = rig.worker(url="http://" + rig.proxy.address)
+        return rig.total("depth") == 0
+    until("every job is over", supervise)
+    assert list(rig.dead_letters(1)) == ["bad"]
+    assert {name for each in rig.drivers for name in each.count("done")} == set(names(good))
 
 
 def test_rule_4_surplus_retries_are_given_back_once_and_then_batches_resume(start):

@@ -6,8 +6,9 @@ from tests.support import ROOT
 from tests.support.program import Program
 
 LANGUAGES = ("python", "typescript", "golang")
-# Python has two kinds of handlers, which are cancelled in different ways.
-HANDLER_KINDS = (*LANGUAGES, "python-async")
+# Python's calls wait on a thread or on an event loop. Its handlers run on a thread, on the worker's loop or on the caller's.
+CLIENT_KINDS = (*LANGUAGES, "python-asyncio")
+HANDLER_KINDS = (*CLIENT_KINDS, "python-async")
 DRIVERS = ROOT / "tests/clients/drivers"
 ENVIRONMENT = {"PYTHONPATH": str(ROOT / "clients/python"), "RUSTQUEUE_URL": "", "RUSTQUEUE_TOKEN": "", "RUSTQUEUE_CA_FILE": ""}
 
@@ -27,7 +28,7 @@ def command(language):
 
 class Driver(Program):
     def __init__(self, folder, name, language, mode, options, env=None):
-        options = {"async": language == "python-async", **options}
+        options = {"async": language.startswith("python-async"), "asyncio": language == "python-asyncio", **options}
         argv = [*build.MEMORY_LIMIT, *command(language), mode, json.dumps(options)]
         super().__init__(folder, name, argv, subprocess.PIPE, ENVIRONMENT | (env or {}))
 

@@ -71,6 +71,16 @@ def test_rule_2_an_empty_topic_is_skipped_for_a_moment_and_an_idle_worker_waits_
         worker.wait_for("done", name="late-" + topic)
 
 
+def test_rule_2_an_idle_worker_asks_many_topics_at_once(start):
+    topics = numbered("topic", 100)
+    rig = start(topics=topics)
+    worker = rig.worker(topics=topics)
+    rig.put("last", topic=topics[-1])
+    worker.wait_for("done")
+    asked = [each for each in rig.relay.requests("receive") if each.ended]
+    assert max(sum(other.began <= each.began < other.ended for other in asked) for each in asked) >= 4
+
+
 def test_rule_3_a_delay_that_the_broker_shortens_is_logged_once(start):
     rig = start(deliveries=3, max_defer_ms=300)
     worker = rig.worker(concurrency=1)

@@ -100,6 +100,26 @@ def test_typescript(project, source):
     project.run(f"{typescript_tools() / 'tsc'} --strict --noEmit --module nodenext typed.ts")
 
 
+def test_typescript_in_jest_and_commonjs(project):
+    project.write("package.json", "{}")
+    project.write(".npmrc", "audit=false\nfund=false\n")
+    project.run(listing("typescript", "sh", "npm pack") + "npm install --ignore-scripts --prefer-offline jest@30.2.0")
+    project.write("main.test.js", """
+        const { startBroker } = require('rustqueue/testing');
+        test('a job arrives', async () => {
+          const { client, stop } = await startBroker();
+          const done = new AbortController();
+          await client.publish('emails', new Uint8Array([1]));
+          await client.worker({ topics: 'emails', channel: 'sender' }, (job) => done.abort(job.body[0])).run({ signal: done.signal });
+          await stop();
+          expect(done.signal.reason).toBe(1);
+        }, 60_000);
+    """)
+    assert "1 passed" in project.run("npx jest")
+    project.write("typed.ts", "import { Client } from 'rustqueue'; import { startBroker } from 'rustqueue/testing'; void [Client, startBroker];")
+    project.run(f"{typescript_tools() / 'tsc'} --strict --noEmit --module commonjs --target es2022 --typeRoots none typed.ts")
+
+
 def test_golang(project):
     project.write("main.go", listing("go", "go", "func main"))
     project.write("main_test.go", listing("go", "go", "rustqueuetest"))

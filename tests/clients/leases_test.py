@@ -1,10 +1,10 @@
 """How a worker keeps its jobs through long handlers, shutdowns and outages."""
-import signal, threading, time
+import signal, threading, time, urllib.parse
 
 import pytest
 
 from tests.clients.drivers import HANDLER_KINDS
-from tests.clients.relay import CUT, HANG, LOSE_RESPONSE
+from tests.clients.relay import CUT, HANG, LOSE_RESPONSE, Foreign
 from tests.clients.rig import NAMES, numbered, once_each
 from tests.support.waiting import until
 
@@ -85,6 +85,33 @@ def test_rule_6_a_job_outlasts_a_restart_that_takes_longer_than_its_lease(start)
     assert "lost its lease" not in worker.warnings()
 
 
+def test_rule_6_a_job_that_arrives_again_does_not_run_beside_itself(start):
+    rig = start(proxy=False)
+    rig.put("long await go")
+    worker = rig.worker()
+    worker.wait_for("start")
+    rig.broker.restart().wait_ready()
+    worker.wait_for("start", 2)
+    worker.wait_for("cancelled")
+    rig.release()
+    rig.wait_until_empty()
+    assert worker.count("done") == {"long": 1} and "redelivered" in worker.warnings()
+
+
+def test_rule_6_jobs_whose_ttl_ends_do_not_harm_the_others_of_an_overloaded_topic(start, workspace):
+    topics = workspace.file("topics.toml", '[[topics]]\nname = "jobs"\nttl_seconds = 2\nchannels = [{ name = "workers" }]\n')
+    rig = start(topics=(), topics_file=topics)
+    worker = rig.worker(url="http://" + rig.proxy.address)
+    for second in range(50):  # It can handle a fifth of these, so it always gets jobs that are about to expire.
+        rig.put(*numbered(f"job-{second}", 80, "sleep 0.05 " + "x" * 20_000))
+        time.sleep(0.1)
+    rig.wait_until_empty()
+    rig.put("afterwards")
+    worker.wait_for("done", name="afterwards")
+    assert set(worker.count("start").values()) == {1} and len(worker.events("done")) > 50
+    assert "retrying" not in worker.warnings() and "unknown" not in worker.warnings()
+
+
 def test_rule_6_a_capped_lease_names_the_settings(start):
     rig = start(message_timeout_ms=4500, max_message_timeout_ms=6000)
     rig.put("long once await never")
@@ -96,7 +123,7 @@ def test_rule_6_a_capped_lease_names_the_settings(start):
 
 
 @pytest.mark.parametrize("language", HANDLER_KINDS)
-def test_rule_8_a_shutdown_lets_short_jobs_finish_and_gives_the_others_back(start):
+def test_rule_8_a_shutdown_lets_short_jobs_finish_and_gives_the_others_back(start, language):
     rig = start()
     rig.put("short await go", "long await never", "deaf hang")
     worker = rig.worker(grace=5, env={"DRIVER_EXITS": "1"})
@@ -105,7 +132,7 @@ def test_rule_8_a_shutdown_lets_short_jobs_finish_and_gives_the_others_back(star
     worker.process.terminate()
     time.sleep(0.5)
     rig.release()
-    assert worker.wait() == 0
+    assert worker.wait() == (1 if language == "python-asyncio" else 0)  # asyncio.run would wait for the deaf one.
     assert (worker.count("done"), worker.count("cancelled")) == ({"short": 1}, {"long": 1})
     assert worker.events("cancelled")[0]["time"] - stopped_at >= 4.9
     assert (rig.total("depth"), rig.total("in_flight_count")) == (2, 0)
@@ -187,6 +214,15 @@ def test_rule_9_a_full_queue_of_outcomes_pauses_receives_and_drops_nothing(start
     rig.relay.heal()
     rig.wait_until_empty()
     assert worker.count("done") == once_each(jobs)
+
+
+def test_rule_9_outcomes_get_through_a_firewall_that_limits_the_query(start):
+    rig = start(proxy=False)
+    rig.relay.fault = lambda request: Foreign(403) if len(urllib.parse.urlencode(request.query)) > 2048 else None
+    jobs = rig.put(*numbered("job", 100))
+    worker = rig.worker(size=100)
+    rig.wait_until_empty()
+    assert worker.count("start") == once_each(jobs) and rig.relay.requests("finish")[0].status == 403
 
 
 def test_rule_9_a_silent_broker_delays_no_other(start):

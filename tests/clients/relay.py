@@ -1,8 +1,9 @@
 """An HTTP relay between a library and the queue. It records every request, and can mistreat any of them."""
-import contextlib, dataclasses, http.client, http.server, itertools, json, socket, threading, time, urllib.parse
+import contextlib, ctypes, dataclasses, http.client, http.server, itertools, json, socket, struct, threading, time, urllib.parse
 
 # What `Relay.fault` can return, besides None to pass the request on, and a status or a `Foreign` to refuse it with.
 CUT, HANG, LOSE_RESPONSE = "cut", "hang", "lose the response"
+SO_ATTACH_FILTER = 26
 CODES = {401: "E_UNAUTHORIZED", 403: "E_FORBIDDEN", 429: "E_THROTTLED"}
 
 
@@ -56,6 +57,12 @@ class Relay:
         for each in list(self.sockets):
             with contextlib.suppress(OSError):
                 each.shutdown(socket.SHUT_RDWR)
+
+    def drop_packets(self):
+        """The open connections go silent, as when a Node dies. New ones work."""
+        drop_all = ctypes.create_string_buffer(struct.pack("HBBI", 6, 0, 0, 0))  # in BPF: return 0
+        for each in list(self.sockets):
+            each.setsockopt(socket.SOL_SOCKET, SO_ATTACH_FILTER, struct.pack("HP", 1, ctypes.addressof(drop_all)))
 
     def close(self):
         self.server.shutdown()

@@ -3,6 +3,7 @@ import collections, re, statistics, time
 
 import pytest
 
+from tests.clients.drivers import CLIENT_KINDS
 from tests.clients.rig import names, numbered, once_each
 from tests.support.waiting import until
 
@@ -37,6 +38,32 @@ def test_no_job_is_lost_when_a_broker_the_proxy_and_a_worker_are_killed(start):
     done = done_by(workers)
     print(f"{len(done)} jobs done, {done.total() - len(done)} repeated")
     assert set(done) == set(names(jobs))
+
+
+@pytest.mark.parametrize("language", CLIENT_KINDS)
+def test_every_concurrent_publish_gets_its_own_id_through_kills(start):
+    topics = ["jobs", "mails", "reports"]
+    rig = start(3, topics=topics, max_message_bytes=2000)
+    jobs = [{"topic": topics[number % 3], "body": f"job-{number} ok ".ljust(2001 if number % 10_000 == 77 else 200, "x")}
+            | ({"key": f"key-{number}"} if number % 2 else {}) for number in range(100_000)]
+    producer = rig.producer(url="http://" + rig.proxy.address)
+    producer.send("publish_at_once", jobs=jobs, callers=256)
+    harms = (rig.brokers[0].restart, lambda: (rig.proxy.kill(), rig.proxy.start()), rig.brokers[1].restart)
+    for depth, harm in zip((1000, 7000, 14_000), harms, strict=True):
+        assert until("it has got that far", lambda depth=depth: rig.total("depth") >= depth) and not producer.events("result")
+        harm()
+        for broker in rig.brokers:
+            broker.wait_ready()
+    results = producer.wait_for("result")[0]["value"]
+    assert [number for number, each in enumerate(results) if "error" in each] == list(range(77, len(jobs), 10_000))
+
+    worker = worker_on(rig, topics=topics, concurrency=64)
+    for topic in topics:
+        wait_for_depth(rig, 0, topic)
+    found = {(each["topic"], each["id"]): (each["name"], each["key"]) for each in worker.events("start")}
+    print(f"{len(found) - len(jobs) + 10} jobs were stored twice")
+    assert all(found[job["topic"], each["value"]] == (job["body"].split()[0], job.get("key"))
+               for job, each in zip(jobs, results, strict=True) if "error" not in each)
 
 
 def test_a_rolling_restart_repeats_no_job(start):

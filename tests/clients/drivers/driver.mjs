@@ -1,11 +1,14 @@
 // Drives the TypeScript library, as ../README.md describes.
+import { AsyncLocalStorage } from 'node:async_hooks';
 import { createHash } from 'node:crypto';
 import { existsSync, writeSync } from 'node:fs';
+import { createServer } from 'node:http';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-import { Client, Permanent, QueueError, RetryAfter } from '../../../clients/typescript/src/index.js';
+import { Client, Permanent, QueueError, RetryAfter, Snooze } from '../../../clients/typescript/src/index.js';
 
+const tenant = new AsyncLocalStorage();
 const emit = (fields) => writeSync(1, `${JSON.stringify(fields)}\n`);
 const milliseconds = (seconds) => (seconds === undefined ? undefined : 1000 * seconds);
 
@@ -23,15 +26,25 @@ function script(job) {
 }
 
 async function handle(job, batch = 1) {
-  note('start', job, { batch, seconds_left: (job.deadline - Date.now()) / 1000 });
+  note('start', job, {
+    batch,
+    seconds_left: (job.deadline - Date.now()) / 1000,
+    key: job.key ?? null,
+    traceparent: job.traceparent ?? null,
+    published_at: job.publishedAt / 1000,
+    last_attempt: job.lastAttempt,
+    tenant: tenant.getStore() ?? null,
+  });
+  tenant.enterWith(job.id);
   const { action, argument } = script(job);
   const end = action === 'sleep' ? performance.now() + 1000 * argument : 0;
   try {
-    while (performance.now() < end || (action === 'await' && !existsSync(argument))) {
+    while (performance.now() < end || (['await', 'obey'].includes(action) && !existsSync(argument))) {
       await sleep(20, undefined, { signal: job.signal });
     }
   } catch (error) {
     note('cancelled', job);
+    if (action === 'obey') return;
     throw error;
   }
   if (action === 'hang') await sleep(1e9);
@@ -40,8 +53,14 @@ async function handle(job, batch = 1) {
   if (action === 'permanent') throw new Permanent('the job is hopeless');
   if (action === 'mixed') throw new AggregateError([new Permanent('the job is hopeless'), new Error('no database')], 'the commit failed');
   if (action === 'retry') throw new RetryAfter(1000 * argument);
+  if (action === 'snooze' && !existsSync('go')) throw new Snooze(1000 * argument);
+  if (action === 'unprintable') throw Object.defineProperty(new Error(), 'message', { get: () => job.no.text });
+  if (action === 'leak') {
+    const config = { headers: { Authorization: 'Bearer s3cret' } };
+    throw new Error('the call failed', { cause: Object.assign(new Error('HTTP 500'), { config }) });
+  }
   if (action === 'json') job.json();
-  if (action === 'crash') throw Object.assign(Object.create(null), { what: 'the job crashed' });
+  if (action === 'crash') throw Object.assign(Object.create(null), { message: 'the job crashed' });
   if (action === 'die') process.kill(process.pid, 'SIGKILL');
   if (action === 'exit') throw undefined;
   note('done', job);
@@ -63,8 +82,21 @@ async function handleBatch(jobs) {
   return failures;
 }
 
-function work(queue, { topics, channel, concurrency, timeout, grace, size, handler }) {
+function onError(job, error) {
+  note('error', job, { text: error.message });
+  throw new Error('the hook failed');
+}
+
+function watchHealth(worker) {
+  let last = false;
+  const look = () => worker.healthy !== last && emit({ event: 'health', healthy: (last = !last) });
+  setInterval(look, 10).unref();
+}
+
+function work(queue, { topics, channel, concurrency, timeout, grace, size, handler, on_error, health, serves }) {
   const options = { topics, channel, concurrency, timeoutMs: milliseconds(timeout), graceMs: milliseconds(grace) };
+  if (on_error) options.onError = onError;
+  if (serves) createServer().listen(0, '127.0.0.1');
   const handlers = {
     script: size === undefined ? (job) => handle(job) : handleBatch,
     generator: function* () {},
@@ -74,34 +106,58 @@ function work(queue, { topics, channel, concurrency, timeout, grace, size, handl
     empty: () => {},
     digest: (job) => emit({ event: 'done', name: createHash('sha256').update(job.body).digest('hex'), id: job.id }),
   };
-  if (size !== undefined) return queue.batchWorker({ ...options, size }, handlers[handler]).run();
-  return queue.worker(options, handlers[handler]).run();
+  const chosen = handlers[handler];
+  const worker = size === undefined ? queue.worker(options, chosen) : queue.batchWorker({ ...options, size }, chosen);
+  if (health) watchHealth(worker);
+  return worker.run();
 }
 
-function call(queue, { op, topic, bodies = [], delay, value, id, channel }) {
+function failure(error) {
+  if (!(error instanceof QueueError)) throw error;
+  return { error: error.message, status: error.status ?? 0, code: error.code, value: error.ids ?? [] };
+}
+
+async function publishAtOnce(queue, jobs, callers = jobs.length) {
+  const results = [];
+  const left = jobs.entries();
+  const publishAll = async () => {
+    for (const [index, { topic, body, delay, ...attributes }] of left) {
+      const published = queue.publish(topic, body, { delayMs: milliseconds(delay), ...attributes });
+      results[index] = await published.then((value) => ({ value }), failure);
+    }
+  };
+  await Promise.all(Array.from({ length: callers }, publishAll));
+  return results;
+}
+
+async function call(queue, { op, topic, bodies = [], delay, value, id, channel, keys, jobs, callers, ...attributes }) {
   const buffers = bodies.map((body) => Buffer.from(body, 'base64'));
-  if (op === 'publish') return queue.publish(topic, buffers[0], { delayMs: milliseconds(delay) });
-  if (op === 'publish_at_once') return Promise.all(buffers.map((body) => queue.publish(topic, body)));
+  const options = { delayMs: milliseconds(delay), ...attributes };
+  if (op === 'publish') return queue.publish(topic, buffers[0], options);
+  if (op === 'publish_at_once') return publishAtOnce(queue, jobs, callers);
   if (op === 'publish_misspelled') return queue.publish(topic, buffers[0], { delay }).catch(String);
-  if (op === 'publish_many_delayed') return queue.publishMany(topic, buffers, { delayMs: delay }).catch(String);
+  if (op === 'publish_many_misspelled') return queue.publishMany(topic, buffers, { delay }).catch(String);
   if (op === 'run_misspelled') return queue.worker({ topics: topic, channel }, handle).run({ abort: true }).catch(String);
   if (op === 'publish_quoted') return queue.publish(topic, buffers[0], { delayMs: String(delay) });
-  if (op === 'publish_json') return queue.publishJson(topic, value);
-  if (op === 'publish_many') return queue.publishMany(topic, buffers);
+  if (op === 'publish_json') return queue.publishJson(topic, value, options);
+  if (op === 'publish_many') return queue.publishMany(topic, keys?.map((key, i) => ({ key, body: buffers[i] })) ?? buffers, options);
+  if (op === 'publish_with_new_clients') {
+    for (const body of buffers) await new Client({ url: queue.url }).publish(topic, body);
+    return null;
+  }
+  if (op === 'close') return queue.close() ?? null;
+  if (op === 'status') return Object.fromEntries(await queue.status(topic, id, { channel }));
   return queue.cancel(topic, id, { channel });
 }
 
 async function main(mode, options) {
-  const { url, token, ca_file: caFile, patience } = options;
-  const queue = new Client({ url, token, caFile, timeoutMs: milliseconds(patience) });
+  const { url, token, ca_file: caFile, patience, name } = options;
+  const error = (message, { jobId, jobTopic, jobAttempt }) =>
+    console.error(`level=ERROR job_id=${jobId} job_topic=${jobTopic} job_attempt=${jobAttempt} ${message}`);
+  const queue = new Client({ url, token, caFile, timeoutMs: milliseconds(patience), name, logger: { warn: console.warn, error } });
   if (mode === 'work') return work(queue, options);
   for await (const line of createInterface({ input: process.stdin })) {
-    try {
-      emit({ event: 'result', value: await call(queue, JSON.parse(line)) });
-    } catch (error) {
-      if (!(error instanceof QueueError)) throw error;
-      emit({ event: 'result', error: error.message, status: error.status ?? 0, code: error.code, value: error.ids ?? [] });
-    }
+    emit({ event: 'result', ...(await call(queue, JSON.parse(line)).then((value) => ({ value }), failure)) });
   }
 }
 

@@ -1,7 +1,25 @@
-"""Drives the Python library, as ../README.md describes. With the option `async`, the handler is a coroutine."""
-import asyncio, base64, datetime, hashlib, json, multiprocessing, os, sys, threading, time
+"""Drives the Python library, as ../README.md describes.
+
+With the option `async`, the handler is a coroutine. With `asyncio`, the client is an AsyncClient too.
+"""
+import asyncio, base64, concurrent.futures, contextlib, contextvars, datetime, gc, hashlib, json, logging, multiprocessing
+import os, pickle, signal, sys, threading, time, weakref
 
 import rustqueue
+
+TENANT = contextvars.ContextVar("tenant", default=None)
+POOL = concurrent.futures.ThreadPoolExecutor()
+
+
+class Unprintable(rustqueue.Permanent):
+    def __str__(self):
+        raise RuntimeError("no text")
+
+
+class Fields(logging.Formatter):
+    def format(self, record):
+        fields = [f"{name}={value}" for name, value in vars(record).items() if name.startswith("job_")]
+        return " ".join([f"level={record.levelname}", *fields, super().format(record)])
 
 
 def emit(**fields):
@@ -10,6 +28,13 @@ def emit(**fields):
 
 def note(event, job, **more):
     emit(event=event, name=job.body.split()[0].decode(), id=job.id, topic=job.topic, attempts=job.attempts, time=time.time(), **more)
+
+
+def note_start(job, batch):
+    job = pickle.loads(pickle.dumps(job))
+    note("start", job, batch=batch, seconds_left=job.deadline - time.monotonic(), key=job.key, traceparent=job.traceparent,
+         published_at=job.published_at.timestamp(), last_attempt=job.last_attempt, tenant=TENANT.get())
+    TENANT.set(job.id)
 
 
 def script(job):
@@ -25,7 +50,7 @@ def script(job):
 def waits(action, argument):
     """Returns a function that says whether the handler still has to wait."""
     end = time.monotonic() + float(argument) if action == "sleep" else 0
-    return lambda: time.monotonic() < end or action == "await" and not os.path.exists(argument)
+    return lambda: time.monotonic() < end or action in ("await", "obey") and not os.path.exists(argument)
 
 
 def conclude(job, action, argument):
@@ -39,6 +64,17 @@ def conclude(job, action, argument):
         raise ExceptionGroup("the commit failed", [rustqueue.Permanent("the job is hopeless"), RuntimeError("no database")])
     elif action == "retry":
         raise rustqueue.RetryAfter(float(argument))
+    elif action == "snooze" and not os.path.exists("go"):
+        raise rustqueue.Snooze(float(argument))
+    elif action == "unprintable":
+        raise Unprintable()
+    elif action == "hoard":
+        gc.disable()
+        hoard = set()
+        weakref.finalize(hoard, emit, event="freed")
+        raise RuntimeError("the job asked to fail")
+    elif action == "pool":
+        POOL.submit(time.sleep, 3600).result()
     elif action == "json":
         job.json()
     elif action == "crash":
@@ -57,12 +93,14 @@ def conclude(job, action, argument):
 
 
 def handle(job, batch=1):
-    note("start", job, batch=batch, seconds_left=job.deadline - time.monotonic())
+    note_start(job, batch)
     action, argument, _ = script(job)
     waiting = waits(action, argument)
     while waiting():
         if job.cancelled.wait(0.02):
             note("cancelled", job)
+            if action == "obey":
+                return
             raise RuntimeError("cancelled")
     if action == "hang":
         threading.Event().wait()
@@ -70,8 +108,10 @@ def handle(job, batch=1):
 
 
 async def handle_async(job):
-    note("start", job, batch=1, seconds_left=job.deadline - time.monotonic())
+    note_start(job, 1)
     action, argument, _ = script(job)
+    if action == "pool":
+        await asyncio.to_thread(time.sleep, 3600)
     waiting = waits(action, argument)
     while waiting() or action == "hang":
         try:
@@ -79,6 +119,8 @@ async def handle_async(job):
         except asyncio.CancelledError:
             if action != "hang":
                 note("cancelled", job)
+                if action == "obey":
+                    return
                 raise
     conclude(job, action, argument)
 
@@ -111,49 +153,123 @@ async def unawaited(job):
     return handle_async(job)
 
 
-def work(queue, options):
-    limits = {key: options[key] for key in ("concurrency", "timeout", "grace") if key in options}
+def on_error(job, error):
+    note("error", job, text=str(error))
+    raise RuntimeError("the hook failed")
+
+
+def watch_health(worker):
+    last = False
+    while True:
+        if worker.healthy != last:
+            last = not last
+            emit(event="health", healthy=last)
+        time.sleep(0.01)
+
+
+def make_worker(queue, options):
+    settings = {key: options[key] for key in ("concurrency", "timeout", "grace", "size") if key in options}
     script = handle_batch if "size" in options else handle_async if options.get("async") else handle
     handlers = {"script": script, "empty": lambda job: None,
                 "generator": generator, "async generator": async_generator, "unawaited": unawaited,
                 "returns generator": lambda job: generator(job), "returns async generator": lambda job: async_generator(job),
                 "digest": lambda job: emit(event="done", name=hashlib.sha256(job.body).hexdigest(), id=job.id)}
-    if "size" in options:
-        queue.batch_worker(options["topics"], options["channel"], handlers[options["handler"]], size=options["size"], **limits).run()
-    else:
-        queue.worker(options["topics"], options["channel"], handlers[options["handler"]], **limits).run()
+    make = queue.batch_worker if "size" in options else queue.worker
+    worker = make(options["topics"], options["channel"], handlers[options["handler"]],
+                  on_error=on_error if options.get("on_error") else None, **settings)
+    if options.get("health"):
+        threading.Thread(target=watch_health, args=[worker], daemon=True).start()
+    return worker
 
 
-def call(queue, op, topic, bodies=(), delay=0, value=None, id="", channel=None):
+async def work_async(worker):
+    asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, asyncio.current_task().cancel)
+    try:
+        with contextlib.suppress(asyncio.CancelledError):
+            await worker.run()
+    except rustqueue.Error as error:
+        print(f"fatal: {error}", file=sys.stderr)  # A stuck task would keep asyncio.run from raising it.
+        raise
+
+
+def failure(error):
+    return {"error": str(error), "status": error.status or 0, "code": error.code, "value": getattr(error, "ids", [])}
+
+
+def publish_at_once(queue, jobs, callers):
+    def publish(job):
+        try:
+            return {"value": queue.publish(**job)}
+        except rustqueue.Error as error:
+            return failure(error)
+    with concurrent.futures.ThreadPoolExecutor(callers) as pool:
+        return list(pool.map(publish, jobs))
+
+
+async def publish_at_once_async(queue, jobs, callers):
+    async def publish(job):
+        async with slots:
+            try:
+                return {"value": await queue.publish(**job)}
+            except rustqueue.Error as error:
+                return failure(error)
+    slots = asyncio.Semaphore(callers)
+    return await asyncio.gather(*map(publish, jobs))
+
+
+async def abandon(queue, topic, bodies):
+    """Returns whether the loop's pool still has a free thread while the publishes wait."""
+    tasks = [asyncio.create_task(queue.publish(topic, body)) for body in bodies]
+    await asyncio.sleep(0.5)
+    free = await asyncio.wait_for(asyncio.to_thread(bool, True), 5)
+    for task in tasks:
+        task.cancel()
+    return free
+
+
+def call(queue, op, topic, bodies=(), delay=0, value=None, id="", channel=None, keys=None, jobs=(), callers=0, **attributes):
     bodies = [base64.b64decode(body) for body in bodies]
     if op == "publish":
-        return queue.publish(topic, bodies[0], delay=delay)
+        return queue.publish(topic, bodies[0], delay=delay, **attributes)
     if op == "publish_dict":
         return queue.publish_many(topic, value)
     if op == "publish_timedelta":
         return queue.publish(topic, bodies[0], delay=datetime.timedelta(seconds=delay))
     if op == "publish_json":
-        return queue.publish_json(topic, value)
+        return queue.publish_json(topic, value, **attributes)
     if op == "publish_many":
-        return queue.publish_many(topic, bodies)
+        return queue.publish_many(topic, list(map(rustqueue.Message, bodies, keys)) if keys else bodies, delay=delay, **attributes)
+    if op == "publish_at_once":
+        return (publish_at_once if isinstance(queue, rustqueue.Client) else publish_at_once_async)(queue, jobs, callers or len(jobs))
     if op == "publish_in_child":
         if not (child := os.fork()):
             queue.publish(topic, bodies[0])
             os._exit(0)
         return os.waitpid(child, 0)[1]
-    return queue.cancel(topic, id, channel=channel).value
+    if op == "publish_with_new_clients":
+        return [rustqueue.Client(queue.url).publish(topic, body) for body in bodies]
+    if op == "abandon":
+        return abandon(queue, topic, bodies)
+    if op == "close":
+        return queue.close()
+    return getattr(queue, op)(topic, id, channel=channel)
 
 
 def main(mode, options):
-    queue = rustqueue.Client(options.get("url"), token=options.get("token"), ca_file=options.get("ca_file"),
-                             timeout=options.get("patience", 70))
+    logging.basicConfig()
+    logging.root.handlers[0].setFormatter(Fields())
+    kind = rustqueue.AsyncClient if options.get("asyncio") else rustqueue.Client
+    queue = kind(options.get("url"), token=options.get("token"), ca_file=options.get("ca_file"),
+                 timeout=options.get("patience", 70), name=options.get("name"))
     if mode == "work":
-        return work(queue, options)
+        worker = make_worker(queue, options)
+        return asyncio.run(work_async(worker)) if options.get("asyncio") else worker.run()
     for line in sys.stdin:
         try:
-            emit(event="result", value=call(queue, **json.loads(line)))
+            value = call(queue, **json.loads(line))
+            emit(event="result", value=asyncio.run(value) if asyncio.iscoroutine(value) else value)
         except rustqueue.Error as error:
-            emit(event="result", error=str(error), status=error.status or 0, code=error.code, value=getattr(error, "ids", []))
+            emit(event="result", **failure(error))
 
 
 try:

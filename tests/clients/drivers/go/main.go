@@ -13,6 +13,7 @@ import (
 	"runtime"
 	"strconv"
 	"strings"
+	"sync"
 	"syscall"
 	"time"
 
@@ -22,11 +23,13 @@ import (
 type fields = map[string]any
 
 type options struct {
-	URL, Token, Channel, Handler string
-	CAFile                       string `json:"ca_file"`
-	Topics                       []string
-	Concurrency, Size            int
-	Timeout, Grace, Patience     float64
+	URL, Token, Channel, Handler, Name string
+	OnError                            bool `json:"on_error"`
+	Health                             bool
+	CAFile                             string `json:"ca_file"`
+	Topics                             []string
+	Concurrency, Size                  int
+	Timeout, Grace, Patience           float64
 }
 
 type call struct {
@@ -34,6 +37,10 @@ type call struct {
 	Bodies                 [][]byte
 	Delay                  float64
 	Value                  any
+	Body, Key, Traceparent string
+	Keys                   []string
+	Jobs                   []call
+	Callers                int
 }
 
 func emit(event fields) { _ = json.NewEncoder(os.Stdout).Encode(event) }
@@ -61,6 +68,13 @@ func script(job *rustqueue.Job) (action, argument string, escapes bool) {
 	return words[0], words[1], escapes
 }
 
+func orNull(text string) any {
+	if text == "" {
+		return nil
+	}
+	return text
+}
+
 func exists(file string) bool {
 	_, err := os.Stat(file)
 	return err == nil
@@ -68,14 +82,20 @@ func exists(file string) bool {
 
 func handle(ctx context.Context, job *rustqueue.Job, batch int) error {
 	deadline, _ := ctx.Deadline()
-	note("start", job, fields{"batch": batch, "seconds_left": time.Until(deadline).Seconds()})
+	note("start", job, fields{
+		"batch": batch, "seconds_left": time.Until(deadline).Seconds(), "key": orNull(job.Key), "traceparent": orNull(job.Traceparent),
+		"published_at": float64(job.PublishedAt.UnixNano()) / 1e9, "last_attempt": job.LastAttempt,
+	})
 	action, argument, _ := script(job)
 	seconds, _ := strconv.ParseFloat(argument, 64)
 	end := time.Now().Add(duration(seconds))
-	for action == "sleep" && time.Now().Before(end) || action == "await" && !exists(argument) {
+	for action == "sleep" && time.Now().Before(end) || (action == "await" || action == "obey") && !exists(argument) {
 		select {
 		case <-ctx.Done():
 			note("cancelled", job, fields{})
+			if action == "obey" {
+				return nil
+			}
 			return ctx.Err()
 		case <-time.After(20 * time.Millisecond):
 		}
@@ -90,11 +110,17 @@ func handle(ctx context.Context, job *rustqueue.Job, batch int) error {
 	case "permanent":
 		return rustqueue.Permanent(errors.New("the job is hopeless"))
 	case "mixed":
-		return joined{rustqueue.Permanent(errors.New("the job is hopeless")), errors.New("the commit failed")}
+		return joined{rustqueue.Permanent(errors.New("the job is hopeless")), errors.New("the commit failed: no database")}
 	case "wrapped":
 		return fmt.Errorf("wrapped: %w", joined{rustqueue.Permanent(errors.New("the job is hopeless"))})
 	case "retry":
 		return rustqueue.RetryAfter(duration(seconds), nil)
+	case "snooze":
+		if !exists("go") {
+			return rustqueue.Snooze(duration(seconds))
+		}
+	case "unprintable":
+		return rustqueue.Permanent((*url.Error)(nil))
 	case "json":
 		return job.JSON(new(any))
 	case "crash":
@@ -149,6 +175,15 @@ func (j joined) Error() string {
 	return strings.Join(lines, "\n")
 }
 
+func watchHealth(health *rustqueue.Health) {
+	for last := false; ; time.Sleep(10 * time.Millisecond) {
+		if health.Healthy() != last {
+			last = !last
+			emit(fields{"event": "health", "healthy": last})
+		}
+	}
+}
+
 func work(queue *rustqueue.Client, o options) error {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
 	defer stop()
@@ -159,6 +194,17 @@ func work(queue *rustqueue.Client, o options) error {
 		Timeout:     duration(o.Timeout),
 		Grace:       duration(o.Grace),
 		BatchSize:   o.Size,
+	}
+	if o.OnError {
+		config.OnError = func(job *rustqueue.Job, err error) {
+			note("error", job, fields{"text": err.Error()})
+			panic("the hook failed")
+		}
+	}
+	if o.Health {
+		config.Health = &rustqueue.Health{}
+		go watchHealth(config.Health)
+		defer time.Sleep(time.Second) // for its last event
 	}
 	if o.Size != 0 {
 		return queue.WorkBatches(ctx, config, handleBatch)
@@ -181,18 +227,81 @@ func (c call) run(queue *rustqueue.Client, patience float64) (any, error) {
 		defer cancel()
 		ctx = limited
 	}
-	switch {
-	case c.Op == "publish":
-		return queue.Publish(ctx, c.Topic, c.Bodies[0], rustqueue.Delay(duration(c.Delay)))
-	case c.Op == "publish_json":
-		return queue.PublishJSON(ctx, c.Topic, c.Value)
-	case c.Op == "publish_many":
-		return queue.PublishMany(ctx, c.Topic, c.Bodies)
-	case c.Channel != "":
-		return queue.Cancel(ctx, c.Topic, c.ID, rustqueue.InChannel(c.Channel))
-	default:
-		return queue.Cancel(ctx, c.Topic, c.ID)
+	options := []rustqueue.PublishOption{rustqueue.Delay(duration(c.Delay)), rustqueue.Key(c.Key), rustqueue.Traceparent(c.Traceparent)}
+	var where []rustqueue.CancelOption
+	if c.Channel != "" {
+		where = append(where, rustqueue.InChannel(c.Channel))
 	}
+	switch c.Op {
+	case "":
+		return queue.Publish(ctx, c.Topic, []byte(c.Body), options...)
+	case "publish":
+		return queue.Publish(ctx, c.Topic, c.Bodies[0], options...)
+	case "publish_json":
+		return queue.PublishJSON(ctx, c.Topic, c.Value, options...)
+	case "publish_many":
+		if c.Keys == nil {
+			return queue.PublishMany(ctx, c.Topic, c.Bodies, options...)
+		}
+		var messages []rustqueue.Message
+		for i, key := range c.Keys {
+			messages = append(messages, rustqueue.Message{Body: c.Bodies[i], Key: key})
+		}
+		return queue.PublishMessages(ctx, c.Topic, messages, options...)
+	case "publish_at_once":
+		return c.publishAtOnce(queue, patience), nil
+	case "publish_with_new_clients":
+		for _, body := range c.Bodies {
+			another, _ := rustqueue.New(rustqueue.Config{URL: queue.URL()})
+			if _, err := another.Publish(ctx, c.Topic, body); err != nil {
+				return nil, err
+			}
+		}
+		return nil, nil
+	case "close":
+		queue.Close()
+		return nil, nil
+	case "status":
+		return queue.Status(ctx, c.Topic, c.ID, where...)
+	default:
+		return queue.Cancel(ctx, c.Topic, c.ID, where...)
+	}
+}
+
+func (c call) publishAtOnce(queue *rustqueue.Client, patience float64) []fields {
+	if c.Callers == 0 {
+		c.Callers = len(c.Jobs)
+	}
+	results, slots := make([]fields, len(c.Jobs)), make(chan struct{}, c.Callers)
+	var all sync.WaitGroup
+	for i := range c.Jobs {
+		slots <- struct{}{}
+		all.Add(1)
+		go func(i int) {
+			defer all.Done()
+			results[i] = c.Jobs[i].result(queue, patience)
+			<-slots
+		}(i)
+	}
+	all.Wait()
+	return results
+}
+
+func (c call) result(queue *rustqueue.Client, patience float64) fields {
+	value, err := c.run(queue, patience)
+	result := fields{"event": "result", "value": value}
+	var failure *rustqueue.Error
+	if errors.As(err, &failure) {
+		result["error"], result["status"], result["code"] = err.Error(), failure.Status, failure.Code
+	} else if err != nil {
+		fail(err)
+	}
+	return result
+}
+
+func fail(err error) {
+	fmt.Fprintln(os.Stderr, "fatal:", err)
+	os.Exit(1)
 }
 
 func run() error {
@@ -200,7 +309,7 @@ func run() error {
 	if err := json.Unmarshal([]byte(os.Args[2]), &o); err != nil {
 		return err
 	}
-	queue, err := rustqueue.New(rustqueue.Config{URL: o.URL, Token: o.Token, CAFile: o.CAFile})
+	queue, err := rustqueue.New(rustqueue.Config{URL: o.URL, Token: o.Token, CAFile: o.CAFile, Name: o.Name})
 	if err != nil {
 		return err
 	}
@@ -212,22 +321,13 @@ func run() error {
 		if err := input.Decode(&c); err != nil {
 			return err
 		}
-		value, err := c.run(queue, o.Patience)
-		result := fields{"event": "result", "value": value}
-		var failure *rustqueue.Error
-		if errors.As(err, &failure) {
-			result["error"], result["status"], result["code"] = err.Error(), failure.Status, failure.Code
-		} else if err != nil {
-			return err
-		}
-		emit(result)
+		emit(c.result(queue, o.Patience))
 	}
 	return nil
 }
 
 func main() {
 	if err := run(); err != nil {
-		fmt.Fprintln(os.Stderr, "fatal:", err)
-		os.Exit(1)
+		fail(err)
 	}
 }
