@@ -121,10 +121,9 @@ def segmentio_client():
     return [str(OUT / "segmentio-client")]
 
 
-@one_at_a_time
-def node():
-    directory = OUT / "js"
-    sources = HERE / "js" / "package.json", HERE / "js" / "package-lock.json"
+def node_with(directory, project):
+    """Node, with the packages of that project installed in the directory."""
+    sources = project / "package.json", project / "package-lock.json"
     if not fresh(directory, *sources):
         directory.mkdir(parents=True)
         for source in sources:
@@ -132,6 +131,11 @@ def node():
         run(["npm", "ci", "--ignore-scripts", "--no-audit", "--no-fund"], directory, tries=3)
         done(directory, *sources)
     return ["env", "NODE_PATH=%s" % (directory / "node_modules"), "node"]
+
+
+@one_at_a_time
+def node():
+    return node_with(OUT / "js", HERE / "js")
 
 
 def node_client():

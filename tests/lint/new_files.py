@@ -14,6 +14,7 @@ from tests.support.report import Report
 
 HERE = pathlib.Path(__file__).resolve().parent
 RELEASED = set(text("tests/lint/released_files.txt").split())
+NEED_A_NEW_GO = (ROOT / "tests/bench/river", ROOT / "tests/bench/loads/go")  # Debian's is too old for River.
 
 
 def new_files():
@@ -55,7 +56,7 @@ def vet(new):
     """go vet on each package with a new file, in its module. Those of k8s/cluster start programs of Kubernetes: to look at them takes as long as to build all of it.
     Those of tests/kodo/replay compile only inside a copy of Kodo's module."""
     for folder in sorted({(ROOT / n).parent for n in new if n.endswith(".go") and not n.startswith(("k8s/cluster/", "tests/kodo/replay/"))}):
-        go = str(ROOT / "k8s/cluster/go") if folder == ROOT / "tests/bench/river" else "go"     # Debian's Go is too old for River.
+        go = str(ROOT / "k8s/cluster/go") if folder in NEED_A_NEW_GO else "go"
         yield from ("%s: %s" % (folder.relative_to(ROOT), f) for f in findings([go, "vet", "."], folder))
 
 
@@ -75,8 +76,9 @@ if len(sys.argv) == 1:
         runs = {}
         for name in typed:
             runs.setdefault(name.split("/")[1] if name.startswith("examples/") else "", []).append(name)
-        if typed:
-            report.check("mypy: %d new Python files" % len(typed), [f for run in runs.values() for f in findings([*mypy, *run])])
+        frameworks = modules.environment(ROOT / "build/compat/recipes-venv", ROOT / "examples/recipes/requirements.txt")
+        runs["recipes"].append(f"--python-executable={frameworks}/python")
+        report.check("mypy: %d new Python files" % len(typed), [f for run in runs.values() for f in findings([*mypy, *run])])
         report.check("mypy: the harness", findings([*mypy,
                                                     "--package", "tests.support",
                                                     "--module", "tests.compat.applications.generator",

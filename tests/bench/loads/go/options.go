@@ -1,0 +1,16 @@
+//go:build !released
+
+package main
+
+import (
+	"fmt"
+
+	rustqueue "rustqueue.example/client"
+)
+
+func options(number int) []rustqueue.PublishOption {
+	if !load.Keys {
+		return nil
+	}
+	return []rustqueue.PublishOption{rustqueue.Key(fmt.Sprint("customer-", number%1000))}
+}
