@@ -4,7 +4,9 @@ import (
 	"container/list"
 	"context"
 	"fmt"
+	"runtime"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -14,20 +16,21 @@ const (
 	// A new Topic has no Channel until a worker's receive reaches its Broker, so E_UNROUTED is retried for this long.
 	unroutedPeriod = 5 * time.Second
 
-	fewRequests     = 2                      // With this many open, publishes wait to share the next one.
-	openPeriod      = 100 * time.Millisecond // An older request no longer counts among them.
-	mostRequests    = 32                     // This bounds the memory of a line.
-	mostConnections = 256                    // of all lines together
+	openPeriod      = 100 * time.Millisecond // An older request no longer makes publishes wait.
+	mostYields      = 4
+	mostRequests    = 32  // This bounds the memory of a line.
+	mostConnections = 256 // of all lines together
 )
 
 // sender sends a client's requests and retries them. Publishes that would have to wait anyway share a request.
 //
-// Each Topic has a line for plain jobs, one for jobs with attributes, and one for calls that go alone. A caller that finds
-// its line free sends its own request. The others wait in the line, and a goroutine sends as many of them as fit.
+// Each Topic has a line for plain jobs, one for jobs with attributes, and one for calls that go alone. A lone caller sends
+// its own request. Others wait in their line, and a goroutine sends as many of them as fit.
 type sender struct {
 	transport   *transport
 	logger      *logger
 	connections chan struct{} // has a value for each try that is under way
+	callers     atomic.Int64
 
 	mu    sync.Mutex // guards the lines, their flights and their calls
 	lines map[lineKey]*line
@@ -66,18 +69,25 @@ type line struct {
 	waitingBytes int
 	flights      []*flight // The oldest comes first.
 	timer        *time.Timer
+	gathering    bool
 	err          *Error // that of the latest try
 }
 
-// pause returns how long the next request has to wait, unless another one ends.
+// pause returns how long the next request has to wait, unless another one ends. Two can be open, but the second mustn't be
+// much smaller than the first, because each costs an fsync.
 func (l *line) pause() time.Duration {
+	open := len(l.flights)
 	switch {
-	case len(l.flights) >= mostRequests:
+	case open >= mostRequests:
 		return retryPeriod
-	case len(l.flights) < fewRequests || l.kind == "alone" || l.waitingBytes >= requestBytes:
+	case open == 0 || l.kind == "alone" || l.waitingBytes >= requestBytes:
+		return 0
+	case len(l.flights[open-1].calls) > l.waiting.Len()+1:
+		return time.Until(l.flights[open-1].began.Add(openPeriod))
+	case open == 1:
 		return 0
 	default:
-		return time.Until(l.flights[len(l.flights)-fewRequests].began.Add(openPeriod))
+		return time.Until(l.flights[open-2].began.Add(openPeriod))
 	}
 }
 
@@ -127,9 +137,11 @@ func newSender(transport *transport, logger *logger) *sender {
 // send fills in the call's reply, unless it returns an error.
 func (s *sender) send(ctx context.Context, call *pending) error {
 	call.deadline, call.done = time.Now().Add(retryPeriod), make(chan struct{})
+	isAlone := s.callers.Add(1) == 1
+	defer s.callers.Add(-1)
 	s.mu.Lock()
 	l := s.enter(call)
-	if ctx.Err() != nil || (l.waiting.Len() == 0 && l.pause() <= 0) {
+	if ctx.Err() != nil || (isAlone && l.waiting.Len() == 0 && l.pause() <= 0) {
 		own, f := l.open(ctx, []*pending{call})
 		s.mu.Unlock()
 		s.fly(own, l, f)
@@ -187,13 +199,16 @@ func (s *sender) leave(ctx context.Context, call *pending) error {
 }
 
 func (s *sender) tend(l *line) {
-	for l.waiting.Len() > 0 && l.pause() <= 0 {
-		ctx, f := l.open(context.Background(), l.take())
-		go s.fly(ctx, l, f)
-	}
-	if l.waiting.Len() == 0 && len(l.flights) == 0 {
-		delete(s.lines, l.lineKey)
-	} else if l.waiting.Len() > 0 && l.timer == nil {
+	switch {
+	case l.gathering:
+	case l.waiting.Len() == 0:
+		if len(l.flights) == 0 {
+			delete(s.lines, l.lineKey)
+		}
+	case l.pause() <= 0:
+		l.gathering = true
+		go s.gather(l)
+	case l.timer == nil:
 		l.timer = time.AfterFunc(least(l.pause(), openPeriod), func() {
 			s.mu.Lock()
 			defer s.mu.Unlock()
@@ -202,6 +217,25 @@ func (s *sender) tend(l *line) {
 			}
 		})
 	}
+}
+
+// gather sends the line's next request. It first yields to the callers that a response has just woken, since many of them
+// are about to publish again.
+func (s *sender) gather(l *line) {
+	s.mu.Lock()
+	for yields, seen := 0, 0; yields < mostYields && l.kind != "alone" && seen < l.waiting.Len(); yields++ {
+		seen = l.waiting.Len()
+		s.mu.Unlock()
+		runtime.Gosched()
+		s.mu.Lock()
+	}
+	l.gathering = false
+	if l.waiting.Len() > 0 {
+		ctx, f := l.open(context.Background(), l.take())
+		defer s.fly(ctx, l, f)
+	}
+	s.tend(l)
+	s.mu.Unlock()
 }
 
 func (s *sender) fly(ctx context.Context, l *line, f *flight) {

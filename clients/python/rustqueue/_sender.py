@@ -24,8 +24,7 @@ from ._retry import Backoff, Warnings
 from ._threads import spawn
 from ._transport import URL_ADVICE, Abort, Request, Response, Transport
 
-FEW_REQUESTS = 2  # With this many open, publishes wait to share the next one.
-OPEN_SECONDS = 0.1  # An older request no longer counts among them.
+OPEN_SECONDS = 0.1  # An older request no longer makes publishes wait.
 MOST_REQUESTS = 32  # This bounds the memory and the threads of a lane.
 MOST_CONNECTIONS = 256  # Of all lanes together.
 # A new Topic has no Channel until a worker's receive reaches its Broker, so E_UNROUTED is retried for this long.
@@ -77,12 +76,16 @@ class Lane:
     error: Error | None = None  # That of the latest try.
 
     def pause(self) -> float:
-        """For how many seconds the next request has to wait, unless another one ends."""
+        """For how many seconds the next request has to wait, unless another one ends.
+
+        Two can be open, but the second mustn't be much smaller than the first, because each costs an fsync.
+        """
         if len(self.flights) >= MOST_REQUESTS:
             return math.inf
-        if len(self.flights) < FEW_REQUESTS or self.key[1] == ALONE or self.waiting_bytes >= REQUEST_BYTES:
+        if not self.flights or self.key[1] == ALONE or self.waiting_bytes >= REQUEST_BYTES:
             return 0
-        return self.flights[-FEW_REQUESTS].began + OPEN_SECONDS - time.monotonic()
+        allowed = 1 if len(self.flights[-1].calls) > len(self.waiting) + 1 else 2
+        return self.flights[-allowed].began + OPEN_SECONDS - time.monotonic() if len(self.flights) >= allowed else 0
 
     def add(self, call: Call[Any]) -> None:
         self.waiting[call] = None

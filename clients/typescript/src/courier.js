@@ -75,8 +75,7 @@ class Courier {
    * @returns {Promise<Held[]>}
    */
   async receive(count, free) {
-    this.#sendOutcomes();
-    this.#send({ kind: 'receive', count, free });
+    this.#send({ kind: 'receive', count, free, outcomes: this.#outcomes.splice(0) }); // Waking the thread is slow.
     await this.#changed.until(() => this.#received !== undefined || this.#exited);
     const held = this.#received ?? [];
     this.#received = undefined;

@@ -143,8 +143,10 @@ function frame(jobs, withAttributes) {
  * @param {number} count
  */
 function ids(response, count) {
-  const first = BigInt(`0x${header(response, 'X-RustQueue-Message-Id')}`);
-  return Array.from({ length: count }, (_, index) => (first + BigInt(index)).toString(16).padStart(16, '0'));
+  let next = BigInt(`0x${header(response, 'X-RustQueue-Message-Id')}`);
+  const all = [];
+  while (all.length < count) all.push((next++).toString(16).padStart(16, '0'));
+  return all;
 }
 
 /**

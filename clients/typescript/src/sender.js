@@ -12,8 +12,8 @@ const { Backoff } = require('./retry.js');
 const { Abort, URL_ADVICE } = require('./transport.js');
 const { LONGEST_TIMER_MS } = require('./waiting.js');
 
-const FEW_REQUESTS = 2; // With this many open, publishes wait to share the next one.
-const OPEN_MS = 100; // An older request no longer counts among them.
+const OPEN_MS = 100; // An older request no longer makes publishes wait.
+const WORTH_SPLITTING = 32; // jobs
 const MOST_REQUESTS = 32; // This bounds the memory of a lane.
 // A new Topic has no Channel until a worker's receive reaches its Broker, so E_UNROUTED is retried for this long.
 const UNROUTED_MS = 5000;
@@ -64,10 +64,13 @@ class Lane {
     this.kind = kind;
   }
 
-  /** How long the next request has to wait, unless another one ends. */
+  /**
+   * How long the next request has to wait, unless another one ends. Two can be open, but the second mustn't be much
+   * smaller than the first, because each costs an fsync.
+   */
   pauseMs() {
     if (this.flights.length >= MOST_REQUESTS) return Infinity;
-    const oldestOpen = this.flights.at(-FEW_REQUESTS);
+    const oldestOpen = this.flights.at((this.flights.at(-1)?.calls.size ?? 0) > this.waiting.size + 1 ? -1 : -2);
     if (!oldestOpen || this.kind === 'alone' || this.waitingBytes >= REQUEST_BYTES) return 0;
     return oldestOpen.began + OPEN_MS - performance.now();
   }
@@ -86,6 +89,9 @@ class Lane {
 
   open() {
     const calls = chunks(this.waiting, (call) => call.job?.framedBytes ?? Infinity).next().value ?? [];
+    // With two halves, this thread can serve the callers of one while the other waits for its fsync.
+    if (this.flights.length === 0 && calls.length === this.waiting.size && calls.length >= WORTH_SPLITTING)
+      calls.length >>= 1;
     const flight = { calls: new Set(calls), began: performance.now(), abort: new Abort() };
     for (const call of calls) {
       this.remove(call);

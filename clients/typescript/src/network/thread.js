@@ -23,9 +23,11 @@ const OUTCOME_BACKLOG = 1000;
  * @property {number} timeoutMs
  */
 
+/** @typedef {[receipt: string, outcome: import('./receipts.js').Action][]} Outcomes */
+
 /**
- * @typedef {{ kind: 'receive', count: number, free: number }
- *   | { kind: 'settle', outcomes: [receipt: string, outcome: import('./receipts.js').Action][] }
+ * @typedef {{ kind: 'receive', count: number, free: number, outcomes: Outcomes }
+ *   | { kind: 'settle', outcomes: Outcomes }
  *   | { kind: 'confirm' | 'heartbeat' | 'stop' | 'flush' | 'close' }} Command
  */
 
@@ -77,10 +79,9 @@ function onBlockedLoop() {
 port.on('message', async (/** @type {Command} */ command) => {
   switch (command.kind) {
     case 'receive':
-      await receive(command.count, command.free);
-      break;
     case 'settle':
       for (const [receipt, outcome] of command.outcomes) leases.settle(receipt, outcome);
+      if (command.kind === 'receive') await receive(command.count, command.free);
       break;
     case 'confirm':
       await leases.confirmRetried();
