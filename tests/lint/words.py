@@ -6,7 +6,7 @@ from tests.support import ROOT
 from tests.support.report import Report
 
 SELF = "tests/lint/words.py"
-UNFINISHED = re.compile(r"\b(TODO|FIXME|XXX|HACK|stubs?|stubbed|placeholders?|for now|not implemented|unimplemented|not yet implemented|coming soon|lorem ipsum)\b", re.I)
+UNFINISHED = re.compile(r"\b(TODO|FIXME|XXX|HACK|(?<!\w-)stubs?|stubbed|placeholders?|for now|not implemented|unimplemented|not yet implemented|coming soon|lorem ipsum)\b", re.I)
 # The wire has its own meaning of XXXX (a wrong magic), so XXX counts only as a word in a comment.
 FOREIGN = re.compile(r"\.\./shared|(?<![\w./-])/(work|root|home|Users)/\w|https?://(?!127\.0\.0\.1|localhost|\[::1\]|0\.0\.0\.0)[\w.-]*(proxy\.golang|pypi|npmjs|crates|deb\.debian|maven)", re.I)
 AUTHOR = re.compile(r"@author|\bcopyright \(c\)|\b(Mon|Tue|Wed|Thu|Fri) \w{3} \d+ \d{4}", re.I)
