@@ -48,7 +48,6 @@ class Transport {
   #agent;
   #server;
   #prefix;
-  /** @type {Record<string, string>} */
   #headers;
 
   /**
@@ -63,11 +62,13 @@ class Transport {
     this.#agent = agentFor(endpoint, maxSockets);
     this.#server = { host: hostname ?? '', port };
     this.#prefix = path?.replace(/\/$/, '');
-    this.#headers = {
+    // As a flat list, they skip the work that node:http does for an object in each request.
+    this.#headers = Object.entries({
+      Host: new URL(url).host,
       Accept: 'application/json',
       'User-Agent': `rustqueue-node/${VERSION} (${encodeURIComponent(name).replaceAll('%3A', ':')})`,
-    };
-    if (token) this.#headers.Authorization = `Bearer ${token}`;
+      ...(token && { Authorization: `Bearer ${token}` }),
+    }).flat();
   }
 
   /**
@@ -123,7 +124,8 @@ class Transport {
     const { host, port } = this.#server;
     const target = `${this.#prefix}${path}?${queryText(query)}`;
     return new Promise((resolve, reject) => {
-      const options = { host, port, method, path: target, agent: this.#agent, headers: this.#headers };
+      const headers = [...this.#headers, 'Content-Length', String(Buffer.byteLength(body ?? ''))];
+      const options = { host, port, method, path: target, agent: this.#agent, headers };
       const request = this.#protocol.request(options);
       if (abort) abort.request = request;
       const isShortened = request.reusedSocket && timeoutMs > REUSED_TIMEOUT_MS;
