@@ -90,6 +90,12 @@ void DeclaredTopic::put_back() {
   creating_ = false;
 }
 
+void DeclaredTopic::finish_holes_in(storage::ChannelImage& image) const {
+  holes.for_each_range([&](const storage::Range& hole) { image.acknowledged.insert(hole); });
+  image.ack_floor = image.acknowledged.next_clear(image.ack_floor + 1) - 1;
+  image.acknowledged.erase_through(image.ack_floor);
+}
+
 bool DeclaredTopic::is_lost(std::string_view name) const { return std::ranges::count(without_checkpoint, name) > 0; }
 
 bool DeclaredTopic::holds_publishes() const { return due_ || creating_; }

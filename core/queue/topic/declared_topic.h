@@ -5,8 +5,8 @@
 //     publish.
 //  I3 Channels that are created together start together. If a crash comes between their checkpoints, those that exist have
 //     finished nothing (I1), and the others start where they stand.
-//  I4 A Channel that has lost its checkpoint is created like a declared one, whether it is declared or not. It starts as far
-//     back as a rewind reaches, also during a drain.
+//  I4 A Channel that has lost its checkpoint is created like a declared one, whether it is declared or not. It gets every
+//     stored message, also those between holes, and also during a drain.
 #pragma once
 
 #include <optional>
@@ -45,6 +45,8 @@ class DeclaredTopic {
 
   // --- I4
   std::vector<std::string> without_checkpoint;  // The start found only their WALs, and they have not been created since.
+  storage::PositionSet holes;                   // Compaction makes no others while a Channel is lost.
+  void finish_holes_in(storage::ChannelImage& image) const;
   bool is_lost(std::string_view name) const;
   bool lacks_lost_channel() const { return !without_checkpoint.empty(); }
 

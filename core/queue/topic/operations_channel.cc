@@ -33,7 +33,7 @@ bool Operations::room_for_channel(const std::string& name) const {
 
 Operations::Progress Operations::create_durable(const std::vector<std::string>& names, Position start, Now now) {
   const auto wanted_by = [&](const std::string& name) {
-    return topic_.declared.is_lost(name) ? std::min(start, topic_.retention.rewind_floor()) : start;
+    return topic_.declared.is_lost(name) ? std::min(start, topic_.retention.lost_start()) : start;
   };
   const Position wanted = wanted_by(std::ranges::min(names, {}, wanted_by));
   const std::optional<Position> earliest = topic_.limit.fit_start(wanted, now);
@@ -111,6 +111,7 @@ storage::ChannelImage Operations::new_channel(const std::string& name, Position 
   }
   image.ack_floor = image.message_count_origin = image.barrier;
   topic_.redriven.finish_in(image);
+  if (topic_.declared.is_lost(name)) topic_.declared.finish_holes_in(image);
   if (topic_.cancelled.finish_in(image)) topic_.recount_delays();
   return image;
 }

@@ -14,7 +14,7 @@ constexpr Position kNothingHeld = ~Position{0};
 
 Position Retention::held_from(Question question) const {
   Position lowest = std::min(unrouted(question), provisional(question));
-  if (question != Question::backlog && topic_.declared.lacks_lost_channel()) lowest = std::min(lowest, rewind_floor() + 1);
+  if (question != Question::backlog && topic_.declared.lacks_lost_channel()) lowest = std::min(lowest, lost_start() + 1);
   for (const auto& [name, lane] : topic_.lanes()) lowest = std::min(lowest, channel(question, *lane));
   if (question != Question::collection) return lowest;
   for (const auto& [name, lane] : topic_.lanes()) lowest = std::min(lowest, lane->channel().lowest_in_flight().value_or(lowest));
@@ -128,6 +128,10 @@ Position Retention::channel_start(bool ephemeral, Now now) const {
   if (!ephemeral && !topic_.manifest->unrouted_from)
     start = topic_.disk()->first_not_older(shared_.window.for_new_channel(now)) - 1;
   return std::max(start, gone_through(Question::channel_start));
+}
+
+Position Retention::lost_start() const {
+  return std::max(topic_.manifest->expired_through, topic_.disk()->earliest_position() - 1);
 }
 
 Position Retention::view_floor(Position start) const { return std::max(start, gone_through(Question::view_start)); }

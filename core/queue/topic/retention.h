@@ -9,7 +9,7 @@
 //                                                        delivery, compaction copies what the Channel has not finished.
 //  in flight    lowest          -             -          It protects ephemeral Channels too. Compaction copies these messages.
 //  provisional  start           start         start      It has no state, so it has finished nothing.
-//  lost         rewind floor    rewind floor  -          A Channel without its checkpoint is about to start there.
+//  lost         everything      everything    -          A Channel without its checkpoint is about to get what is stored.
 //  hold         lowest          its segment   -          A read has an offset into the file, or an intent names the message.
 //  kept         first           first         -          The bootstrap window and the history are finished messages that a new
 //                                                        Channel or a rewind may ask for.
@@ -101,6 +101,7 @@ class Retention {
   Position channel_start(bool ephemeral, Now now) const;  // of a Channel that is created now
   Position view_floor(Position start) const;              // of a provisional Channel
   Position rewind_floor() const { return gone_through(Question::rewind); }
+  Position lost_start() const;  // of a Channel that has lost its checkpoint
 
  private:
   enum class Question : std::uint8_t { collection, compaction, backlog, drain, channel_start, view_start, rewind };

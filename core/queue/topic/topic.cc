@@ -23,6 +23,7 @@ Topic::Topic(Shared& shared, const Listeners& listeners, storage::TopicImage ima
   if (image.redriven) redriven.load(*image.redriven);
   cancelled.load(image);
   declared.without_checkpoint = std::move(image.without_checkpoint);
+  declared.holes = std::move(image.holes);
   deferred.unread = {1, log_->written()};
   publisher.note_tail();
   expiry.schedule();

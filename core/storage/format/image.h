@@ -78,6 +78,7 @@ struct TopicImage : Manifest {
   std::vector<ChannelImage> channels;   // by name
   std::optional<std::string> redriven;  // the content of that file; empty if it cannot be read
   std::vector<std::string> without_checkpoint;    // names of Channels that do not exist, although they have a WAL
+  PositionSet holes;                              // only beside such names, whose Channels must start with them finished
   Cancellations cancellations;                    // of stored messages
   std::optional<std::uint64_t> cancel_log_bytes;  // if there is such a file
 };

@@ -105,6 +105,7 @@ void finish_holes(TopicImage& topic) {
     if (gap.first == 1 || gap.first > topic.holes_through) return false;
     const Range hole{gap.first, std::min(gap.last, topic.holes_through)};
     for (ChannelImage& channel : topic.channels) channel.acknowledged.insert(hole);
+    if (!topic.without_checkpoint.empty()) topic.holes.insert(hole);
     gap.first = hole.last + 1;
     return gap.first > gap.last;
   });
