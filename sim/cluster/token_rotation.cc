@@ -6,7 +6,9 @@ namespace rq::sim::cluster {
 
 bool TokenRotation::anyone_restarted_since(Instant since) const {
   const auto restarted = [&](const auto& one) { return !one.process->running() || one.since > since; };
-  return std::ranges::any_of(members_.brokers(), restarted) || std::ranges::any_of(members_.discoveries(), restarted);
+  // A Broker whose disk hangs at the start has yet to read its first token.
+  const auto starts = [&](const Members::Broker& one) { return restarted(one) || !one.process->serving(); };
+  return std::ranges::any_of(members_.brokers(), starts) || std::ranges::any_of(members_.discoveries(), restarted);
 }
 
 void TokenRotation::begin(Random& draws) {
