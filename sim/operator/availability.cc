@@ -12,6 +12,7 @@
 //  - A Broker delivers nothing during its turn in a rollout.
 //  - A drain outlasts its reason while the control plane is down.
 //  - A Broker that starts needs discovery, the API server, DNS and the current tokens, and with management the Console.
+//  - A discovery that starts during a rotation of the tokens sees a Broker only once that has the new ones.
 //  - Nobody outside reads a Broker without a load balancer.
 //  - A producer that dials a Broker itself, as Kodo does before its cutover, needs that very Broker.
 #include <fmt/format.h>

@@ -226,7 +226,7 @@ class Troubles final : public Part {
     const auto lately = [this](const char* part) { return site_.was_troubled(part, kOnsetNs); };
     site_.set_troubled(
         troubled::way_to(name),
-        hidden || late ||
+        hidden || late || discovery_is_ahead_ ||
             (unfenced && std::ranges::any_of(std::array{troubled::kConsole, troubled::kApi, troubled::kTokens}, lately)));
   }
 
@@ -246,11 +246,13 @@ class Troubles final : public Part {
       if (at == services.end()) continue;
       const std::string name(kube::name_of(*pod));
       if (at->first == troubled::kProxy && is_going(*pod)) note_ending_proxy(name);
+      if (at->first == troubled::kDiscovery && !is_going(*pod) && !runs(pod)) discovery_is_ahead_ = true;
       const bool is = note_pod(name, pod, false) || site_.was_troubled(name, 0);
       at->second.troubled |= is;
       at->second.misleads |= is && (is_ready(*pod) || (at->first == troubled::kConsole && is_in_grace_period(*pod)));
       at->second.serves |= !is && runs(pod);
     }
+    discovery_is_ahead_ = discovery_is_ahead_ && site_.was_troubled(troubled::kTokens, 0);
     for (const auto& [service, pods] : services) {
       const bool cause = pods.troubled || site_.was_troubled(service, 0);
       site_.set_troubled(std::string(service), pods.misleads || (cause && !pods.serves));
@@ -271,6 +273,7 @@ class Troubles final : public Part {
   std::map<std::string, Broker> brokers_;  // all that were ever wanted
   std::set<std::string> struck_;           // Pods that have not started since their last fault
   std::set<std::string> orphans_;          // proxy Pods that began to end while an object was missing
+  bool discovery_is_ahead_ = false;        // One has started during a rotation, so it lacks the token that Brokers still have.
   std::optional<Instant> changed_;         // when a user last changed the spec or a Secret
 };
 
