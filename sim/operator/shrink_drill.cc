@@ -87,7 +87,9 @@ class ShrinkDrill final : public Part {
 
   // The declared Channel is back first after the scale-up, so the other one returns as a later Channel.
   bool fill_window() {
-    site_.patch(R"({"topics":[{"name":"audit","keepFinishedSeconds":86400,"channels":[{"name":"declared"}]}]})");
+    // The first declared Topic restarts the Brokers, and nobody is there to approve a canary.
+    site_.patch(R"({"topics":[{"name":"audit","keepFinishedSeconds":86400,"channels":[{"name":"declared"}]}],)"
+                R"("rollout":{"requireCanaryApproval":false}})");
     const auto applied = [this] { return serves() && has_condition(*site_.queue(), "TopicsApplied"); };
     if (!holds(site_.wait(applied, kStepNs), "JX1: spec.topics is not applied")) return false;
     const auto done = [this](const char* target, const char* body = "") {
