@@ -20,9 +20,8 @@ bool is_read_elsewhere(std::string_view name) {
   constexpr std::string_view kFamilies[] = {"CONSOLE_", "DISCOVERY_", "KODO_", "OPERATOR_", "PROXY_"};
   constexpr std::string_view kNames =
       " ATTEMPTS AUTH_SECRET_FILE BIND BROKERS BROKER_HTTP_PORT BROKER_SERVICE CONFIG DEFAULT_DATA_PATH "
-      "ENDPOINT_SLICE_TIMEOUT_MS FALLBACK_TOKEN_FILES LISTEN_EVERYWHERE LOOKUP MESSAGE_ID NAME NAMESPACE PUBLISH_TOKEN_FILE "
-      "REGISTRY_TOKEN_FILE "
-      "SETUP TLS_CA TLS_CERT TLS_KEY TOKEN_FILE ";
+      "ENDPOINT_SLICE_TIMEOUT_MS FALLBACK_TOKEN_FILES KEY LISTEN_EVERYWHERE LOOKUP MESSAGE_ID NAME NAMESPACE "
+      "PUBLISH_TOKEN_FILE REGISTRY_TOKEN_FILE SETUP TLS_CA TLS_CERT TLS_KEY TOKEN_FILE TRACEPARENT ";
   return kNames.find(fmt::format(" {} ", name)) != kNames.npos ||
          std::ranges::any_of(kFamilies, [&](std::string_view family) { return name.starts_with(family); });
 }
