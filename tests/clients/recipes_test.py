@@ -68,6 +68,12 @@ def test_fastapi_handles_jobs_on_its_own_pool_and_a_refused_row_blocks_no_other(
     ids = rig.sql("SELECT message_id FROM outbox WHERE key = 'acme' AND message_id IS NOT NULL ORDER BY id")
     assert len(ids) == 10 and ids == sorted(ids)
 
+    # An import for one customer goes in batches.
+    rig.sql("INSERT INTO outbox (topic, body, key, due_at) SELECT 'invoices', '{\"order\": 3}', 'bulk', now() FROM generate_series(1, 3000)")
+    until("it is published", lambda: rig.sql("SELECT count(*) FROM outbox WHERE message_id IS NULL") == [2])
+    ids = rig.sql("SELECT message_id FROM outbox WHERE key = 'bulk' ORDER BY id")
+    assert ids == sorted(set(ids))
+
     rig.broker.kill()
     order("customer=acme")
     assert exchange(f"127.0.0.1:{port}", "GET", "/healthz")[0] == 200
