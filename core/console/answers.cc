@@ -82,9 +82,9 @@ Asked read_clients(const std::optional<http::Query>& query) {
 Asked read_find(const std::optional<http::Query>& query) {
   const std::string* topic = query ? query->find("topic") : nullptr;
   const std::string* id = query ? query->find("id") : nullptr;
-  if (topic == nullptr || !nsq::valid_name(*topic)) return refused(400, "E_BAD_TOPIC", "topic= is the name of a Topic");
+  if (topic != nullptr && !nsq::valid_name(*topic)) return refused(400, "E_BAD_TOPIC", "topic= is the name of a Topic");
   if (id == nullptr || !parse_hex16(*id)) return refused(400, "E_QUERY", "id= is 16 lowercase hexadecimal digits");
-  return {.what = What::find, .topic = *topic, .id = *id};
+  return {.what = What::find, .topic = topic != nullptr ? *topic : "", .id = *id};
 }
 
 // "/queue" itself has to end with "/", or the page's relative addresses would mean others.

@@ -44,12 +44,13 @@ bool Inquiries::find(std::uint64_t id, std::string_view topic, std::string_view 
   Inquiry& inquiry = *open_.emplace_back(std::make_unique<Inquiry>());
   inquiry.id = id;
   inquiry.finds_among = std::max<std::uint64_t>({site.desired_brokers, site.places.size(), 1});  // A Pod may be missing.
-  const admin::Request request{.tag = id,
-                               .target = fmt::format("/v1/find?topic={}&id={}", http::percent_encode(topic), message_id),
-                               .token = std::move(token),
-                               .response_bytes_max = kStatsBytesMax,
-                               .connect_ns = kConnectNs,
-                               .timeout_ns = kFindNs};
+  const admin::Request request{
+      .tag = id,
+      .target = fmt::format("/v1/find?id={}{}", message_id, topic.empty() ? "" : "&topic=" + http::percent_encode(topic)),
+      .token = std::move(token),
+      .response_bytes_max = kStatsBytesMax,
+      .connect_ns = kConnectNs,
+      .timeout_ns = kFindNs};
   send(inquiry, request, site.places);
   return true;
 }

@@ -42,7 +42,8 @@ void Engine::peek(PeekRequest request, WaiterId waiter) {
 }
 
 void Engine::find(std::string topic, MessageId id, WaiterId waiter) {
-  if (Outcome refused = impl_->check_call(topic, std::nullopt); !refused.ok())
+  const bool searches_all = topic.empty() && impl_->shared.serving();
+  if (Outcome refused = searches_all ? Outcome{} : impl_->check_call(topic, std::nullopt); !refused.ok())
     return impl_->shared.events.found.push_back({.waiter = waiter, .outcome = std::move(refused)});
   impl_->finds.request(std::move(topic), id, waiter);
 }

@@ -27,6 +27,7 @@ constexpr Field<Whereabouts> kWhereaboutsFields[] = {
     field<&Whereabouts::has_topic>("has_topic"),
     field<&Whereabouts::channels>("channels"),
     field<&Whereabouts::letter_topics>("letter_topics", kIfSet),
+    field<&Whereabouts::topic>("topic", kIfSet),
 };
 Fields<Whereabouts> fields_of(const Whereabouts&) { return kWhereaboutsFields; }
 

@@ -34,6 +34,8 @@ struct Whereabouts {
   std::vector<Fate> channels{};
   std::vector<std::string> letter_topics{};  // those of the Topic's Channels that exist
 
+  std::string topic{};  // that has it, if the request named none
+
   bool found() const;
 };
 

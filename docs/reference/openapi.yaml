@@ -456,7 +456,10 @@ paths:
       x-tokens: [admin, console]
       security: [{bearer: []}, {header: []}, {}]
       parameters:
-        - $ref: "#/components/parameters/Topic"
+        - name: topic
+          in: query
+          description: Without it, search all Topics. It's required with `channel`.
+          schema: {$ref: "#/components/schemas/Name"}
         - name: channel
           in: query
           description: Show only this Channel. Without it, show all of them.
@@ -1128,6 +1131,7 @@ components:
         has_topic: {type: boolean}
         channels: {type: array, items: {$ref: "#/components/schemas/Fate"}}
         letter_topics: {type: array, items: {type: string}}
+        topic: {type: string, description: "The Topic that has the job, if the request named none."}
     Cancellation:
       type: object
       properties:

@@ -35,6 +35,7 @@ TEST(FindAccess, FollowsTheRightToReceive) {
         statuses.push_back(
             h.http("GET", "/v1/find?topic=t&id=0001000000000001" + channel, "", {{"X-RustQueue-Token", token}}).status);
     EXPECT_EQ(statuses, each.statuses) << &each - cases;
+    EXPECT_EQ(h.http("GET", "/v1/find?id=0001000000000001").status, each.statuses[2]) << &each - cases;
   }
 }
 
@@ -66,6 +67,32 @@ TEST_F(Pulling, AUserFindsAJobOnlyInTheChannelsOfItsGrantAndCreatesNoOtherTopic)
   EXPECT_EQ(as("billing", "GET", find + "&channel=c&channel=other").body.find("other"), std::string::npos);
   EXPECT_EQ(as("shop", "GET", find + "&channel=c").status, 403);
   EXPECT_EQ(wire::read_whereabouts(as("all", "GET", find).body).value().channels.size(), 2u);
+  for (const char* name : {"", "shop", "billing", "all"})
+    for (const char* more : {"", "&channel=c", "&topic="})
+      EXPECT_GE(as(name, "GET", "/v1/find?id=" + id + more).status, 400) << name;
+}
+
+TEST_F(Pulling, WithoutATopicAFindNamesTheOneThatHasTheJob) {
+  start();
+  const auto publish = [this](const std::string& topic) {
+    return field(boost::json::parse(h.http("POST", "/pub?ids=true&topic=" + topic, "job").body), "first_id");
+  };
+  const auto find = [this](const std::string& id) {
+    return wire::read_whereabouts(h.http("GET", "/v1/find?id=" + id).body).value();
+  };
+  const std::string before = publish("a"), failed = publish("t"), after = publish("z");
+  ASSERT_EQ(answer("reject", receive()).status, 200);
+  h.run_for(1'000);
+  EXPECT_EQ(find(before).topic, "a");
+  EXPECT_EQ(find(after).topic, "z");
+  const wire::Whereabouts job = find(failed);
+  EXPECT_EQ(job.topic, "t");
+  EXPECT_EQ(job.channels.at(0).state, "dead_letter");
+  EXPECT_EQ(find(job.channels.at(0).letter_ids.at(0)).id, failed);
+
+  h.http("POST", "/topic/delete?topic=z");
+  EXPECT_EQ(find(after).topic, "");
+  EXPECT_TRUE(find(after).channels.empty());
 }
 
 }  // namespace

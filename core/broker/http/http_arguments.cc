@@ -116,8 +116,11 @@ std::optional<http::Response> refuse_arguments_in_body(std::string_view body) {
 
 tl::expected<FindArguments, http::Response> parse_find(std::string_view query) {
   Arguments arguments(query);
-  std::string topic = arguments.topic();
   std::string channel = arguments.optional_channel("channel");
+  // Naming a Channel can stand in for a token, which must not open the other Topics.
+  const auto given = http::Query::parse(query);
+  const bool searches_all = given && given->find("topic") == nullptr && given->find("channel") == nullptr;
+  std::string topic = searches_all ? "" : arguments.topic();
   const std::optional<storage::MessageId> id = arguments.id("id");
   if (!id) arguments.refuse("E_BAD_ARGUMENT", "id must name the message to find");
   return arguments.result(FindArguments{std::move(topic), std::move(channel), id.value_or(0)});

@@ -132,7 +132,7 @@ class Engine {
   // As Admin::empty_channel, or Admin::empty_topic without a Channel, but messages newer than `tail` stay.
   void empty(std::string_view topic, std::string_view channel, MessageId tail, WaiterId waiter, Now now,
              std::optional<std::uint64_t> tail_start = {});
-  void find(std::string topic, MessageId id, WaiterId waiter);   // FindDone follows always
+  void find(std::string topic, MessageId id, WaiterId waiter);   // in any Topic if that is empty; FindDone follows always
   void peek(PeekRequest request, WaiterId waiter);               // PeekDone follows always
   void transfer(TransferRequest request, WaiterId waiter);       // TransferDone follows always
   void cancel_messages(CancelRequest request, WaiterId waiter);  // CancelDone follows always

@@ -70,14 +70,44 @@ std::string_view Finds::status_without_message(MessageId id) const {
   return id > newest ? "absent" : "gone";
 }
 
-bool Finds::answer(const Request& request, FindDone& done, Now now) {
+std::optional<std::string> Finds::topic_of(Request& request) {
+  if (status_without_message(request.id) != "gone") return "";
+  std::set<std::uint32_t> targets;
+  for (const LetterOrigins::Origin& letter : origins_.lineage_of(request.id).letters) targets.insert(letter.target);
+  const LetterOrigins::Origin* as_letter = origins_.of_letter(request.id);
+  if (as_letter != nullptr) targets = {as_letter->target};
+  for (auto at = topics_.begin(); at != topics_.end() && !targets.empty(); ++at) {
+    const auto is_target = [&](const std::string& channel) {
+      return targets.contains(LetterOrigins::key_of(dead_letter_target(at->first, channel, shared_.options.dead_letters.suffix)));
+    };
+    if (at->second->live() && std::ranges::any_of(backlog_names(*at->second), is_target)) return at->first;
+  }
+  for (auto at = topics_.lower_bound(request.next_topic); at != topics_.end(); ++at) {
+    if (!at->second->live()) continue;
+    request.next_topic = at->first;
+    const MessageMeta* message = tracer_->at_or_before(*at->second, request.id);
+    if (message == nullptr) return std::nullopt;
+    if (message->position > 0 && message->id == request.id) return at->first;
+  }
+  return "";
+}
+
+bool Finds::answer(Request& request, FindDone& done, Now now) {
+  if (!request.topic.empty()) return answer_in(request.topic, request.id, done, now);
+  const std::optional<std::string> topic = topic_of(request);
+  if (!topic || !answer_in(*topic, request.id, done, now)) return false;
+  done.message.topic = *topic;
+  done.message.has_topic = true;
+  return true;
+}
+
+bool Finds::answer_in(const std::string& topic_name, MessageId id, FindDone& done, Now now) {
   wire::Whereabouts& out = done.message;
-  Topic* topic = topics_.live(request.topic);
+  Topic* topic = topics_.live(topic_name);
   const std::set<std::string> names = topic != nullptr ? backlog_names(*topic) : std::set<std::string>{};
-  MessageId id = request.id;
   if (const LetterOrigins::Origin* origin = origins_.of_letter(id))
     for (const std::string& name : names)
-      if (LetterOrigins::key_of(dead_letter_target(request.topic, name, shared_.options.dead_letters.suffix)) == origin->target)
+      if (LetterOrigins::key_of(dead_letter_target(topic_name, name, shared_.options.dead_letters.suffix)) == origin->target)
         id = origins_.original_id(*origin);
   out.id = hex16(id);
   out.status = status_without_message(id);
@@ -100,7 +130,7 @@ bool Finds::answer(const Request& request, FindDone& done, Now now) {
 
   const Tracer::Subject subject{id, stored ? message : nullptr, stored || out.status == "gone"};
   for (const std::string& name : names) {
-    const tl::expected<Backlog, Outcome> backlog = Backlog::find(shared_, topics_, request.topic, name, now);
+    const tl::expected<Backlog, Outcome> backlog = Backlog::find(shared_, topics_, topic_name, name, now);
     if (!backlog && backlog.error().code == Code::channel_tombstoned) continue;
     if (!backlog) {
       done.outcome = backlog.error();

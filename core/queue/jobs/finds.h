@@ -2,6 +2,7 @@
 //
 //  I1 It changes nothing and reads no body.
 //  I2 An answer shows one moment. After each wait for a metadata page it is made anew.
+//  I3 A request without a Topic names one only if that stores the message, or its Channel has made a dead letter of it.
 #pragma once
 
 #include <deque>
@@ -29,9 +30,13 @@ class Finds final : public Job {
     std::string topic;
     MessageId id;
     WaiterId waiter;
+    std::string next_topic{};  // where the search for its Topic goes on
   };
 
-  bool answer(const Request& request, FindDone& done, Now now);  // false while a page is being read
+  // These give false or nothing while a page is being read.
+  bool answer(Request& request, FindDone& done, Now now);
+  bool answer_in(const std::string& topic_name, MessageId id, FindDone& done, Now now);
+  std::optional<std::string> topic_of(Request& request);  // empty if none has it
   std::string_view status_without_message(MessageId id) const;
 
   Shared& shared_;
