@@ -1,4 +1,4 @@
-// Any bytes as a request target, a query, and the body of a publish or in a batch.
+// Any bytes as a request target, a query, a proxy's list of workers, and the body of a publish or in a batch.
 #include <boost/json/parse.hpp>
 #include <cstdint>
 #include <string>
@@ -10,6 +10,7 @@
 #include "core/http/query.h"
 #include "core/nsq/names.h"
 #include "core/pull/batch.h"
+#include "core/pull/recent_workers.h"
 #include "core/pull/request.h"
 #include "core/pull/response.h"
 
@@ -30,7 +31,7 @@ void check_arguments(std::string_view query) {
   if (const auto purge = parse_console_transfer(Route::letters_purge, query); purge && !refuse_parameters(of_console))
     RQ_CHECK(purge->strict && purge->via.empty() && !purge->with_refused);
   if (const auto cancel = parse_cancel(query)) RQ_CHECK(rq::nsq::valid_name(cancel->topic) && !cancel->ids.empty());
-  if (const auto find = parse_find(query)) RQ_CHECK(rq::nsq::valid_name(find->topic));
+  if (const auto find = parse_find(query)) RQ_CHECK(rq::nsq::valid_name(find->topic) || (find->topic + find->channel).empty());
   if (const auto policy = parse_policy(query)) RQ_CHECK(policy->policy.valid());
 }
 
@@ -47,6 +48,15 @@ void check_worker(std::string_view query) {
     RQ_CHECK(again && *again == *request);
   }
   (void)waiting_of(query);
+}
+
+// The workers that one header has named survive the next one.
+void check_roll_call(std::string_view header) {
+  const rq::Instant now{}, until = now + rq::kSecond;
+  rq::pull::RecentWorkers first, second;
+  first.note_header(header, until, now);
+  second.note_header(first.header(SIZE_MAX, now), until, now);
+  RQ_CHECK(second.list(now) == first.list(now) && second.is_complete(now) == first.is_complete(now));
 }
 
 // Any body comes out of a batch as it went in.
@@ -71,6 +81,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   }
   check_arguments(text);
   check_worker(text);
+  check_roll_call(text);
   check_batch(text);
   const std::size_t cut = text.find('\n');
   if (cut == std::string_view::npos) return 0;

@@ -1,6 +1,7 @@
 #include "core/console/clients.h"
 
 #include <algorithm>
+#include <iterator>
 #include <optional>
 #include <tuple>
 #include <utility>
@@ -52,29 +53,31 @@ std::string_view reason_with_nsq(const Owner& owner, const diagnosis::NsqFlow& f
   return owner.any_room ? "flowing" : "clients_busy";
 }
 
-std::string_view reason_with_http(const Owner& owner, const diagnosis::HttpFlow& flow) {
+std::string_view reason_with_http(const Owner& owner, const diagnosis::HttpFlow& flow, const wire::HttpWorkers& workers) {
   // Workers whose slots are all stuck ask no Broker, so their address is not the cause.
   if (flow.is_left_out(owner.share()) && !flow.holds_long()) return "no_clients";
   if (owner.counts.blocked_by_ack_window) return "ack_window";
   if (flow.holds_nothing()) return "workers_idle";
-  if (flow.holds_long()) return "leases_held";
+  if (flow.has_paused()) return "leases_held";
+  if (workers.has_silent()) return "worker_silent";
   return owner.any_room ? "flowing" : "clients_busy";
 }
 
 // Why messages wait on this Broker.
-std::string_view reason_of(const Owner& owner, const diagnosis::Flow& flow) {
+std::string_view reason_of(const Owner& owner, const diagnosis::Flow& flow, const wire::HttpWorkers& workers) {
   if (!owner.error.empty()) return "unknown";
   if (flow.verdict().fault == Fault::timing_out && owner.in_flight > 0 && owner.counts.timeouts_since_finish > 0)
     return "timing_out";
   if (flow.verdict().fault == Fault::expiring && owner.in_flight + owner.waiting > 0) return "leases_expire";
   if (owner.waiting + owner.in_flight + owner.deferred == 0) return "empty";
-  if (owner.waiting == 0) return owner.in_flight > 0 || flow.flows() ? "flowing" : "only_deferred";
+  if (owner.waiting == 0 && (owner.in_flight > 0 || flow.flows())) return "flowing";
+  if (owner.waiting == 0) return owner.counts.requeues_since_finish > 0 ? "retrying" : "only_deferred";
   if (owner.paused) return owner.topic_paused ? "topic_paused" : "channel_paused";
   if (const std::string& limit = owner.counts.limited_by; !limit.empty())
     return limit == wire::kLimitedByRate   ? "limited_by_rate"
            : limit == wire::kLimitedByKeys ? "limited_by_max_running_per_key"
                                            : "limited_by_max_running";
-  return flow.http() ? reason_with_http(owner, *flow.http()) : reason_with_nsq(owner, *flow.nsq());
+  return flow.http() ? reason_with_http(owner, *flow.http(), workers) : reason_with_nsq(owner, *flow.nsq());
 }
 
 std::optional<Owner> read_owner(const StatsAnswer& answer, std::string_view topic_name, std::string_view channel_name,
@@ -171,7 +174,7 @@ void put_client(JsonWriter& json, const Client& client) {
 
 void put_http_workers(JsonWriter& json, const wire::HttpWorkers& workers) {
   const wire::HttpWorkers::Totals& totals = workers.totals();
-  json.key("http").begin_object().key("count").value(std::uint64_t{workers.size()});
+  json.key("http").begin_object().key("count").value(std::uint64_t{workers.size()}).key("exact").value(workers.is_exact());
   json.key("finish_count").value(totals.finished).key("requeue_count").value(totals.requeued);
   json.key("last_finish_at_ms").or_null(totals.finished_s == 0 ? std::nullopt : std::optional(totals.finished_s * 1'000));
   json.key("workers").begin_array();
@@ -184,7 +187,9 @@ void put_http_workers(JsonWriter& json, const wire::HttpWorkers& workers) {
         .key("user_agent")
         .value(worker.user_agent)
         .key("in_flight")
-        .value(worker.jobs);
+        .value(worker.jobs)
+        .key("state")
+        .value(workers.state_of(worker));
     json.key("held_since_ms")
         .or_null(worker.held_since_s ? std::optional(*worker.held_since_s * 1'000) : std::nullopt)
         .end_object();
@@ -222,7 +227,7 @@ ClientsText clients_json(std::string_view topic, std::string_view channel, std::
   for (const Owner& owner : owners) shares.push_back(owner.share());
   const auto flow = diagnosis::Flow::of(shares, grace_seconds);
   for (Owner& owner : owners) {
-    owner.why = reason_of(owner, *flow);
+    owner.why = reason_of(owner, *flow, workers);
     all.waiting += owner.waiting;
     all.in_flight += owner.in_flight;
     all.deferred += owner.deferred;
@@ -245,6 +250,10 @@ ClientsText clients_json(std::string_view topic, std::string_view channel, std::
       .key("waiting")
       .value(all.waiting);
   json.key("in_flight").value(all.in_flight).key("deferred").value(all.deferred).key("client_count").value(all.clients);
+  // A reader may know that the silent Brokers never had the Channel.
+  std::vector<Owner> responding;
+  std::ranges::copy_if(owners, std::back_inserter(responding), &std::string::empty, &Owner::error);
+  json.key("why_on_responding").value(reason_of_all(responding, *flow));
   put_http_workers(json.key("connections").value(all.connections), workers);
   json.key("owners").begin_array();
   for (const Owner& owner : owners) put_owner(json, owner, workers);

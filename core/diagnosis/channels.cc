@@ -219,13 +219,22 @@ void Diagnoser::judge_backlog(const Topic& topic, const Channel& channel, std::s
          fmt::format("topics {}", topic.name));
   } else if (http && http->holds_nothing()) {
     tell("backlog_growing", idle_workers_text(topic, channel), "clients " + names);
-  } else if (http && http->holds_long()) {
+  } else if (http && http->has_paused()) {
     tell("backlog_growing",
-         say("its HTTP workers hold leases but have finished nothing for {} or more; add workers if their jobs take that long, "
-             "and otherwise look for a handler that hangs",
-             "HTTP 消费者持有租约，但至少 {}没有完成任何任务；若任务本就需要这么久，请增加消费者，否则请排查卡住的处理程序",
-             period(options_.grace_seconds)),
+         say("its HTTP workers hold leases but have finished nothing for {}; unless their jobs take that long, they have died or "
+             "a handler hangs",
+             "HTTP 消费者持有租约，但已有 {}没有完成任何任务；除非任务本就需要这么久，否则它们已退出或处理程序已卡住",
+             period(held_seconds(flow))),
          "clients " + names);
+  } else if (http && oldest_lease_seconds(flow) >= flow.grace()) {
+    tell(
+        "backlog_growing",
+        say("some of its HTTP workers hold leases that are {} old, while others finish their jobs; unless a job takes that long, "
+            "restart those that `clients` calls silent",
+            "部分 HTTP 消费者持有租约已达 {}，而其他消费者仍在完成任务；除非任务本就需要这么久，否则请重启 `clients` 标为 "
+            "`silent` 的消费者",
+            period(oldest_lease_seconds(flow))),
+        "clients " + names);
   } else if (flow.works()) {
     tell("backlog_growing", say("its consumers are slower than its producers; add consumers", "消费者比生产者慢"),
          fmt::format("topics {}", topic.name));

@@ -189,11 +189,19 @@ void Diagnoser::judge_policies(const Topic& topic) {
 void Diagnoser::report(std::string_view code, std::string_view topic, std::string_view channel, std::uint64_t count,
                        const Text& detail, const Advice& advice) {
   // People paste the command into a shell, so it never contains a name that a Broker could not have accepted.
-  const bool safe = nsq::valid_name(topic) && (channel.empty() || nsq::valid_name(channel)) && !topic.starts_with('-') &&
-                    !channel.starts_with('-');
+  const bool safe = nsq::valid_name(topic) && (channel.empty() || nsq::valid_name(channel));
+  const auto command_of = [&](const std::string& arguments) -> std::string {
+    if (!safe || arguments.empty()) return "";
+    if (!topic.starts_with('-') && !channel.starts_with('-')) return command(arguments);
+    // Such names look like options, so they go behind "--".
+    for (const std::string& names : {fmt::format(" {} {} ", topic, channel), fmt::format(" {} ", topic)})
+      if (const std::size_t at = (arguments + " ").find(names); at != std::string::npos)
+        return command(std::string(arguments).erase(at, names.size() - 1)) + " --" + names.substr(0, names.size() - 1);
+    return "";
+  };
   by_code_[code].push_back({advice.severity, code, channel.empty() ? std::string(topic) : fmt::format("{}/{}", topic, channel),
-                            detail.en, std::string(topic), std::string(channel), safe ? command(advice.fix) : "", count,
-                            advice.seconds, safe ? command(advice.last_resort) : "", detail.zh, detail.quote});
+                            detail.en, std::string(topic), std::string(channel), command_of(advice.fix), count, advice.seconds,
+                            command_of(advice.last_resort), detail.zh, detail.quote});
 }
 
 Finding Diagnoser::about(const BrokerReport& broker, std::string_view severity, std::string_view code, const Text& detail,

@@ -8,6 +8,7 @@ namespace rq::diagnosis {
 namespace {
 
 constexpr std::uint64_t kBetweenJobsSecondsMax = 2;  // A worker with a free slot gets a waiting job well within this time.
+constexpr std::uint64_t kPausedSeconds = 3;
 // A proxy asks every Broker again within this time of a receive: its watch may be open, and then the Broker may rest.
 constexpr std::uint64_t kAskedSecondsMax = 45;
 
@@ -18,10 +19,12 @@ std::uint64_t unheld_seconds(const wire::ChannelCounts& counts) {
 
 }  // namespace
 
-std::uint64_t held_seconds(const Flow& flow) {
+std::uint64_t held_seconds(const Flow& flow) { return std::min(oldest_lease_seconds(flow), flow.finished_seconds()); }
+
+std::uint64_t oldest_lease_seconds(const Flow& flow) {
   std::uint64_t oldest = 0;
   for (const Share& share : flow.shares()) oldest = std::max(oldest, share.counts->oldest_lease_seconds.value_or(0));
-  return std::min(oldest, flow.finished_seconds());
+  return oldest;
 }
 
 HttpFlow::HttpFlow(std::span<const Share> shares, std::uint64_t grace_seconds) : Flow(shares, grace_seconds) {
@@ -35,6 +38,8 @@ HttpFlow::HttpFlow(std::span<const Share> shares, std::uint64_t grace_seconds) :
 Flow::Verdict HttpFlow::hanging() const { return all_expire(*this); }
 
 bool HttpFlow::holds_long() const { return works() && held_seconds(*this) >= grace(); }
+
+bool HttpFlow::has_paused() const { return works() && held_seconds(*this) >= std::min(grace(), kPausedSeconds); }
 
 bool HttpFlow::holds_nothing() const { return unheld_seconds_ >= kBetweenJobsSecondsMax; }
 

@@ -15,6 +15,7 @@ namespace rq::diagnosis {
 
 // For so long, one lease has been held and no owner has finished anything. The Channel may have NSQ consumers too.
 std::uint64_t held_seconds(const Flow& flow);
+std::uint64_t oldest_lease_seconds(const Flow& flow);
 
 class HttpFlow final : public Flow {
  public:
@@ -22,6 +23,7 @@ class HttpFlow final : public Flow {
   const HttpFlow* http() const override { return this; }
 
   bool holds_long() const;     // Its workers have held a job for a grace period, and finished nothing.
+  bool has_paused() const;     // The same for a few seconds, which is all that shows of workers that have just died.
   bool holds_nothing() const;  // They have had no job for longer than the pause between two.
 
   bool is_left_out(const Share& share) const override;

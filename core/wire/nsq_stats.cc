@@ -10,6 +10,10 @@ constexpr Field<PubCount> kPubCountFields[] = {
 };
 Fields<PubCount> fields_of(const PubCount&) { return kPubCountFields; }
 
+constexpr Field<RecentWorker> kRecentWorkerFields[] = {field<&RecentWorker::host>("host"),
+                                                       field<&RecentWorker::user_agent>("user_agent")};
+Fields<RecentWorker> fields_of(const RecentWorker&) { return kRecentWorkerFields; }
+
 constexpr Field<StatsClient> kStatsClientFields[] = {
     field<&StatsClient::client_id>("client_id"),
     field<&StatsClient::hostname>("hostname"),
@@ -38,6 +42,8 @@ constexpr Field<StatsClient> kStatsClientFields[] = {
     field<&StatsClient::last_finish_ts>("last_finish_ts", kIfSet),
     field<&StatsClient::unanswered_seconds>("unanswered_seconds", kIfSet),
     field<&StatsClient::rate_per_hour>("rate_per_hour", kIfSet),
+    field<&StatsClient::recent_workers>("recent_workers", kIfSet),
+    field<&StatsClient::lists_all_workers>("lists_all_workers", kIfSet),
 };
 Fields<StatsClient> fields_of(const StatsClient&) { return kStatsClientFields; }
 

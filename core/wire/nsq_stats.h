@@ -14,11 +14,16 @@
 namespace rq::wire {
 
 inline constexpr std::string_view kHttpProtocol = "HTTP";                  // of the rows that stand for HTTP workers
+inline constexpr std::string_view kHttpTotalsRow = "http-workers";         // the `client_id` of the one with their totals
 inline constexpr std::string_view kLatencyKey = "e2e_processing_latency";  // Its quantiles are fractions, which no table has.
 
 struct PubCount {
   std::string topic;
   std::uint64_t count = 0;  // messages published on this connection
+};
+
+struct RecentWorker {
+  std::string host, user_agent;
 };
 
 // An NSQ connection, a live feed, or a row of HTTP workers.
@@ -35,6 +40,9 @@ struct StatsClient {
   bool deflate = false, snappy = false, tls = false, authed = false;
   std::string tls_version, tls_cipher_suite, auth_identity, auth_identity_url;
   std::vector<PubCount> pub_counts;
+  // In the row of the totals: the HTTP workers that have asked for jobs lately.
+  std::vector<RecentWorker> recent_workers;
+  bool lists_all_workers = false;
 
   bool is_http() const { return protocol == kHttpProtocol; }
 };

@@ -162,14 +162,19 @@ void refused_workers_are_named(ProxyScene& s) {
   recover(s, team);
 }
 
-// The Brokers go on listing the workers for a while.
+// The Brokers go on listing the workers for a while. Between two finishes, slow workers look like dead ones.
 void stopped_workers_are_not_called_too_few(ProxyScene& s) {
   Team team(s);
   team.job_ms = 10'000;
   team.publish(30);
   team.publish_every_ms = 1'000;
   team.work_for(s.draw(130'000, 150'000));
-  s.has(team.doctor(), "add consumers", "findings");
+  std::string findings = team.doctor();
+  for (const Number end = s.now() + 120'000; s.now() < end && findings.find("add consumers") == findings.npos;) {
+    team.work_for(s.draw(500, 3'000));
+    findings = team.doctor();
+  }
+  s.has(findings, "add consumers", "findings");
   team.stop();
   for (const Number end = s.now() + 60'000; s.now() < end; team.work_for(s.draw(0, 10'000)))
     expect_advice(s, team.doctor(), {"running"});

@@ -30,6 +30,11 @@ TEST_F(HttpWorkerRows, ReceivesAreGroupedByAddressAndUserAgent) {
   EXPECT_EQ(http.at("finish_count"), 1);
   EXPECT_EQ(shown.at("connections"), 0);
   EXPECT_TRUE(shown.at("clients").as_array().empty());
+  EXPECT_EQ(column(http, "workers", "state"), (Texts{"working", "idle"}));
+
+  world->run_for(30 * kSecond);
+  receive(0, "192.0.2.7:1005", "mailer/2");
+  EXPECT_EQ(column(json(get("/api/v1/clients?topic=t&channel=c")).at("http"), "workers", "state"), (Texts{"silent", "working"}));
 }
 
 }  // namespace

@@ -20,7 +20,7 @@ def test_a_worker_with_eight_jobs_on_three_brokers_is_one_row(workspace):
         return cluster.ctl(*words, "-o", output).stdout.decode()
     until("consume has connected", lambda: "3 consumer connections and 1 HTTP worker\n" in shown("clients", output="table"))
     table = shown("clients", output="table")
-    assert re.search(r"^orders +billing +127.0.0.1 +8 +\d+s +" + re.escape(AGENT) + "$", table, re.M), table
+    assert re.search(r"^orders +billing +127.0.0.1 +working +8 +\d+s +" + re.escape(AGENT) + "$", table, re.M), table
     assert table.count("  90/m\n") == 3 and "http-workers" not in table, table
     assert "CLIENT" not in shown("clients", "orders", "billing", output="table")
     assert re.search(r"^billing +\(all\) .* 1 +- +-$", shown("topics", "orders", output="table"), re.M)

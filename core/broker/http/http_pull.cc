@@ -18,7 +18,6 @@ namespace rq::broker {
 namespace {
 
 constexpr std::size_t kMessagePartBytes = 64 * 1024;  // A larger response keeps its budget until it is sent.
-constexpr std::size_t kWorkerTextBytesMax = 128;
 static_assert(pull::kBatchBytesMax == queue::Engine::kLeaseBytesMax);
 
 pull::Receipt receipt_for(const queue::Delivery& delivery, std::uint64_t start_id) {
@@ -95,12 +94,12 @@ void HttpApi::act_pull(Exchange& exchange) {
   const bool expects_topic = request->verb == pull::Verb::watch && head.headers.find(pull::kExpectsTopicHeader) != nullptr;
   if (expects_topic && !env_.engine.has_topic(request->topic)) request->wait_ms = 0;
   const std::string_view passed_on = head.header(pull::kWorkerHeader);
-  const bool names_worker = passed_on.size() <= kWorkerTextBytesMax && is_host_port(passed_on);
+  const bool names_worker = passed_on.size() <= pull::kWorkerTextBytesMax && is_host_port(passed_on);
   server_.watch_client(exchange.id);
   env_.pulls.wait(exchange.id, *request,
                   {names_worker ? std::string(passed_on) : server_.peer(exchange.id),
-                   std::string(head.header("User-Agent").substr(0, kWorkerTextBytesMax))},
-                  now_);
+                   std::string(head.header("User-Agent").substr(0, pull::kWorkerTextBytesMax))},
+                  head.header(pull::kWorkersHeader), now_);
 }
 
 std::optional<HttpRefusal> HttpApi::refuse_pull(const Exchange& exchange, const pull::Request& request) {

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "core/base/check.h"
+#include "core/base/host_port.h"
 #include "core/base/probe.h"
 #include "core/broker/node/waiter.h"
 
@@ -29,7 +30,7 @@ queue::Outcome offers_nothing() {
 
 // --- requests
 
-void Pulls::wait(Ticket ticket, const pull::Request& request, Worker worker, Now now) {
+void Pulls::wait(Ticket ticket, const pull::Request& request, Worker worker, std::string_view roll_call, Now now) {
   RQ_CHECK(pull::waits(request.verb));
   if (!offers()) return replies_.push_back(refusal(ticket, offers_nothing()));
   Channel& channel = channel_of(request.topic, request.channel, now);
@@ -40,6 +41,8 @@ void Pulls::wait(Ticket ticket, const pull::Request& request, Worker worker, Now
     return replies_.push_back(refusal(ticket, {queue::Code::busy, why, queue::Limit::leases}));
   }
   channel.latest_worker = worker;
+  if (receives) channel.workers.note(host_of(worker.address), worker.user_agent, now.mono + kListedNs, now.mono);
+  if (!roll_call.empty()) channel.workers.note_header(roll_call, now.mono + kListedNs, now.mono);
   const std::int64_t lease_ms = request.lease_ms.value_or(config_.queue.message_timeout_ms);
   const Instant deadline = now.mono + (request.wait_ms > 0 ? request.wait_ms * kMillisecond : kOverdueNs);
   waits_.emplace(ticket, Wait{&channel, std::move(worker), lease_ms, request.max, deadline});

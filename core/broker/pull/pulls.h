@@ -27,6 +27,7 @@
 #include "core/broker/pull/endings.h"
 #include "core/config/config.h"
 #include "core/http/server.h"
+#include "core/pull/recent_workers.h"
 #include "core/pull/request.h"
 #include "core/pull/response.h"
 
@@ -36,6 +37,7 @@ class Pulls {
  public:
   static constexpr std::int64_t kLingerNs = 30 * kSecond, kWakeNs = 5 * kMillisecond;
   static constexpr std::int64_t kOverdueNs = 30 * kSecond;  // beyond its wait, for a request that needs a read or a new Channel
+  static constexpr std::int64_t kListedNs = 25 * kSecond;   // A worker stays in the statistics for longer than any wait.
 
   using Ticket = http::ExchangeId;  // Tickets rise in the order of their requests.
   struct Worker {
@@ -70,7 +72,8 @@ class Pulls {
   Pulls(const Pulls&) = delete;
 
   // --- requests
-  void wait(Ticket ticket, const pull::Request& request, Worker worker, Now now);                   // a receive or a watch
+  // A receive or a watch. A proxy names its other workers in `roll_call`.
+  void wait(Ticket ticket, const pull::Request& request, Worker worker, std::string_view roll_call, Now now);
   void use_receipts(Ticket ticket, const pull::Request& request, std::string_view error, Now now);  // any other verb
   void withdraw(Ticket ticket, Now now);  // a receive or a watch whose client has gone
   std::vector<Reply> take_replies() { return std::exchange(replies_, {}); }
@@ -95,7 +98,7 @@ class Pulls {
 
   std::size_t waiting() const { return waits_.size(); }
   std::size_t jobs() const;  // that workers hold
-  void clients(std::vector<ClientRow>& out) const;
+  void clients(std::vector<ClientRow>& out, Instant now) const;
   std::optional<ClientRow> client(queue::ConsumerId lease) const;
   void check_invariants() const;
 
@@ -113,6 +116,7 @@ class Pulls {
     Instant wake_all_at = Instant::never(), used_at{};
     // The watcher's row in the statistics has the counts of all leases.
     Worker latest_worker{};
+    pull::RecentWorkers workers{};
     std::int64_t began_unix = 0;
     std::uint64_t delivered = 0, finished = 0, requeued = 0;
     std::optional<WallTime> finished_at{};

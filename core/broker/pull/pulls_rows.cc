@@ -30,10 +30,13 @@ std::size_t Pulls::jobs() const {
   return count;
 }
 
-void Pulls::clients(std::vector<ClientRow>& out) const {
+void Pulls::clients(std::vector<ClientRow>& out, Instant now) const {
   for (const auto& [watcher, channel] : by_watcher_) {
     ClientRow& row = out.emplace_back(worker_row(watcher, channel->latest_worker, channel->began_unix));
-    row.client_id = row.hostname = "http-workers";
+    row.client_id = row.hostname = wire::kHttpTotalsRow;
+    for (const auto& [host, user_agent] : channel->workers.list(now))
+      row.recent_workers.push_back({escaped_controls(host), escaped_controls(user_agent)});
+    row.lists_all_workers = channel->workers.is_complete(now);
     row.ready_count = channel->watches.size();
     row.message_count = channel->delivered;
     row.finish_count = channel->finished;

@@ -85,7 +85,7 @@ std::string Consumers::for_people(Now now) const {
   }
   if (workers > 0) {
     out += http_workers_.table(now.wall.ns / kSecond);
-    counts.push_back(count_of(workers, "HTTP worker"));
+    counts.push_back((http_workers_.is_exact() ? "" : "at least ") + count_of(workers, "HTTP worker"));
   }
   return out + fmt::format("{}{}\n", failed_.empty() ? "" : "at least ", fmt::join(counts, " and "));
 }

@@ -36,19 +36,26 @@ std::size_t ChannelWorkers::size() const {
   return out;
 }
 
+bool ChannelWorkers::is_exact() const {
+  return std::ranges::all_of(by_channel_, [](const auto& each) { return each.second.is_exact(); });
+}
+
 std::string ChannelWorkers::table(std::int64_t now_s) const {
   const auto age = [now = static_cast<std::uint64_t>(now_s)](std::uint64_t since_s) {
     return Table::age(now - std::min(now, since_s));
   };
-  Table table(Format::table, {{"TOPIC"}, {"CHANNEL"}, {"HTTP WORKER"}, {"JOBS", true}, {"HELD FOR", true}, {"USER-AGENT"}});
+  Table table(Format::table,
+              {{"TOPIC"}, {"CHANNEL"}, {"HTTP WORKER"}, {"STATE"}, {"JOBS", true}, {"HELD FOR", true}, {"USER-AGENT"}});
   std::string totals;
   for (const auto& [names, workers] : by_channel_) {
     for (const wire::HttpWorker& worker : workers.list())
-      table.add({names.first, names.second, worker.host, table.number(worker.jobs),
+      table.add({names.first, names.second, worker.host, std::string(workers.state_of(worker)), table.number(worker.jobs),
                  worker.held_since_s ? age(*worker.held_since_s) : "", escaped_controls(worker.user_agent)});
     const wire::HttpWorkers::Totals& sum = workers.totals();
     totals += fmt::format("{}/{} over HTTP: {} finished, {} requeued{}\n", names.first, names.second, grouped(sum.finished),
                           grouped(sum.requeued), sum.finished_s == 0 ? "" : ", last finish " + age(sum.finished_s) + " ago");
+    if (workers.has_silent())
+      totals += "A silent worker holds jobs and asks for no more. Unless those take that long, it hangs or has died.\n";
   }
   return table.text() + "\n" + totals;
 }
@@ -61,6 +68,7 @@ boost::json::array ChannelWorkers::json() const {
                      {"channel", names.second},
                      {"address", worker.host},
                      {"user_agent", worker.user_agent},
+                     {"state", workers.state_of(worker)},
                      {"in_flight", worker.jobs},
                      {"held_since_ts", worker.held_since_s ? kube::Json(*worker.held_since_s) : kube::Json()},
                      {"brokers", boost::json::array(worker.brokers.begin(), worker.brokers.end())}});

@@ -58,6 +58,7 @@ class Line {
     std::uint32_t lost_connections = 0;       // likewise
     std::int64_t head_ns = kHeadNsMin;        // for the response to a receive
     Instant heard_at{}, rests_until{}, declines_until{};
+    Instant roll_call_at{};  // From then on, a watch names the workers again.
     std::uint64_t turn = 0;  // of its latest receive
   };
 

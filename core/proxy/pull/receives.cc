@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "core/base/check.h"
+#include "core/base/host_port.h"
 #include "core/base/probe.h"
 #include "core/pull/response.h"
 
@@ -51,6 +52,8 @@ void Receives::add(http::ExchangeId id, pull::Request request, Now now) {
   const std::int64_t asked_ns = std::exchange(request.wait_ms, 0) * kMillisecond;
   const std::int64_t wait_ns = std::max(kWaitNsMin, stopping_ ? std::min(asked_ns, kPatienceNs) : asked_ns);
   const Instant deadline = now.mono + std::max(wait_ns, kPatienceNs);
+  const std::string_view user_agent = server_.request(id).header("User-Agent");
+  if (queue.workers.note(host_of(server_.peer(id)), user_agent, deadline + kRollCallNs, now.mono)) queue.has_new_worker = true;
   const std::optional<std::uint32_t> max = std::exchange(request.max, std::nullopt);
   receives_.emplace(id, Receive{&queue, std::move(request), max, wait_ns < kPatienceNs, now.mono + wait_ns, deadline});
   server_.watch_client(id);
@@ -157,6 +160,7 @@ void Receives::serve(Queue& queue, Now now) {
   }
   if (!has_worker(queue, now)) return;
   for (Line::Broker& broker : line.brokers()) observe(queue, broker, now);
+  if (queue.has_new_worker) announce_workers(queue, now);
   while (has_worker(queue, now)) {
     const http::ExchangeId next = line.supply(now.mono) >= queue.wanted ? *queue.waiting.begin() : *queue.waiting.rbegin();
     const Line::Broker* broker = line.take_turn(receives_.at(next).wants(), now.mono);

@@ -10,6 +10,8 @@
 //  I5 Watches and polls are renewed only while a receive waits. At most kIdleLinesMax lines have no receive.
 //  I6 The leases of such a response are extended while the worker reads. The Broker cannot do that, because the sockets in
 //     between take megabytes from it long before the worker has them.
+//  I7 A line's watches and polls name its workers, to each Broker at most once in kRollCallNs. A new worker causes one poll, so
+//     that it shows in the statistics before the watches end.
 #pragma once
 
 #include <cstdint>
@@ -26,6 +28,7 @@
 #include "core/proxy/pull/give_backs.h"
 #include "core/proxy/pull/line.h"
 #include "core/proxy/pull/watch_budget.h"
+#include "core/pull/recent_workers.h"
 #include "core/pull/request.h"
 
 namespace rq::proxy {
@@ -39,6 +42,8 @@ class Receives {
   static constexpr std::int64_t kIdleLineNs = 900 * kSecond;
   static constexpr std::size_t kIdleLinesMax = 1'024;
   static constexpr std::int64_t kRefusalsEndNs = 60 * kSecond;  // Workers ask again much sooner.
+
+  static constexpr std::int64_t kRollCallNs = 2 * kSecond;
 
   // `via` is this process in a Via header.
   Receives(io::Host& host, http::Server& server, BrokerTls& broker_tls, std::string via, std::uint64_t connections_max);
@@ -82,6 +87,8 @@ class Receives {
     bool tls = false;
     http::Headers headers{};  // of a recent receive, for the requests that the proxy makes itself
     Line line{};
+    pull::RecentWorkers workers{};
+    bool has_new_worker = false;  // No Broker has been told about it.
     std::uint64_t brokers_version = 0;
     std::set<http::ExchangeId> waiting{};
     std::set<http::ExchangeId> overdue{};  // of those; they end once the line is known to be empty
@@ -129,6 +136,7 @@ class Receives {
 
   // receives_watches.cc
   void observe(Queue& queue, Line::Broker& broker, Now now);
+  void announce_workers(Queue& queue, Now now);
   void add_poll(Queue& queue, Line::Broker& broker, const WatchBudget::Poll& poll);
   void start_polls(Now now);
   http::CallId start_watch(Call::Kind kind, Queue& queue, const std::string& broker, Now now);

@@ -10,6 +10,7 @@ namespace rq::proxy {
 namespace {
 
 constexpr std::int64_t kWatchSlackNs = 5 * kSecond;
+constexpr std::size_t kRollCallBytesMax = 4'096;  // This leaves half of a Broker's limit for the other headers.
 
 }  // namespace
 
@@ -28,6 +29,16 @@ void Receives::observe(Queue& queue, Line::Broker& broker, Now now) {
     }
   }
   if (Line::needs_poll(broker, queue.short_waits > 0, now.mono)) add_poll(queue, broker, {queue.number, now.mono, true});
+}
+
+// One Broker is enough, because readers of the statistics ask them all.
+void Receives::announce_workers(Queue& queue, Now now) {
+  const std::span<Line::Broker> brokers = queue.line.brokers();
+  const auto watched = std::ranges::find_if(
+      brokers, [](const Line::Broker& each) { return each.listed && each.watch != http::CallId::none && !each.lacks_topic; });
+  if (watched == brokers.end() || watched->poll || now.mono < std::max(watched->roll_call_at, watched->rests_until)) return;
+  RQ_SOMETIMES(true, "proxy.pull: a poll announces a new worker");
+  add_poll(queue, *watched, {queue.number, now.mono, true});
 }
 
 void Receives::add_poll(Queue& queue, Line::Broker& broker, const WatchBudget::Poll& poll) {
@@ -53,7 +64,13 @@ http::CallId Receives::start_watch(Call::Kind kind, Queue& queue, const std::str
   const std::int64_t wait_ms = kind == Call::Kind::watch ? pull::kWaitMsMax : 0;
   const pull::Request request{.verb = pull::Verb::watch, .topic = queue.topic, .channel = queue.channel, .wait_ms = wait_ms};
   http::Call call{.origin = {broker}, .target = request.target(), .headers = queue.headers, .repeatable = true};
-  if (!queue.line.broker(broker).lacks_topic) call.headers.add(pull::kExpectsTopicHeader, "true");
+  Line::Broker& asked = queue.line.broker(broker);
+  if (!asked.lacks_topic) call.headers.add(pull::kExpectsTopicHeader, "true");
+  if (now.mono >= asked.roll_call_at) {
+    call.headers.add(pull::kWorkersHeader, queue.workers.header(kRollCallBytesMax, now.mono));
+    asked.roll_call_at = now.mono + kRollCallNs;
+    queue.has_new_worker = queue.has_new_worker && asked.lacks_topic;
+  }
   call.limits = {.connect_ns = kWatchSlackNs, .all_ns = wait_ms * kMillisecond + kWatchSlackNs};
   const http::CallId id = start(std::move(call), queue, now);
   calls_.emplace(id, Call{kind, &queue, broker});
