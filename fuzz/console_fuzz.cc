@@ -31,7 +31,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const admin::Reply reply{.broker = "a:1", .outcome = admin::Outcome::done, .status = 200, .body = Slice::copy_of(text)};
   const std::vector<console::BrokerLetters> letters(2, console::read_letters(reply));
   check_json(console::letters_json({.limit = 3, .errors = true}, letters).json);
-  if (const auto query = console::read_letter_query(text_of(text))) RQ_CHECK(query->limit > 0 && !query->errors);
+  if (const auto query = console::read_letter_query(text_of(text))) RQ_CHECK(query->limit > 0);
 
   const auto head = console::read_head(text);
   const auto catalog = console::read_catalog(text);

@@ -39,8 +39,7 @@ Console::Console(io::Host& host, Options options)
   const std::optional<ManagementOptions>& wanted = options_.management;
   const bool manages = wanted && wanted->topics && options_.queue, has_letters = wanted && wanted->dead_letters;
   if (manages || has_letters)
-    guard_.emplace(*wanted,
-                   Guard::Place{options_.queue ? options_.queue->config.name_space : "", options_.name, options_.base_path});
+    guard_.emplace(*wanted, Guard::Place{options_.queue ? options_.queue->config.name_space : "", options_.name});
   if (manages) management_.emplace(host, *guard_, manager_options(options_));
   if (has_letters) letters_.emplace(host, *guard_, wanted->seed);
   io::bind<&Console::on_token_step>(token_step_, this);

@@ -63,6 +63,11 @@ std::string_view session_cookie(std::string_view rest) {
   return {};
 }
 
+// Without a Path, the browser uses the folder of the route as it sees that, whatever prefix a proxy adds or strips.
+std::string cookie(std::string_view value, std::int64_t seconds) {
+  return fmt::format("{}={}; HttpOnly; SameSite=Strict; Max-Age={}", kCookie, value, seconds);
+}
+
 }  // namespace
 
 http::Response refused(const manage::Refusal& refusal) { return console::refusal(refusal.status, refusal.code, refusal.detail); }
@@ -81,7 +86,6 @@ tl::expected<kube::Json, http::Response> json_body(const Incoming& incoming) {
 Guard::Guard(ManagementOptions options, const Place& place)
     : options_(std::move(options)),
       scope_(place.name_space.empty() ? place.queue : place.name_space + "/" + place.queue),
-      base_path_(place.base_path),
       hosts_(place.queue, place.name_space, options_.hosts),
       sessions_(options_.seed, options_.session_ns) {}
 
@@ -96,11 +100,6 @@ Guard::Visitor Guard::visitor(const http::Request& request) const {
 const manage::Session* Guard::session(const http::Request& request, const Visitor& visitor, Now now) const {
   if (!visitor.may_change) return nullptr;
   return sessions_.find(session_cookie(request.headers.joined("Cookie")), visitor.name, now);
-}
-
-std::string Guard::cookie(std::string_view value, std::int64_t seconds) const {
-  return fmt::format("{}={}; Path={}/api/v1/management; HttpOnly; SameSite=Strict; Max-Age={}", kCookie, value, base_path_,
-                     seconds);
 }
 
 http::Response Guard::status(const http::Request& request, Now now) const {

@@ -45,7 +45,7 @@ class Guard {
  public:
   struct Place {
     std::string name_space;  // empty without Kubernetes
-    std::string queue, base_path;
+    std::string queue;
   };
   Guard(ManagementOptions options, const Place& place);
 
@@ -71,10 +71,9 @@ class Guard {
   std::optional<http::Response> check_page(const http::Request& request) const;
   Visitor visitor(const http::Request& request) const;
   const manage::Session* session(const http::Request& request, const Visitor& visitor, Now now) const;
-  std::string cookie(std::string_view value, std::int64_t seconds) const;
 
   const ManagementOptions options_;
-  const std::string scope_, base_path_;
+  const std::string scope_;
   const OwnHosts hosts_;
   manage::Sessions sessions_;
 };

@@ -126,9 +126,9 @@ void LetterChanges::log(std::string_view phase, std::string_view more) const {
   std::vector<std::uint64_t> ids;
   for (const LetterChange::Part& part : change.parts) ids.insert(ids.end(), part.ids.begin(), part.ids.end());
   log_.log(io::Level::info, kChangeEvent,
-           fmt::format("action={} {} ids={} change={} phase={} {}", change.action(),
+           fmt::format("action={} {} ids={}{} change={} phase={} {}", change.action(),
                        audit_fields(change.person, change.topic, change.channel), change.all ? "all" : wire::ids_text(ids),
-                       change.id, phase, more));
+                       change.job_ids.empty() ? "" : " job_ids=" + wire::ids_text(change.job_ids), change.id, phase, more));
 }
 
 void LetterChanges::log_results() const {

@@ -35,6 +35,7 @@ struct LetterChange {
   std::string topic{}, channel{};
   std::vector<Part> parts{};
   manage::Person person{};
+  std::vector<std::uint64_t> job_ids{};  // what the page has shown for the chosen dead letters. Only the log uses them.
 
   std::string_view action() const { return discards ? "discard" : "retry"; }
   std::uint64_t sum(std::uint64_t Part::*count) const;

@@ -84,7 +84,10 @@ void put_row(JsonWriter& json, const LetterRow& row, bool errors) {
   json.key("broker").value(row.broker).key("failed_at_ms").value(row.cursor.ms).key("cause").text_or_null(letter.cause);
   json.key("deliveries").or_null(letter.deliveries);
   if (errors && !letter.key.empty()) json.key("key").value(letter.key);
-  json.key("error").text_or_null(errors ? nsq::last_error_text(letter.error) : "").end_object();
+  json.key("error").text_or_null(errors ? nsq::last_error_text(letter.error) : "");
+  // The Broker cuts between characters, of which the longest has four bytes.
+  if (errors && letter.error.size() + 4 > nsq::kLastErrorBytesMax) json.key("error_is_cut").value(true);
+  json.end_object();
 }
 
 void put_totals(JsonWriter& json, const std::vector<BrokerLetters>& brokers) {
@@ -121,6 +124,7 @@ tl::expected<LetterQuery, manage::Refusal> read_letter_query(std::string_view qu
   if (!nsq::valid_name(out.channel)) return bad_query("E_BAD_CHANNEL", "channel= is the name of a Channel");
   if (!out.id.empty() && !parse_hex16(out.id)) return bad_query("E_QUERY", "id= is 16 lowercase hexadecimal digits");
   if (!out.after && !text("after").empty()) return bad_query("E_QUERY", "after= is the value of next on the previous page");
+  out.errors = text("errors") != "false";
   out.since_ms = parse_decimal(text("since_ms", "0")).value_or(UINT64_MAX);
   if (out.since_ms > kLatestMs) return bad_query("E_QUERY", "since_ms= is a Unix time in milliseconds");
   out.limit = parse_decimal(text("limit", "50")).value_or(0);

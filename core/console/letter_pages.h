@@ -37,7 +37,7 @@ struct LetterQuery {
 
   std::string target(std::uint64_t from) const;  // of the request to a Broker
 };
-// From the query of a browser's request. It never sets `errors`.
+// From the query of a browser's request. It has `errors` unless it says errors=false, so the caller must check its right.
 tl::expected<LetterQuery, manage::Refusal> read_letter_query(std::string_view query);
 
 struct Letter {

@@ -89,7 +89,7 @@ std::optional<http::Response> Letters::get(std::uint64_t id, ManageRoute route, 
   auto query = read_letter_query(target.substr(std::min(target.find('?'), target.size() - 1) + 1));
   if (!query) return refused(query.error());
   if (route == ManageRoute::letters_progress) return progress(*query);
-  query->errors = caller->session != nullptr;
+  query->errors = query->errors && caller->session != nullptr;
   return read(id, std::move(*query), {std::move(caller->person)}, access);
 }
 
@@ -131,6 +131,12 @@ std::optional<http::Response> Letters::begin_preview(std::uint64_t id, const kub
   auto ids = chosen_ids(body);
   if (!ids) return refusal(422, "E_BAD_BODY", ids.error());
   LetterChange change{.discards = action == "discard", .all = ids->empty(), .topic = query.topic, .channel = query.channel};
+  for (const kube::Json& text : kube::list_at(body, {"job_ids"})) {
+    const std::optional<std::uint64_t> shown = parse_hex16(kube::text_at(text, {}));
+    if (!shown || change.job_ids.size() == ids->size())
+      return refusal(422, "E_BAD_BODY", "job_ids has at most one ID for each of the ids");
+    change.job_ids.push_back(*shown);
+  }
   Preview preview{.session = caller.session->id, .change = std::move(change), .ids = std::move(*ids)};
   return read(id, std::move(query), {std::move(caller.person), std::move(preview)}, access);
 }
@@ -160,17 +166,16 @@ http::Response Letters::apply(const kube::Json& body, Guard::Caller caller, cons
   const auto preview = std::ranges::find_if(previews_, [&](const Preview& each) {
     return each.session == caller.session->id && manage::equal_secretly(each.token, kube::text_at(body, {"action_token"}));
   });
-  if (preview == previews_.end())
-    return refusal(409, "E_ACTION_TOKEN_EXPIRED", "this preview is over or was used: ask for another");
+  if (preview == previews_.end()) return refusal(409, "E_ACTION_TOKEN_EXPIRED", "this preview is over: ask for another");
   if (kube::text_at(body, {"confirmation"}) != confirmation_of(preview->change))
     return refusal(400, "E_CONFIRMATION_MISMATCH", "the text that was typed is not the name");
+  if (const LetterChange* started = changes_.find(preview->change.id)) return change_response(202, started);
+  if (!preview->change.id.empty()) return refusal(409, "E_ACTION_TOKEN_EXPIRED", "this preview was used: ask for another");
   if (changes_.stopped()) return refusal(503, "E_MANAGEMENT_UNAVAILABLE", "the Console is stopping");
   if (changes_.running() != nullptr) return refusal(409, "E_CHANGE_RUNNING", "another retry or discard is running");
-  LetterChange change = std::move(preview->change);
-  previews_.erase(preview);
-  change.id = hex16(host_.random.next());
-  change.person = std::move(caller.person);
-  return change_response(202, &changes_.start(std::move(change), access));
+  preview->change.id = hex16(host_.random.next());
+  preview->change.person = std::move(caller.person);
+  return change_response(202, &changes_.start(preview->change, access));
 }
 
 // --- the turn

@@ -2,7 +2,8 @@
 //
 //   list -> preview: a token for exactly these jobs -> apply: the change starts -> progress, until it has ended
 //
-//  I1 A token starts at most one change, and only in the session that asked for it.
+//  I1 A token starts at most one change, and only in the session that asked for it. A repeat, as after a lost response,
+//     gets that same change.
 //  I2 A preview of "all" pins each Broker's tail, so a job that fails afterwards is not part of it. A preview therefore cannot
 //     become outdated, and lasts as long as its session.
 //  I3 Errors are read only for an unlocked session, and each page that shows some is logged.

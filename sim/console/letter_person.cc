@@ -107,7 +107,7 @@ void LetterPerson::apply(const kube::Json& preview) {
   const auto click = [this, body](Caller& caller) {
     ask(caller, "dead-letters/apply", body, [this](const HttpReply& reply) { on_applied(reply); });
   };
-  started_ = 0;
+  started_.clear();
   clicks_open_ = draws_.chance(300) ? 2 : 1;
   if (clicks_open_ == 2)
     site_.world().at(static_cast<std::int64_t>(draws_.below(300)) * kMillisecond, [this, click] { click(second_click_); });
@@ -116,9 +116,9 @@ void LetterPerson::apply(const kube::Json& preview) {
 
 void LetterPerson::on_applied(const HttpReply& reply) {
   if (reply.status == 202) {
-    ++changes_;
     const std::string id(kube::text_at(boost::json::parse(reply.body), {"change", "id"}));
-    if (++started_ > 1) site_.fail("FJ4: one preview has started two changes");
+    if (started_.insert(id).second) ++changes_;
+    if (started_.size() > 1) site_.fail("FJ4: one preview has started two changes");
     if (!logged_.contains(id)) site_.fail(fmt::format("FJ4: the change {} is not in the log", id));
   }
   if (--clicks_open_ == 0) rest();

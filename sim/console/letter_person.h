@@ -50,7 +50,8 @@ class LetterPerson {
   Random draws_;
   Caller caller_, second_click_;
   std::string cookie_, csrf_;
-  std::uint64_t clicks_open_ = 0, started_ = 0;  // with the current preview
+  std::uint64_t clicks_open_ = 0;  // with the current preview
+  std::set<std::string> started_;  // the IDs of its changes
   std::uint64_t changes_ = 0;
   bool idle_ = false;
 };

@@ -69,7 +69,7 @@ TEST_F(FailedJobChanges, ADoubleClickAndASecondPersonRetryAJobOnce) {
   const kube::Json second = preview("retry", ids), all = preview("discard");
   EXPECT_EQ(result(apply(first)), "409 E_ACTION_TOKEN_EXPIRED");  // It belongs to the other session.
   EXPECT_EQ(ended(post("dead-letters/apply", order(first), first_page)).at("done"), 1);
-  EXPECT_EQ(result(post("dead-letters/apply", order(first), first_page)), "409 E_ACTION_TOKEN_EXPIRED");
+  EXPECT_EQ(ended(post("dead-letters/apply", order(first), first_page)).at("done"), 1);  // It's the same change.
   const sim::HttpReply job = at(0, "/v1/receive?topic=t&channel=c");
   EXPECT_EQ(at(0, "/v1/reject?topic=t&channel=c&receipt=" + job.header("x-rustqueue-receipt")).status, 200);
   world->run_for(2 * kSecond);

@@ -17,8 +17,7 @@ TEST_F(Managing, WhoTypesTheNameOfTheQueueUnlocksItForHalfAnHour) {
   EXPECT_EQ(wrong.header("set-cookie"), "");
   const std::int64_t before = process->process().host()->clock.wall().ms();
   const sim::HttpReply right = unlock();
-  EXPECT_EQ(right.header("set-cookie"),
-            "rustqueue_console_session=" + session + "; Path=/api/v1/management; HttpOnly; SameSite=Strict; Max-Age=1800");
+  EXPECT_EQ(right.header("set-cookie"), "rustqueue_console_session=" + session + "; HttpOnly; SameSite=Strict; Max-Age=1800");
   EXPECT_EQ(session.size(), 48u);
   EXPECT_EQ(csrf.size(), 48u);
   const auto expires = kube::number_at(boost::json::parse(right.body), {"expires_at_ms"});
@@ -111,7 +110,7 @@ TEST_F(Managing, ASessionEndsWhenItsTimeIsOverOrSomebodyLocks) {
   const std::string token = text(preview("create orders"), "action_token");
   const sim::HttpReply locked = post("lock", "", unlocked());
   EXPECT_EQ(locked.body, R"({"enabled":true,"unlocked":false})");
-  EXPECT_NE(locked.header("set-cookie").find("rustqueue_console_session=; Path=/api/v1/management;"), std::string::npos);
+  EXPECT_NE(locked.header("set-cookie").find("rustqueue_console_session=; HttpOnly;"), std::string::npos);
   EXPECT_NE(locked.header("set-cookie").find("Max-Age=0"), std::string::npos);
   EXPECT_EQ(result(apply("create orders", token)), "401 E_MANAGEMENT_LOCKED");
 }
