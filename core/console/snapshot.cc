@@ -118,8 +118,9 @@ void Snapshot::take(Round round) {
   known_ = true;
   ++round_;
   at_ms_ = round.at.ms();
-  site_ = std::move(round.site);
   const std::uint64_t changes = changes_;
+  if (round.site.desired_brokers != site_.desired_brokers || round.site.places.size() != site_.places.size()) ++changes_;
+  site_ = std::move(round.site);
   std::set<std::string_view> names;
   for (const Place& place : site_.places) names.insert(place.name);
   if (std::erase_if(brokers_, [&](const auto& entry) { return !names.contains(entry.first); }) > 0) ++changes_;

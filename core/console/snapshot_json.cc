@@ -155,7 +155,8 @@ void put_brokers(JsonWriter& json, const View& view, Form form) {
 void put_storage(JsonWriter& json, const View& view) {
   const Snapshot::Sums& sums = view.sums;
   json.key("storage").begin_object().key("total_bytes").value(sums.disk_total).key("available_bytes").value(sums.disk_available);
-  json.key("used_percent").thousandths(sums.disk_used());
+  json.key("used_percent");
+  sums.disk_total == 0 ? json.null() : json.thousandths(sums.disk_used());
   json.key("segment_count").value(sums.segments).key("segment_bytes").value(sums.segment_bytes);
   json.key("pressure_brokers").begin_array();
   for (const auto& [name, broker] : view.brokers)
@@ -212,13 +213,13 @@ std::string snapshot_json(const View& view, Form form) {
   put_brokers(json, view, form);
   json.key("catalog").value(view.stamp);
   if (form != Form::without_topics) {
-    const std::string suffix = dead_letter_suffix(view);
+    const TopicsJson rows(view, dead_letter_suffix(view));
     json.key("topics").begin_array();
     for (const Topic& topic : view.topics)
-      if (!topic.owners.empty()) put_topic(json, topic, view.objects, suffix, view.at_ms);
+      if (!topic.owners.empty()) rows.put_topic(json, topic);
     json.end_array().key("missing_topics").begin_array();
     for (const Topic& topic : view.topics)
-      if (topic.owners.empty()) put_topic(json, topic, view.objects, suffix, view.at_ms);
+      if (topic.owners.empty()) rows.put_topic(json, topic);
     json.end_array();
   }
   put_storage(json, view);

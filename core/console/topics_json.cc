@@ -15,18 +15,6 @@ void put_names(JsonWriter& json, const std::vector<std::string_view>& names) {
   json.end_array();
 }
 
-void put_missing(JsonWriter& json, const wire::Missing& missing) {
-  json.key("missing");
-  if (missing.owners.empty()) {
-    json.null();
-    return;
-  }
-  put_names(json.begin_object().key("owners"), missing.owners);
-  json.key("last_seen_at_ms").value(missing.seen_at_ms).key("stored_messages").value(missing.stored);
-  json.key("waiting").value(missing.waiting).key("in_flight").value(missing.in_flight);
-  json.key("deferred").value(missing.deferred).end_object();
-}
-
 // Of one without an object of its own in Kubernetes everything is empty.
 void put_managed(JsonWriter& json, const manage::Resource* resource) {
   static const manage::Resource kNone;
@@ -45,13 +33,49 @@ std::optional<std::uint64_t> seconds_until_empty(const Channel& channel) {
   return static_cast<std::uint64_t>(static_cast<double>(channel.depth) * 1'000 / static_cast<double>(pace));
 }
 
-void put_channel(JsonWriter& json, const Channel& channel, const manage::Resource* object, std::string_view letters,
-                 std::int64_t now_ms) {
+std::optional<std::uint64_t> earlier(std::optional<std::uint64_t> a, std::optional<std::uint64_t> b) {
+  return !a || (b && *b < *a) ? b : a;
+}
+
+}  // namespace
+
+TopicsJson::TopicsJson(const Snapshot::View& view, std::string suffix)
+    : view_(view), suffix_(std::move(suffix)), lacks_pod_(view.brokers.size() < view.site.desired_brokers) {
+  for (const auto& [name, broker] : view.brokers)
+    if (!broker.catalog) unread_.push_back(name);
+}
+
+// It is null if the figures beside it are complete. Otherwise it has what the silent Brokers reported last.
+void TopicsJson::put_missing(JsonWriter& json, const wire::Missing& missing) const {
+  json.key("missing");
+  if (missing.owners.empty() && unread_.empty() && !lacks_pod_) {
+    json.null();
+    return;
+  }
+  std::vector<std::string_view> owners = missing.owners;
+  owners.insert(owners.end(), unread_.begin(), unread_.end());
+  put_names(json.begin_object().key("owners"), owners);
+  json.key("last_seen_at_ms").or_null(missing.owners.empty() ? std::nullopt : std::optional(missing.seen_at_ms));
+  json.key("stored_messages").value(missing.stored).key("waiting").value(missing.waiting);
+  json.key("in_flight").value(missing.in_flight).key("deferred").value(missing.deferred).end_object();
+}
+
+// Each Broker has given a duration, which counts back from when it was read.
+std::optional<std::uint64_t> TopicsJson::oldest_waiting_ms(const Channel& channel) const {
+  std::optional<std::uint64_t> oldest;
+  for (std::size_t i = 0; i < channel.shares.size(); ++i) {
+    const std::int64_t read_at_ms = view_.brokers.at(std::string(channel.owners[i])).catalog_at_ms;
+    oldest = earlier(oldest, wire::OldestWait(*channel.shares[i]).since_ms(read_at_ms));
+  }
+  return oldest;
+}
+
+void TopicsJson::put_channel(JsonWriter& json, const Topic& topic, const Channel& channel) const {
   json.begin_object().key("name").value(channel.name);
   put_names(json.key("owners"), channel.owners);
   json.key("depth").value(channel.depth).key("in_flight").value(channel.in_flight).key("deferred").value(channel.deferred);
   json.key("ack_gap").value(channel.ack_gap).key("paused").value(channel.paused).key("ephemeral").value(channel.ephemeral);
-  put_managed(json, object);
+  put_managed(json, find_object(view_.objects, topic.name, channel.name));
   json.key("waiting").value(channel.waiting).key("requeue_count").value(channel.requeued);
   json.key("timeout_count").value(channel.timed_out);
   json.key("client_count").or_null(channel.clients);
@@ -73,8 +97,8 @@ void put_channel(JsonWriter& json, const Channel& channel, const manage::Resourc
   if (channel.rates && channel.rates->deferred != 0) json.key("deferred_change_per_second").thousandths(channel.rates->deferred);
   json.key("empty_in_seconds").or_null(seconds_until_empty(channel));
   json.key("oldest_unfinished_at_ms").or_null(channel.oldest_ms);
-  json.key("oldest_waiting_at_ms").or_null(wire::OldestWait(channel).since_ms(now_ms));
-  json.key("dead_letter_topic").value(letters);
+  json.key("oldest_waiting_at_ms").or_null(oldest_waiting_ms(channel));
+  json.key("dead_letter_topic").value(nsq::dead_letter_target(topic.name, channel.name, suffix_));
   if (channel.declared) json.key("declared").value(true);
   if (channel.max_deliveries) json.key("max_deliveries").value(*channel.max_deliveries);
   if (!channel.rate.empty()) json.key("rate").value(channel.rate);
@@ -86,31 +110,31 @@ void put_channel(JsonWriter& json, const Channel& channel, const manage::Resourc
   json.end_object();
 }
 
-}  // namespace
-
-void put_topic(JsonWriter& json, const Topic& topic, const manage::Listed& objects, std::string_view suffix,
-               std::int64_t now_ms) {
+void TopicsJson::put_topic(JsonWriter& json, const Topic& topic) const {
   json.begin_object().key("name").value(topic.name);
   put_names(json.key("owners"), topic.owners);
   json.key("paused").value(topic.paused);
   topic.policy.put(json, DeliveryPolicy::NoTtl::null);
   json.key("ttl_discarded_messages").value(topic.ttl_discarded).key("stored_messages").value(topic.stored);
   json.key("segment_count").value(topic.segments).key("segment_bytes").value(topic.segment_bytes).key("channels").begin_array();
-  for (const Channel& channel : topic.channels)
-    put_channel(json, channel, find_object(objects, topic.name, channel.name),
-                nsq::dead_letter_target(topic.name, channel.name, suffix), now_ms);
+  std::optional<std::uint64_t> oldest_waiting;
+  for (const TopicCounts* share : topic.shares) oldest_waiting = earlier(oldest_waiting, share->oldest_unrouted_ms);
+  for (const Channel& channel : topic.channels) {
+    put_channel(json, topic, channel);
+    oldest_waiting = earlier(oldest_waiting, oldest_waiting_ms(channel));
+  }
   json.end_array();
-  put_managed(json, find_object(objects, topic.name));
+  put_managed(json, find_object(view_.objects, topic.name));
   json.key("depth").value(topic.depth).key("waiting").value(topic.waiting).key("in_flight").value(topic.in_flight);
   json.key("deferred").value(topic.deferred).key("published_count").value(topic.published);
   json.key("unrouted").value(topic.unrouted).key("policies_differ").value(topic.policies_differ);
-  if (topic.name.ends_with(suffix)) json.key("holds_dead_letters").value(true);
+  if (topic.name.ends_with(suffix_)) json.key("holds_dead_letters").value(true);
   put_rate(json.key("published_per_second"), topic.publish_rate);
   json.key("oldest_unfinished_at_ms").or_null(topic.oldest_ms);
-  json.key("oldest_waiting_at_ms").or_null(wire::OldestWait(topic).since_ms(now_ms));
+  json.key("oldest_waiting_at_ms").or_null(oldest_waiting);
   if (topic.declared) {
     json.key("fullest_owner").value(topic.fullest).key("declared");
-    wire::put_value(json, *topic.declared, wire::kStandard);
+    wire::put_value(json, *topic.declared, wire::kIfSet);
   }
   put_missing(json, topic.missing);
   json.end_object();

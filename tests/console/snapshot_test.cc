@@ -150,11 +150,11 @@ TEST_F(Snapshots, ATopicOfTwoBrokersIsOne) {
 }
 
 // CO-26
-TEST_F(Snapshots, WithoutABrokerSumsAreNothing) {
+TEST_F(Snapshots, WithoutABrokerTheDisksAreUnknown) {
   take({nullptr, nullptr});
   const kube::Json now = seen();
   EXPECT_EQ(kube::number_at(now, {"storage", "total_bytes"}), 0);
-  EXPECT_EQ(kube::find(now, {"storage", "used_percent"})->to_number<double>(), 0);
+  EXPECT_TRUE(now.at("storage").at("used_percent").is_null());
   EXPECT_TRUE(kube::list_at(now, {"storage", "fsync", "buckets"}).empty());
   EXPECT_FALSE(kube::flag_at(now, {"complete"}));
   take({});
