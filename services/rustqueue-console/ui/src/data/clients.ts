@@ -19,6 +19,7 @@ export interface HttpWorker {
   address: string;
   user_agent: string;
   in_flight: number;
+  state: "idle" | "working" | "silent";
   held_since_ms: number | null;
 }
 
@@ -49,6 +50,7 @@ export interface Clients {
   complete: boolean;
   errors: string[];
   why: string;
+  why_on_responding: string;
   paused_owners: number;
   waiting: number;
   in_flight: number;
@@ -56,7 +58,7 @@ export interface Clients {
   /** It counts each receive of an HTTP worker, which `connections` and `clients` leave out. */
   client_count: number;
   connections: number;
-  http: { count: number; finish_count: number; requeue_count: number; last_finish_at_ms: number | null; workers: HttpWorker[] };
+  http: { count: number; exact: boolean; finish_count: number; requeue_count: number; last_finish_at_ms: number | null; workers: HttpWorker[] };
   owners: Owner[];
   clients: Client[];
 }

@@ -9,6 +9,7 @@ export interface FailedJob {
   cause: string | null;
   deliveries: number | null;
   error: string | null;
+  error_is_cut?: boolean;
   /** It can name a customer, so it comes only where errors do. */
   key?: string;
 }

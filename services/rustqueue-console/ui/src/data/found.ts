@@ -15,6 +15,6 @@ export interface Fate {
 
 export interface Found {
   result: string;
-  found: { broker: string; message: { id: string; published_at_ms?: number; channels: Fate[] } }[];
+  found: { broker: string; message: { id: string; topic: string; published_at_ms?: number; channels: Fate[] } }[];
   errors: string[];
 }

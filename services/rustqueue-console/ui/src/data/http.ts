@@ -12,6 +12,10 @@ export class Refused extends Error {
   }
 }
 
+/** Something in front of the Console has responded instead of it. */
+export const SIGNED_OUT = "your login has expired, so reload the page to sign in again";
+export const NOT_THE_CONSOLE = "the response is not from the Console, so reload the page and sign in again if you are asked to";
+
 function refused(status: number, body: string): Refused {
   try {
     const { code, message, detail } = JSON.parse(body) as Record<string, unknown>;
@@ -20,14 +24,17 @@ function refused(status: number, body: string): Refused {
   } catch {
     // A proxy's own page, say: its status is all that it tells.
   }
-  return new Refused(status, "", `HTTP ${status}`);
+  return new Refused(status, "", status === 401 || status === 403 ? `${SIGNED_OUT} (HTTP ${status})` : `HTTP ${status}`);
 }
 
 /** Whatever a request ended with, as a refusal. */
 export const refusal = (reason: unknown) => (reason instanceof Refused ? reason : new Refused(0, "", reason instanceof Error ? reason.message : String(reason)));
 
 async function ask(address: string, how: RequestInit, headers: Record<string, string> = {}): Promise<unknown> {
-  const answer = await fetch(address, { ...how, cache: "no-store", headers: { Accept: "application/json", ...headers } });
+  const answer = await fetch(address, { ...how, cache: "no-store", redirect: "manual", headers: { Accept: "application/json", ...headers } });
+  // The API never redirects, but a login proxy does.
+  if (answer.type === "opaqueredirect") throw new Refused(401, "", SIGNED_OUT);
+  if (answer.ok && answer.headers.get("Content-Type")?.startsWith("application/json") !== true) throw new Refused(answer.status, "", NOT_THE_CONSOLE);
   if (!answer.ok || answer.body === null) throw refused(answer.status, await answer.text());
   return parseInPieces(answer.body);
 }

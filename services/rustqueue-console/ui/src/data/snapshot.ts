@@ -8,7 +8,8 @@ export interface Histogram {
 /** What Brokers that do not answer had when they last did: the sums beside it are "at least". */
 export interface Missing {
   owners: string[];
-  last_seen_at_ms: number;
+  /** Null if none of them was ever read. */
+  last_seen_at_ms: number | null;
   stored_messages: number;
   waiting: number;
   in_flight: number;
@@ -264,7 +265,7 @@ export interface Snapshot {
   storage: {
     total_bytes: number;
     available_bytes: number;
-    used_percent: number;
+    used_percent: number | null;
     segment_count: number;
     segment_bytes: number;
     pressure_brokers: string[];

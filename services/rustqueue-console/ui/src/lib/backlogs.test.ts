@@ -19,7 +19,7 @@ test("backlogs are ordered by their due messages, and dead letters and delayed m
   expect(worst(orders)?.name).toBe("audit");
 });
 
-test("the filter finds a backlog of deferred messages, and no dead letters", () => {
+test("the filter finds a backlog, which deferred messages and dead letters are not", () => {
   const reminders = topic("reminders", [channel("send", { deferred: 3 })], { deferred: 3 });
-  expect([reminders, letters].map(matching("", ["backlog"], []))).toEqual([true, false]);
+  expect([orders, reminders, letters].map(matching("", ["backlog"], []))).toEqual([true, false, false]);
 });

@@ -1,9 +1,10 @@
 // Figures as a spreadsheet reads them: exact integers, times in UTC, nothing where something is unknown.
-import type { Topic } from "../data/snapshot";
+import type { Channel, Topic } from "../data/snapshot";
 import { holdsLetters } from "./backlogs";
+import { total, unfinished } from "./lastKnown";
 
 export type Cell = string | number | boolean | null;
-const HEAD = ["topic", "channel", "waiting", "in_flight", "deferred", "unfinished", "oldest_unfinished_at", "finished_per_second", "clients", "paused", "topic_stored_messages", "holds_dead_letters"];
+const HEAD = ["topic", "channel", "waiting", "in_flight", "deferred", "unfinished", "oldest_unfinished_at", "finished_per_second", "clients", "paused", "topic_stored_messages", "holds_dead_letters", "complete"];
 
 function cell(value: Cell): string {
   if (value === null) return "";
@@ -15,25 +16,20 @@ function cell(value: Cell): string {
 
 export const time = (ms: number | null) => (ms === null ? null : new Date(ms).toISOString());
 
-function lines(topic: Topic): Cell[][] {
-  if (topic.channels.length === 0) {
-    return [[topic.name, null, topic.waiting, topic.in_flight, topic.deferred, topic.depth, time(topic.oldest_unfinished_at_ms), null, null, topic.paused, topic.stored_messages, holdsLetters(topic)]];
-  }
-  return topic.channels.map((c) => [
-    topic.name,
-    c.name,
-    c.waiting,
-    c.in_flight,
-    c.deferred,
-    c.depth,
-    time(c.oldest_unfinished_at_ms),
-    c.finished_per_second,
-    c.client_count,
-    c.paused || topic.paused,
-    topic.stored_messages,
-    holdsLetters(topic),
-  ]);
+/** As on the page, a partial figure is a lower bound, and 0 says nothing. */
+const figure = (of: Topic | Channel, value: number) => (of.missing !== null && value === 0 ? null : value);
+
+function line(topic: Topic, channel: Channel | null): Cell[] {
+  const of = channel ?? topic;
+  const counts = [total(of, "waiting"), total(of, "in_flight"), total(of, "deferred"), unfinished(of)].map((value) => figure(of, value));
+  // Only a Channel's own page knows how many HTTP workers it has.
+  const clients = channel?.client_count == null || channel.http_clients !== undefined ? null : figure(channel, channel.client_count);
+  const rate = channel?.finished_per_second == null ? null : figure(channel, channel.finished_per_second);
+  const stored = figure(topic, total(topic, "stored_messages"));
+  return [topic.name, channel?.name ?? null, ...counts, time(of.oldest_unfinished_at_ms), rate, clients, of.paused || topic.paused, stored, holdsLetters(topic), topic.missing === null];
 }
+
+const lines = (topic: Topic) => (topic.channels.length === 0 ? [line(topic, null)] : topic.channels.map((channel) => line(topic, channel)));
 
 export const csv = (lines: readonly Cell[][]) => lines.map((line) => line.map(cell).join(",") + "\r\n").join("");
 export const topicsCsv = (topics: readonly Topic[]) => csv([HEAD, ...topics.flatMap(lines)]);

@@ -3,8 +3,8 @@ import { isFiltered, outcome, pageAddress, UNFILTERED } from "./failedJobs";
 
 test("a page's address has only what narrows it, and the latest cursor", () => {
   const target = { topic: "orders", channel: "live#ephemeral" };
-  expect(pageAddress(target, UNFILTERED)).toBe("api/v1/management/dead-letters?topic=orders&channel=live%23ephemeral");
-  expect(pageAddress(target, { id: "", period: "hour", since_ms: 12.5, cursors: ["1-1-1", "2-3-4"] })).toMatch(/&since_ms=12&after=2-3-4$/);
+  expect(pageAddress(target, UNFILTERED, 0)).toBe("api/v1/management/dead-letters?topic=orders&channel=live%23ephemeral");
+  expect(pageAddress(target, { id: "", period: "hour", cursors: ["1-1-1", "2-3-4"] }, 3_600_012.5)).toMatch(/&since_ms=12&after=2-3-4$/);
 });
 
 test("paging is not a filter", () => {

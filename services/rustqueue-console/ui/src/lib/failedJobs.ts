@@ -13,11 +13,10 @@ export type Period = keyof typeof PERIODS;
 export interface View {
   id: string;
   period: Period;
-  since_ms: number;
   cursors: readonly string[];
 }
 
-export const UNFILTERED: View = { id: "", period: "all", since_ms: 0, cursors: [] };
+export const UNFILTERED: View = { id: "", period: "all", cursors: [] };
 
 export const isFiltered = (view: View) => view.id !== "" || view.period !== "all";
 
@@ -27,8 +26,18 @@ function address(route: string, values: Record<string, string>) {
   return `${ROUTES}${route}?${new URLSearchParams(Object.entries(values).filter(([, value]) => value !== "")).toString()}`;
 }
 
-export function pageAddress({ topic, channel }: Target, { id, since_ms, cursors }: View) {
-  return address("", { topic, channel, id, since_ms: since_ms === 0 ? "" : String(Math.trunc(since_ms)), after: cursors.at(-1) ?? "" });
+export function pageAddress({ topic, channel }: Target, { id, period, cursors }: View, now: number) {
+  return address("", { topic, channel, id, since_ms: period === "all" ? "" : String(Math.trunc(now - PERIODS[period])), after: cursors.at(-1) ?? "" });
+}
+
+/** It has only the totals, so it is cheap enough to poll. */
+export const totalsAddress = ({ topic, channel }: Target) => address("", { topic, channel, limit: "1", errors: "false" });
+
+/** A selected job: the dead letter's own ID, the ID that its row shows, and the view in which it was selected. */
+export interface Pick {
+  id: string;
+  shown: string;
+  view: string;
 }
 
 /** Without an ID, it is the change that is running. */

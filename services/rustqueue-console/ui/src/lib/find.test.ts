@@ -44,9 +44,9 @@ test("a backlog on a silent Broker is still found", () => {
 });
 
 test("a spreadsheet gets a line a Channel, the unknown empty, and names that are no formulas", () => {
-  const text = topicsCsv([topic("-cmd", [channel('a"b', { oldest_unfinished_at_ms: 0, client_count: null })]), topic("alone", [], { depth: 2 ** 40, holds_dead_letters: true })]);
+  const text = topicsCsv([topic("-cmd", [channel('a"b', { oldest_unfinished_at_ms: 0, client_count: null })]), topic("alone", [], { waiting: 2 ** 40, holds_dead_letters: true })]);
   const [, first, second, end] = text.split("\r\n");
-  expect(first).toBe(`'-cmd,"a""b",0,0,0,0,1970-01-01T00:00:00.000Z,,,false,5,false`);
-  expect(second).toBe("alone,,0,0,0,1099511627776,,,,false,5,true");
+  expect(first).toBe(`'-cmd,"a""b",0,0,0,0,1970-01-01T00:00:00.000Z,,,false,5,false,true`);
+  expect(second).toBe("alone,,1099511627776,0,0,1099511627776,,,,false,5,true,true");
   expect(end).toBe("");
 });

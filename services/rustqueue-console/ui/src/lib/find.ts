@@ -1,7 +1,6 @@
 // Which Topics are shown: every word must stand in the name of the Topic or of one of its Channels, and each chip must hold.
 import type { Channel, Topic } from "../data/snapshot";
-import { backlogs, holdsLetters } from "./backlogs";
-import { unfinished } from "./lastKnown";
+import { backlogs } from "./backlogs";
 
 export const CHIPS = ["backlog", "paused", "unread", "failed", "starred"] as const;
 export type Chip = (typeof CHIPS)[number];
@@ -24,7 +23,7 @@ export function worst(topic: Topic): Channel | null {
 }
 
 const HOLDS: Record<Chip, (topic: Topic, starred: readonly string[]) => boolean> = {
-  backlog: (topic) => !holdsLetters(topic) && unfinished(topic) > 0,
+  backlog: (topic) => backlogs([topic]).length > 0,
   paused: (topic) => topic.paused || topic.channels.some((c) => c.paused),
   unread: (topic) => topic.channels.some(unread) || (topic.channels.length === 0 && topic.stored_messages > 0),
   failed: (topic) => [topic, ...topic.channels].some((one) => one.managed_phase === "FAILED"),

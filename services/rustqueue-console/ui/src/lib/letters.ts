@@ -7,10 +7,7 @@ export const lettersOf = (channel: Channel, topics: readonly Topic[]) => topics.
 /** If the dead-letter Topic has durable Channels, the letters are the backlog of the fullest one. */
 const holder = (letters: Topic) => letters.channels.filter((c) => !c.ephemeral).sort((a, b) => b.depth - a.depth)[0];
 
-/** Stored messages do not count: they include letters that were already redriven. */
-export const lettersLeft = (letters: Topic) => letters.unrouted + (holder(letters)?.depth ?? 0);
-
-/** The same with what silent Brokers reported last. */
+/** With what silent Brokers reported last. Stored messages do not count, because they include letters that were already redriven. */
 export function lettersKnown(letters: Topic): Counted<"letters"> {
   const unrouted = letters.channels.reduce((rest, c) => rest - total(c, "waiting"), total(letters, "waiting"));
   return { letters: unrouted + Math.max(0, ...letters.channels.filter((c) => !c.ephemeral).map(unfinished)), missing: null };
@@ -18,5 +15,7 @@ export function lettersKnown(letters: Topic): Counted<"letters"> {
 
 export function lettersCommand(verb: "list" | "redrive", topic: string, channel: string, letters: Topic, flags: string): string {
   const via = holder(letters);
-  return `rustqueuectl dead-letters ${verb} ${topic} ${channel}${via === undefined ? "" : ` --via ${via.name}`} ${flags}`;
+  const options = `${via === undefined ? "" : `--via ${via.name} `}${flags}`;
+  const looksLikeOption = topic.startsWith("-") || channel.startsWith("-");
+  return `rustqueuectl dead-letters ${verb} ${looksLikeOption ? `${options} -- ${topic} ${channel}` : `${topic} ${channel} ${options}`}`;
 }

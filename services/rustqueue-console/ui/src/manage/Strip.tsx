@@ -28,8 +28,8 @@ export function Strip({ create = null, forLetters = false }: { create?: ChangeRe
     // Once, and not with each second.
     // eslint-disable-next-line react-hooks/exhaustive-deps
   }, [isEnding]);
-  if (access === "unknown") return null;
-  if (status?.foreign !== undefined) {
+  if (status === null) return null;
+  if (status.foreign !== undefined) {
     return (
       <p className="strip">
         {say("foreignName")} <small>{status.foreign}</small>
@@ -37,8 +37,9 @@ export function Strip({ create = null, forLetters = false }: { create?: ChangeRe
     );
   }
   if (access === "reader") return <p className="strip">{say("readsOnly")}</p>;
-  if (access === "absent") return <p className="strip">{say(status?.dead_letters === true ? "failedOnly" : "observesOnly")}</p>;
+  if (access === "absent") return <p className="strip">{say(status.dead_letters === true ? "failedOnly" : "observesOnly")}</p>;
   const isUnlocked = access === "open";
+  const unlock = () => open({ kind: "unlock" });
   const lock = () => {
     setProblem(null);
     session.lock().catch((reason: unknown) => setProblem(refusal(reason)));
@@ -50,22 +51,21 @@ export function Strip({ create = null, forLetters = false }: { create?: ChangeRe
         {isEnding && warning}
         {isUnlocked && !isEnding && (
           <>
-            {say("unlockedUntil")} <Time at={status?.expires_at_ms} />
+            {say("unlockedUntil")} <Time at={status.expires_at_ms} />
             {say("stop")}
           </>
         )}
-        {!isUnlocked && say("locked")} {isUnlocked && status?.user != null && say("recorded", { user: status.user })} {!complete && !forLetters && say("waitForAll")}
+        {!isUnlocked && say("locked")} {isUnlocked && status.user != null && say("recorded", { user: status.user })} {!complete && !forLetters && say("waitForAll")}
       </p>
-      {(!isUnlocked || isEnding) && (
-        <Button size="sm" kind="tertiary" onClick={() => open({ kind: "unlock" })}>
-          {say(isUnlocked ? "unlockAnew" : "unlock")}
+      {isEnding && (
+        <Button size="sm" kind="tertiary" onClick={unlock}>
+          {say("unlockAnew")}
         </Button>
       )}
-      {isUnlocked && (
-        <Button size="sm" kind="ghost" onClick={lock}>
-          {say("lock")}
-        </Button>
-      )}
+      {/* One button does both, so that it keeps the focus. */}
+      <Button size="sm" kind={isUnlocked ? "ghost" : "tertiary"} onClick={isUnlocked ? lock : unlock}>
+        {say(isUnlocked ? "lock" : "unlock")}
+      </Button>
       {create !== null && <Create request={create} isUnlocked={isUnlocked} />}
       {problem !== null && <Problem of={problem} />}
     </div>

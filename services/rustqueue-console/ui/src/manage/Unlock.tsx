@@ -32,7 +32,7 @@ export function UnlockForm({ onDone, onCancel }: { onDone?: () => void; onCancel
   };
   return (
     <form onSubmit={submit}>
-      <TextInput id={id} data-first labelText={say("typeToUnlock", { text: wanted })} autoComplete="off" spellCheck={false} value={text} onChange={(event) => setText(event.target.value)} />
+      <TextInput id={id} data-first labelText={say("typeToUnlock", { text: wanted })} autoComplete="off" spellCheck={false} value={text} warn={!wanted.startsWith(text)} warnText={say("notTheName", { text: wanted })} onChange={(event) => setText(event.target.value)} />
       {problem !== null && <Problem of={problem} />}
       <div className="dialog__buttons">
         <Button kind="secondary" onClick={onCancel}>

@@ -4,7 +4,7 @@ import { format } from "../lib/address";
 import { backlogs, waitingInCluster, waitingInSample } from "../lib/backlogs";
 import { useFormat } from "../lib/useFormat";
 import { Anomalies } from "../parts/Anomalies";
-import { Count, useSum } from "../parts/Count";
+import { Count, useFigure, useSum } from "../parts/Count";
 import { Outlook } from "../parts/Outlook";
 import { Panel } from "../parts/Panel";
 import { State } from "../parts/State";
@@ -21,6 +21,7 @@ export function Overview() {
   const { count, short, rate, bytes, percent, duration } = useFormat();
   const { summary, storage, cluster, history, anomalies, current_operation: current, complete } = useSnapshot();
   const sum = useSum(complete);
+  const figure = useFigure(complete);
   const backlog = useMemo(() => history.map((sample) => ({ ...sample, waiting: waitingInSample(sample) })), [history]);
   const waiting = waitingInCluster(summary);
   const window = duration(summary.window_seconds);
@@ -32,17 +33,17 @@ export function Overview() {
       <Tiles>
         <Tile label={say("waiting")} value={sum(waiting, "waiting", short)} exact={sum(waiting, "waiting", count)} sub={say("storedSub", { count: sum(summary, "stored_messages", count) })} />
         <Tile label={say("inFlight")} value={sum(summary, "in_flight", short)} exact={sum(summary, "in_flight", count)} sub={say("deferredSub", { count: sum(summary, "deferred", count) })} />
-        <Tile label={say("published")} value={rate(summary.publish_per_second)} sub={`${bytes(summary.publish_bytes_per_second)}/s`} />
-        <Tile label={say("finished")} value={rate(summary.finish_per_second)} sub={say("deliveredSub", { rate: rate(summary.deliver_per_second) })} />
-        <Tile label={say("retries", { time: window })} value={short(summary.retries_in_window)} exact={count(summary.retries_in_window)} sub={say("sinceStartSub", { count: sum(summary, "retry_total", count) })} />
+        <Tile label={say("published")} value={figure(summary.publish_per_second, rate)} sub={figure(summary.publish_bytes_per_second, (value) => `${bytes(value)}/s`)} />
+        <Tile label={say("finished")} value={figure(summary.finish_per_second, rate)} sub={say("deliveredSub", { rate: figure(summary.deliver_per_second, rate) })} />
+        <Tile label={say("retries", { time: window })} value={figure(summary.retries_in_window, short)} exact={figure(summary.retries_in_window, count)} sub={say("sinceStartSub", { count: sum(summary, "retry_total", count) })} />
         <Tile
           label={say("letters")}
           value={sum(summary, "dead_letters", short)}
           exact={sum(summary, "dead_letters", count)}
-          sub={say("lettersSub", { recent: count(summary.dead_letters_in_window), time: window, count: sum(summary, "dead_letter_total", count) })}
+          sub={say("lettersSub", { recent: figure(summary.dead_letters_in_window, count), time: window, count: sum(summary, "dead_letter_total", count) })}
         />
-        <Tile label={say("disk")} value={percent(storage.used_percent)} sub={say("diskFree", { value: bytes(storage.available_bytes) })} alarm={storage.pressure_brokers.length > 0} />
-        <Tile label={say("brokersReady")} value={`${cluster.ready_brokers} / ${cluster.desired_brokers}`} sub={say("connections", { count: count(summary.connections) })} alarm={cluster.ready_brokers < cluster.desired_brokers} />
+        <Tile label={say("disk")} value={storage.used_percent === null ? say("state_unknown") : percent(storage.used_percent)} sub={say("diskFree", { value: figure(storage.available_bytes, bytes) })} alarm={storage.pressure_brokers.length > 0} />
+        <Tile label={say("brokersReady")} value={`${cluster.ready_brokers} / ${cluster.desired_brokers}`} sub={say("connections", { count: figure(summary.connections, count) })} alarm={cluster.ready_brokers < cluster.desired_brokers} />
       </Tiles>
       <div className="columns">
         <Panel title={say("deepest")}>
@@ -73,9 +74,9 @@ export function Overview() {
 
 function Deepest() {
   const say = useSay();
-  const { topics, missing_topics } = useSnapshot();
+  const { topics, missing_topics, complete } = useSnapshot();
   const five = backlogs([...topics, ...missing_topics]).slice(0, 5);
-  if (five.length === 0) return <p className="empty">{say("noBacklog")}</p>;
+  if (five.length === 0) return <p className="empty">{say(complete ? "noBacklog" : "noneKnown")}</p>;
   return (
     <ol className="deepest">
       {five.map(({ topic, channel, of }) => (

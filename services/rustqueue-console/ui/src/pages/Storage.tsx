@@ -3,7 +3,9 @@ import type { Broker, Observation, Topic } from "../data/snapshot";
 import { format } from "../lib/address";
 import { byBroker } from "../lib/byBroker";
 import { latency, p95 } from "../lib/format";
+import { total } from "../lib/lastKnown";
 import { useFormat } from "../lib/useFormat";
+import { Count, useFigure } from "../parts/Count";
 import { Meter } from "../parts/Meter";
 import { Facts, Panel } from "../parts/Panel";
 import { State } from "../parts/State";
@@ -26,7 +28,8 @@ export function Storage() {
     if (!there.readiness.storage_healthy) return "failed";
     return has("disk_filling") ? "filling" : has("broker_slow") ? "slow" : "healthy";
   };
-  const sum = (value: number) => (complete ? bytes(value) : say("atLeast", { value: bytes(value) }));
+  const figure = useFigure(complete);
+  const sum = (value: number) => figure(value, bytes);
   const each = (write: (there: Observation) => string) => byBroker(brokers.flatMap((b) => (b.observation === null ? [] : [[b.name, write(b.observation)] as const])));
   const claims: Column<Broker>[] = [
     { key: "claim", title: "claim", from: "wide", by: (b) => b.pvc?.name ?? null, cell: (b) => (b.pvc === null ? "–" : `${b.pvc.name} (${b.pvc.capacity || b.pvc.requested})`) },
@@ -44,8 +47,8 @@ export function Storage() {
   ];
   const space: Column<Topic>[] = [
     { key: "topic", title: "topic", by: (t) => t.name, cell: (t) => <a href={format("topics", { topic: t.name })}>{t.name}</a> },
-    { key: "bytes", title: "onDisk", number: true, by: (t) => t.segment_bytes, cell: (t) => bytes(t.segment_bytes) },
-    { key: "stored", title: "stored", tip: "storedTip", number: true, from: "medium", by: (t) => t.stored_messages, cell: (t) => count(t.stored_messages) },
+    { key: "bytes", title: "onDisk", number: true, by: (t) => t.segment_bytes, cell: (t) => <OnDisk topic={t} /> },
+    { key: "stored", title: "stored", tip: "storedTip", number: true, from: "medium", by: (t) => total(t, "stored_messages"), cell: (t) => <Count value={t.stored_messages} missing={t.missing} of="stored_messages" /> },
   ];
   const largest = [...topics].sort((a, b) => b.segment_bytes - a.segment_bytes).slice(0, 10);
   return (
@@ -53,11 +56,11 @@ export function Storage() {
       <Title title={say("storage")} />
       <Tiles>
         <Tile label={say("capacity")} value={sum(storage.total_bytes)} />
-        <Tile label={say("free")} value={sum(storage.available_bytes)} sub={say("usedSub", { value: percent(storage.used_percent) })} alarm={storage.pressure_brokers.length > 0} />
-        <Tile label={say("segments")} value={sum(storage.segment_bytes)} sub={say("files", { count: count(storage.segment_count) })} />
+        <Tile label={say("free")} value={sum(storage.available_bytes)} sub={storage.used_percent === null ? undefined : say("usedSub", { value: percent(storage.used_percent) })} alarm={storage.pressure_brokers.length > 0} />
+        <Tile label={say("segments")} value={sum(storage.segment_bytes)} sub={say("files", { count: figure(storage.segment_count, count) })} />
       </Tiles>
       <Table title={say("brokers")} columns={columns} rows={brokers} id={(b) => b.name} sort="-disk" empty={say("noBrokers")} />
-      <Table title={say("largest")} columns={space} rows={largest} id={(t) => t.name} sort="-bytes" empty={say("noTopics")} />
+      <Table title={say("largest")} columns={space} rows={largest} id={(t) => t.name} sort="-bytes" empty={say(complete ? "noTopics" : "noneKnown")} />
       <Panel title={say("latencies")}>
         <Tiles>
           {LATENCIES.map((name) => (
@@ -81,4 +84,9 @@ export function Storage() {
       )}
     </>
   );
+}
+
+function OnDisk({ topic }: { topic: Topic }) {
+  const { bytes } = useFormat();
+  return useFigure(topic.missing === null)(topic.segment_bytes, bytes);
 }

@@ -1,3 +1,6 @@
+import { Button } from "@carbon/react";
+import { useState } from "react";
+import { useSnapshot } from "../data/cluster";
 import type { Anomaly } from "../data/snapshot";
 import { format } from "../lib/address";
 import { adviceOf } from "../lib/diagnoses";
@@ -6,20 +9,35 @@ import { useFormat } from "../lib/useFormat";
 import { known, useSay } from "../text/text";
 import { chineseWarning } from "../text/topicsFile";
 import { Command } from "./Command";
+import { useFigure } from "./Count";
 import { Reported, Sentence, Verbatim } from "./Words";
 
 /** Their title and their figures say everything, so the page can do without the Console's sentence. */
 const OF_WAITING = ["no_consumer", "no_channel", "paused", "backlog_growing"];
 const OF_CLUSTER = ["cluster_not_ready", "publishes_refused", "discovery_unreachable"];
+const SHOWN_AT_FIRST = 5;
+const LISTED_PER_KIND = 20; // The Console keeps no more.
 
 /** `brief`: the page has the figures itself, and newer ones. `why` is the live reason that it shows above. */
 export function Anomalies({ of, brief = false, why }: { of: readonly Anomaly[]; brief?: boolean; why?: string | undefined }) {
+  const say = useSay();
+  const { count } = useFormat();
+  const [showsAll, setShowsAll] = useState(false);
+  const isCut = of.some(({ code }) => of.filter((other) => other.code === code && other.topic != null).length === LISTED_PER_KIND);
   return (
-    <ul className="anomalies">
-      {of.map((anomaly, index) => (
-        <Found key={`${anomaly.code} ${anomaly.subject} ${anomaly.fix ?? String(index)}`} anomaly={anomaly} brief={brief} why={why} />
-      ))}
-    </ul>
+    <>
+      <ul className="anomalies">
+        {of.slice(0, showsAll ? undefined : SHOWN_AT_FIRST).map((anomaly, index) => (
+          <Found key={`${anomaly.code} ${anomaly.subject} ${anomaly.fix ?? String(index)}`} anomaly={anomaly} brief={brief} why={why} />
+        ))}
+      </ul>
+      {isCut && <p className="empty">{say("anomaliesCut", { count: count(LISTED_PER_KIND) })}</p>}
+      {of.length > SHOWN_AT_FIRST && (
+        <Button kind="ghost" size="sm" aria-expanded={showsAll} onClick={() => setShowsAll(!showsAll)}>
+          {showsAll ? say("showFewer") : say("showAll", { count: count(of.length) })}
+        </Button>
+      )}
+    </>
   );
 }
 
@@ -29,11 +47,14 @@ function Found({ anomaly, brief, why }: { anomaly: Anomaly; brief: boolean; why:
   const { topic, channel, code, subject } = anomaly;
   const key = `anomaly_${code}`;
   const about = topic != null ? format("topics", { topic, channel: channel ?? "" }) : OF_CLUSTER.includes(code) ? null : format("brokers", { broker: subject });
-  const waits = OF_WAITING.includes(code);
+  // Without a last resort, "no consumer" has a cause that only its sentence explains.
+  const waits = OF_WAITING.includes(code) && !(code === "no_consumer" && anomaly.last_resort == null);
+  const owner = useSnapshot().topics.find((each) => each.name === topic);
+  const figure = useFigure(owner?.missing == null);
   return (
     <li className={`anomaly anomaly--${anomaly.severity}`}>
       <strong>{known(key) ? say(key) : code}</strong> {about === null ? code === "cluster_not_ready" && subject : <a href={about}>{subject}</a>}
-      {waits && !brief && <p>{say("waitFor", { count: count(anomaly.count), time: duration(anomaly.seconds) })}</p>}
+      {waits && !brief && <p>{say("waitFor", { count: figure(anomaly.count, count), time: duration(anomaly.seconds) })}</p>}
       {!waits && <Detail anomaly={anomaly} />}
       <Advice anomaly={anomaly} why={why} />
     </li>

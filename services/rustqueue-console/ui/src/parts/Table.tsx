@@ -42,14 +42,24 @@ const look = <Row,>(column: Column<Row>) => [column.by === undefined ? "table__b
 
 const useSorted = <Row,>(rows: readonly Row[], by: (row: Row) => Value, down: boolean, id: (row: Row) => string) => useMemo(() => sorted(rows, by, down, id), [rows, by, down, id]);
 
+function sortOf<Row>(columns: readonly Column<Row>[], wanted: string | undefined, usual: string) {
+  const asked = parseSort(wanted ?? usual);
+  return columns.some((c) => c.key === asked.key && c.by !== undefined) ? asked : parseSort(usual);
+}
+
+/** The rows as a table with these columns orders them, for an export. */
+export function inTableOrder<Row>(rows: readonly Row[], columns: readonly Column<Row>[], id: (row: Row) => string, wanted: string | undefined, usual: string) {
+  const sort = sortOf(columns, wanted, usual);
+  return sorted(rows, columns.find((c) => c.key === sort.key)?.by ?? id, sort.down, id);
+}
+
 /** Sorts by any column and draws 50 rows at a time. The first column names the row. While `rows`, `columns` and `id` are the same objects, no row is sorted or drawn again. */
 export function Table<Row>({ title, columns, rows, id, sort: usual, empty, question = "", hold = false, note }: Props<Row>) {
   const say = useSay();
   const heading = useId();
   const { count } = useFormat();
   const { query } = useAddress();
-  const asked = parseSort(useDeferredValue(query.sort) ?? usual);
-  const sort = columns.some((c) => c.key === asked.key && c.by !== undefined) ? asked : parseSort(usual);
+  const sort = sortOf(columns, useDeferredValue(query.sort), usual);
   const by = columns.find((c) => c.key === sort.key)?.by ?? id;
   const { rows: all, holding, at } = useHeld(useSorted(rows, by, sort.down, id), id, `${formatSort(sort)} ${question}`, hold);
   const pages = Math.max(1, Math.ceil(all.length / SIZE));

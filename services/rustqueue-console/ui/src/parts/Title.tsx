@@ -16,11 +16,13 @@ interface Props {
   named?: boolean;
   /** Beside the heading, and no part of it. */
   actions?: ReactNode;
+  /** The page asks the Brokers itself, so the age of the snapshot says nothing about it. */
+  isLive?: boolean;
   children?: ReactNode;
 }
 
 /** A page's heading, and how old its counts are. */
-export function Title({ title, path = [], named = false, actions, children }: Props) {
+export function Title({ title, path = [], named = false, isLive = false, actions, children }: Props) {
   const say = useSay();
   const { duration } = useFormat();
   const { snapshot, now } = useCluster();
@@ -44,7 +46,7 @@ export function Title({ title, path = [], named = false, actions, children }: Pr
         {named && <Copy text={title} />}
         {actions}
       </div>
-      {counted !== null && (
+      {counted !== null && !isLive && (
         <p className="title__age">
           {say("counted")} <Time at={counted} />
           {times !== "relative" && ` ${zone(times, new Date().getTimezoneOffset())}, ${say("ago", { time: duration((now - counted) / 1000) })}`}

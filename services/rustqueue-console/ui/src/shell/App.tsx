@@ -6,6 +6,7 @@ import { useAddress } from "../lib/useAddress";
 import { LINE } from "../parts/announce";
 import { Brokers } from "../pages/Brokers";
 import { Configuration } from "../pages/Configuration";
+import { Find } from "../pages/Find";
 import { Operations } from "../pages/Operations";
 import { Overview } from "../pages/Overview";
 import { Storage } from "../pages/Storage";
@@ -18,7 +19,7 @@ import { Trouble } from "./Trouble";
 import { useNews } from "./useNews";
 import { Waiting } from "./Waiting";
 
-const SHOWN = { overview: Overview, topics: Topics, brokers: Brokers, storage: Storage, operations: Operations, configuration: Configuration };
+const SHOWN = { overview: Overview, topics: Topics, find: Find, brokers: Brokers, storage: Storage, operations: Operations, configuration: Configuration };
 
 export const App = () => (
   <ClusterProvider>
@@ -33,7 +34,7 @@ function Shell() {
   const { language, theme } = usePreferences();
   const [open, setOpen] = useState(false);
   const Shown = SHOWN[page];
-  const title = `${clusterName(snapshot)} – ${query.channel ?? query.topic ?? query.broker ?? say(page)}`;
+  const title = `${clusterName(snapshot)} – ${query.channel ?? query.topic ?? query.broker ?? say(page === "find" ? "searchTitle" : page)}`;
   useNews();
   useEffect(() => {
     document.documentElement.lang = LOCALE[language];

@@ -1,9 +1,9 @@
-import { ChartLineData, DataBase, Home, Network_3, Settings, Tools } from "@carbon/icons-react";
+import { ChartLineData, DataBase, Home, Network_3, Search, Settings, Tools } from "@carbon/icons-react";
 import { format, PAGES, type Page } from "../lib/address";
 import { useCluster } from "../data/cluster";
 import { useSay } from "../text/text";
 
-const ICONS = { overview: Home, topics: ChartLineData, brokers: Network_3, storage: DataBase, operations: Tools, configuration: Settings };
+const ICONS = { overview: Home, topics: ChartLineData, find: Search, brokers: Network_3, storage: DataBase, operations: Tools, configuration: Settings };
 /** Without Kubernetes they have nothing to show. */
 const KUBERNETES: readonly Page[] = ["operations", "configuration"];
 
@@ -23,7 +23,7 @@ export function Navigation({ page, open, onClose }: { page: Page; open: boolean;
               <li key={each}>
                 <a href={format(each)} aria-current={each === page ? "page" : undefined} onClick={() => onClose(false)}>
                   <Icon aria-hidden="true" />
-                  {say(each)}
+                  {say(each === "find" ? "searchTitle" : each)}
                 </a>
               </li>
             );

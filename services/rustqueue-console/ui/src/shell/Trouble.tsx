@@ -1,5 +1,6 @@
 import { InlineNotification } from "@carbon/react";
 import { useCluster } from "../data/cluster";
+import { NOT_THE_CONSOLE, SIGNED_OUT } from "../data/http";
 import { usePreferences } from "../lib/preferences";
 import { Time } from "../parts/Time";
 import { reported } from "../text/reported";
@@ -11,9 +12,10 @@ export function Trouble() {
   const { language } = usePreferences();
   const { snapshot, error } = useCluster();
   if (error !== null) {
+    const isLogin = error.startsWith(SIGNED_OUT) || error === NOT_THE_CONSOLE;
     return (
-      <InlineNotification kind="error" lowContrast hideCloseButton statusIconDescription={say("attention")} title={say("noAnswer")}>
-        {reported(language, error)} {/\b40[13]\b/.test(error) && say("denied")}{" "}
+      <InlineNotification kind="error" lowContrast hideCloseButton statusIconDescription={say("attention")} title={say(isLogin ? "signInAgain" : "noAnswer")}>
+        {reported(language, error)} {!isLogin && /\b40[13]\b/.test(error) && say("denied")}{" "}
         {snapshot !== null && (
           <>
             {say("stillOld")} <Time at={snapshot.collected_at_ms} />

@@ -2,6 +2,7 @@
 export const failed = {
   failedTitle: "Failed jobs",
   failedOf: "Failed jobs of {name}",
+  failedInAll: "{count} in all",
   failedId: "Job ID",
   failedOwnId: "dead letter's ID; the original is unknown",
   failedError: "Error",
@@ -20,6 +21,7 @@ export const failed = {
   failedNone: "This Channel has no failed jobs.",
   failedNoneKnown: "No failed jobs were found on the other Brokers.",
   failedNoMatch: "No failed job matches.",
+  failedSearchAll: "Look for this ID in every Topic",
   failedNoResponse: "The Console does not respond.",
 
   failedOff: "To list and retry them here, start the Console with `--dead-letters`, and set `security.console_dead_letters` on each Broker.",
@@ -39,6 +41,7 @@ export const failed = {
   failedUnlockAbout: "For a limited time you can then retry and discard failed jobs. You confirm each change first.",
   failedChoose: "Select job {id}",
   failedChoosePage: "Select all jobs on this page",
+  failedSelected: "{count} selected",
   failedChosen_retry: "Retry selected",
   failedChosen_discard: "Discard selected",
   failedAll_retry: "Retry all",
@@ -49,6 +52,7 @@ export const failed = {
   failedAbout_retry: "{count} {count?job goes|jobs go} back to this Channel's workers, with a fresh count of attempts. Other Channels are not affected.",
   failedAbout_discard: "{count} {count?job|jobs} will be discarded. This cannot be undone.",
   failedAboutAll: "Jobs that fail from now on are not included.",
+  failedHasGrown: "More jobs have failed since you pressed the button. Cancel, and look at the list before you try again.",
   failedNothing: "There is no job to act on.",
   failedVerb_retry: "Retry",
   failedVerb_discard: "Discard",
@@ -64,5 +68,6 @@ export const failed = {
   failedDone_discard: "Discarded {count} {count?job|jobs}.",
   failedGone: "{count} had already been retried or discarded.",
   failedStopped: "{broker} stopped after {count} of {total}. The rest stay in its list, and it is safe to try again.",
+  failedInDoubt: "{broker} has confirmed only {count} of {total}. It may have handled the rest, or may still do so. Check the list once it responds again.",
   failedLost: "The Console restarted before this had ended. Jobs that were not handled are still listed, and it is safe to try again.",
 };

@@ -3,6 +3,7 @@ import type { failed as en } from "./failed.en";
 export const failed: Record<keyof typeof en, string> = {
   failedTitle: "失败的任务",
   failedOf: "{name} 的失败任务",
+  failedInAll: "共 {count} 个",
   failedId: "任务 ID",
   failedOwnId: "死信的 ID；原始 ID 未知",
   failedError: "错误",
@@ -21,6 +22,7 @@ export const failed: Record<keyof typeof en, string> = {
   failedNone: "该 Channel 没有失败的任务。",
   failedNoneKnown: "其他 Broker 上没有找到失败的任务。",
   failedNoMatch: "没有符合条件的失败任务。",
+  failedSearchAll: "在所有 Topic 中查找该 ID",
   failedNoResponse: "Console 没有响应。",
 
   failedOff: "要在此处查看并重试它们，请使用 `--dead-letters` 启动 Console，并在每个 Broker 上设置 `security.console_dead_letters`。",
@@ -40,6 +42,7 @@ export const failed: Record<keyof typeof en, string> = {
   failedUnlockAbout: "解锁后，您可以在限定时间内重试或丢弃失败的任务。每次更改都需要先确认。",
   failedChoose: "选择任务 {id}",
   failedChoosePage: "选择本页的所有任务",
+  failedSelected: "已选择 {count} 个",
   failedChosen_retry: "重试所选",
   failedChosen_discard: "丢弃所选",
   failedAll_retry: "全部重试",
@@ -50,6 +53,7 @@ export const failed: Record<keyof typeof en, string> = {
   failedAbout_retry: "{count} 个任务将重新交给该 Channel 的消费者，尝试次数重新计算。其他 Channel 不受影响。",
   failedAbout_discard: "将丢弃 {count} 个任务，此操作无法撤销。",
   failedAboutAll: "此后失败的任务不包含在内。",
+  failedHasGrown: "按下按钮后又有任务失败。请取消，查看列表后再试。",
   failedNothing: "没有可操作的任务。",
   failedVerb_retry: "重试",
   failedVerb_discard: "丢弃",
@@ -65,5 +69,6 @@ export const failed: Record<keyof typeof en, string> = {
   failedDone_discard: "已丢弃 {count} 个任务。",
   failedGone: "另有 {count} 个此前已被重试或丢弃。",
   failedStopped: "{broker} 在完成 {count} / {total} 后停止。其余任务仍在列表中，可以安全地再试一次。",
+  failedInDoubt: "{broker} 只确认了 {count} / {total}。其余任务可能已被处理，也可能稍后仍会被处理。请在它恢复响应后查看列表。",
   failedLost: "操作结束前 Console 已重启。未处理的任务仍在列表中，可以安全地再试一次。",
 };

@@ -20,6 +20,7 @@ export const manage = {
   unlockAbout: "For a limited time you can then create, change and delete Topics and Channels. You see what a change does before it happens.",
   lockedMeanwhile: "Changes were locked while this was open. Unlock them to go on; nothing that you typed is lost.",
   typeToUnlock: "Type {text} to unlock",
+  notTheName: "That isn't the name. Type {text} exactly.",
   typeToConfirm: "Type {text} to confirm",
 
   cancel: "Cancel",

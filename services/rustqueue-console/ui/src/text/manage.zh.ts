@@ -21,6 +21,7 @@ export const manage: Record<keyof typeof en, string> = {
   unlockAbout: "解锁后，您可以在限定时间内创建、更改和删除 Topic 和 Channel。每次更改之前都会显示其影响。",
   lockedMeanwhile: "此窗口打开期间更改已被锁定。请解锁后继续，您输入的内容不会丢失。",
   typeToUnlock: "输入 {text} 以解锁",
+  notTheName: "名称不符，请准确输入 {text}。",
   typeToConfirm: "输入 {text} 以确认",
 
   cancel: "取消",

@@ -1,4 +1,5 @@
 // The Chinese for the fixed words and errors that reach the page in English.
+import { NOT_THE_CONSOLE, SIGNED_OUT } from "../data/http";
 import type { Language } from "../lib/preferences";
 
 const ZH: Record<string, string> = {
@@ -25,6 +26,8 @@ const ZH: Record<string, string> = {
   "another retry or discard is running": "另一个重试或丢弃操作正在进行",
   "the Console was stopped": "Console 已停止",
   "disk pressure": "磁盘空间不足",
+  [SIGNED_OUT]: "登录已过期，请刷新页面重新登录",
+  [NOT_THE_CONSOLE]: "该响应不是来自 Console，请刷新页面，并按提示重新登录",
   "Failed to fetch": "无法连接",
   "Load failed": "无法连接",
   "NetworkError when attempting to fetch resource.": "无法连接",

@@ -1,21 +1,21 @@
 import { InlineNotification, Tag } from "@carbon/react";
-import { useEffect, useRef } from "react";
+import { useEffect, useRef, useState } from "react";
 import type { Client, Clients, Owner } from "../../data/clients";
 import { useSnapshot } from "../../data/cluster";
+import type { FailedPage } from "../../data/failedJobs";
 import type { Channel, Topic } from "../../data/snapshot";
 import { usePoller } from "../../data/usePoller";
 import { watch, type Watched } from "../../lib/channelHistory";
 import { beside } from "../../lib/diagnoses";
 import { visible } from "../../lib/format";
-import { stillMissing } from "../../lib/lastKnown";
-import { lettersLeft, lettersOf } from "../../lib/letters";
+import { stillMissing, withoutStrangers } from "../../lib/lastKnown";
 import { useFormat } from "../../lib/useFormat";
 import { Actions } from "../../manage/Actions";
 import { useDesk } from "../../manage/desk";
 import { PhaseNote, PhaseTag } from "../../manage/Phase";
 import { Strip } from "../../manage/Strip";
 import { Advice, Anomalies } from "../../parts/Anomalies";
-import { Unseen, useSum } from "../../parts/Count";
+import { Unseen, useFigure, useSum } from "../../parts/Count";
 import { Outlook } from "../../parts/Outlook";
 import { Table, type Column } from "../../parts/Table";
 import { Tile, Tiles } from "../../parts/Tile";
@@ -26,7 +26,7 @@ import { known, useSay } from "../../text/text";
 import { ChannelTrends } from "./ChannelTrends";
 import { FailedJobs } from "./failed/FailedJobs";
 import { HttpWorkers } from "./HttpWorkers";
-import { Letters, LettersLink } from "./Letters";
+import { Letters, LettersLink, useLetterCount } from "./Letters";
 import { Limits } from "./Limits";
 import { useLinks } from "./links";
 
@@ -38,16 +38,21 @@ export function ChannelPage({ topic, channel, topics }: { topic: Topic; channel:
   const listsFailedJobs = desk.status?.dead_letters === true;
   const { count, short, duration } = useFormat();
   const address = `api/v1/clients?topic=${encodeURIComponent(topic.name)}&channel=${encodeURIComponent(channel.name)}`;
-  const missing = useRef(channel.missing);
+  const latest = useRef(channel);
   useEffect(() => {
-    missing.current = channel.missing;
-  }, [channel.missing]);
-  const { data: live, error } = usePoller<Watched>(
+    latest.current = channel;
+  }, [channel]);
+  const { data: live, error, refresh } = usePoller<Watched>(
     () => address,
-    (answer, before) => watch(answer as Clients, before, missing.current),
+    (answer, before) => watch(withoutStrangers(answer as Clients, latest.current), before, latest.current.missing),
   );
   const counts = live === null ? channel : { ...live, missing: stillMissing(channel.missing, live.owners) };
-  const sum = useSum(live?.complete !== false && counts.missing === null);
+  const complete = live?.complete !== false && counts.missing === null;
+  const sum = useSum(complete);
+  const figure = useFigure(complete);
+  const workerFigure = useFigure(complete && live?.http.exact === true);
+  const [listed, setListed] = useState<FailedPage | null>(null);
+  const letters = useLetterCount({ channel, topics, listed });
   const ofOwner = (owner: Owner, value: number) => (owner.error === null ? count(value) : say("state_unknown"));
   const anomalies = useSnapshot().anomalies.filter((a) => a.topic === topic.name && (a.channel ?? channel.name) === channel.name && a.code !== "dead_letters");
   const { advised, others } = beside(live?.why ?? null, anomalies);
@@ -76,7 +81,7 @@ export function ChannelPage({ topic, channel, topics }: { topic: Topic; channel:
   ];
   const held = live === null || live.connections === live.clients.length ? "" : ` ${say("ofConnections", { count: count(live.connections) })}`;
   const failures = live?.owners.reduce((all, owner) => all + (owner.outcomes?.dead_letters ?? 0), 0) ?? 0;
-  const lettersLink = <LettersLink topic={topic.name} channel={channel} topics={topics} />;
+  const lettersLink = <LettersLink topic={topic.name} channel={channel} topics={topics} listed={listed} />;
   return (
     <>
       <Title
@@ -99,7 +104,7 @@ export function ChannelPage({ topic, channel, topics }: { topic: Topic; channel:
           <Reported text={error} />
         </InlineNotification>
       )}
-      {live !== null && <Why live={live} letters={lettersOf(channel, topics)} />}
+      {live !== null && <Why live={live} letters={letters?.any === true ? letters.text : null} />}
       {advised.map((anomaly) => (
         <div className="advice" key={anomaly.code}>
           <Advice anomaly={anomaly} />
@@ -109,14 +114,14 @@ export function ChannelPage({ topic, channel, topics }: { topic: Topic; channel:
       <Tiles>
         <Tile label={say("waiting")} value={sum(counts, "waiting", short)} exact={sum(counts, "waiting", count)} sub={<Outlook of={channel} />} />
         <Tile label={say("inFlight")} value={sum(counts, "in_flight", short)} exact={sum(counts, "in_flight", count)} sub={say("deferredSub", { count: sum(counts, "deferred", count) })} />
-        <Tile label={say("oldest")} value={age(channel.oldest_waiting_at_ms, live?.collected_at_ms, duration)} sub={say("redeliveredSub", { timeouts: count(channel.timeout_count), requeues: count(channel.requeue_count) })} />
+        <Tile label={say("oldest")} value={age(live?.waiting === 0 ? null : channel.oldest_waiting_at_ms, live?.collected_at_ms, duration)} sub={say("redeliveredSub", { timeouts: figure(channel.timeout_count, count), requeues: figure(channel.requeue_count, count) })} />
         {hasWorkers ? (
-          <Tile label={say("httpWorkers")} value={short(live.http.count)} sub={<>{live.connections > 0 && say("httpWorkersSub", { count: count(live.connections) })} {lettersLink}</>} />
+          <Tile label={say("httpWorkers")} value={workerFigure(live.http.count, short)} sub={<>{live.connections > 0 && say("httpWorkersSub", { count: count(live.connections) })} {lettersLink}</>} />
         ) : (
-          <Tile label={say("connected")} value={live === null ? "–" : short(live.connections)} sub={lettersLink} />
+          <Tile label={say("connected")} value={live === null ? "–" : figure(live.connections, short)} sub={lettersLink} />
         )}
       </Tiles>
-      {listsFailedJobs && <FailedJobs topic={topic.name} channel={channel.name} failures={failures} />}
+      {listsFailedJobs && <FailedJobs topic={topic.name} channel={channel.name} failures={failures} onPage={setListed} onChanged={refresh} />}
       {live !== null && (
         <>
           {hasWorkers && <HttpWorkers live={live} />}
@@ -126,23 +131,22 @@ export function ChannelPage({ topic, channel, topics }: { topic: Topic; channel:
         </>
       )}
       <Limits channel={channel} />
-      <Letters topic={topic.name} channel={channel} topics={topics} />
+      <Letters topic={topic.name} channel={channel} topics={topics} listed={listed} />
     </>
   );
 }
 
-function Why({ live, letters }: { live: Clients; letters: Topic | undefined }) {
+function Why({ live, letters }: { live: Clients; letters: string | null }) {
   const say = useSay();
   const { count, duration } = useFormat();
   const { anomalies } = useSnapshot();
   const stalled = live.owners.filter((owner) => owner.why !== "empty" && anomalies.some((a) => a.code === "storage_stalled" && a.subject === owner.broker));
   if (stalled.length > 0) return <p className="why">{say("why_stalled", { names: stalled.map((owner) => owner.broker).join(", ") })}</p>;
   const time = duration(Math.max(0, ...live.clients.map((c) => c.unanswered_seconds)));
-  const left = letters === undefined ? 0 : lettersLeft(letters);
-  const why = live.why === "empty" && left > 0 ? "why_dead_letters" : `why_${live.why}`;
+  const why = live.why === "empty" && letters !== null ? "why_dead_letters" : `why_${live.why}`;
   const leftOut = live.owners.filter((owner) => owner.why === (live.why === "owner_unread" ? "no_clients" : "ready_zero"));
   const names = leftOut.map((owner) => owner.broker).join(", ");
-  const text = say(known(why) ? why : "why_unknown", { count: count(left), time, names, paused: count(live.paused_owners), owners: count(live.owners.length) });
+  const text = say(known(why) ? why : "why_unknown", { count: letters ?? "", time, names, paused: count(live.paused_owners), owners: count(live.owners.length) });
   return <p className="why"><Sentence text={text} /></p>;
 }
 

@@ -1,3 +1,4 @@
+import { Tag } from "@carbon/react";
 import type { Clients, HttpWorker } from "../../data/clients";
 import { visible } from "../../lib/format";
 import { useFormat } from "../../lib/useFormat";
@@ -32,8 +33,12 @@ export function HttpWorkers({ live }: { live: Clients }) {
   return <Table title={title} columns={columns} rows={http.workers} id={(w) => `${w.address} ${w.user_agent}`} sort="-held" empty={say("none")} note={totals} />;
 }
 
-const Name = ({ of }: { of: HttpWorker }) => (
-  <>
-    <Address of={of.address} /> <small lang="en">{visible(of.user_agent)}</small>
-  </>
-);
+function Name({ of }: { of: HttpWorker }) {
+  const say = useSay();
+  return (
+    <>
+      <Address of={of.address} /> <small lang="en">{visible(of.user_agent)}</small>
+      {of.state === "silent" && <Tag size="sm" type="red">{say("workerSilent")}</Tag>}
+    </>
+  );
+}

@@ -1,9 +1,11 @@
 import { useSnapshot } from "../../data/cluster";
+import type { FailedPage } from "../../data/failedJobs";
 import type { Channel, Topic } from "../../data/snapshot";
-import { lettersCommand, lettersLeft, lettersOf } from "../../lib/letters";
+import { lettersCommand, lettersKnown, lettersOf } from "../../lib/letters";
 import { useFormat } from "../../lib/useFormat";
 import { useDesk } from "../../manage/desk";
 import { Command } from "../../parts/Command";
+import { useFigure } from "../../parts/Count";
 import { Panel } from "../../parts/Panel";
 import { Time } from "../../parts/Time";
 import { Sentence } from "../../parts/Words";
@@ -14,19 +16,29 @@ interface Props {
   topic: string;
   channel: Channel;
   topics: Topic[];
+  /** The list of failed jobs on the same page. It is newer than the snapshot, so its count applies. */
+  listed?: FailedPage | null;
+}
+
+/** How many dead letters a Channel has, as text. Null if it has never had any. */
+export function useLetterCount({ channel, topics, listed = null }: Omit<Props, "topic">): { text: string; any: boolean } | null {
+  const { count } = useFormat();
+  const letters = lettersOf(channel, topics);
+  const figure = useFigure(listed === null ? letters?.missing === null : listed.missing_brokers.length === 0);
+  const value = listed?.total ?? (letters === undefined ? 0 : lettersKnown(letters).letters);
+  return letters === undefined && value === 0 ? null : { text: figure(value, count), any: value > 0 };
 }
 
 /** The count of a Channel's dead letters, which leads to their list. A Console without that list leads to their Topic. */
-export function LettersLink({ topic, channel, topics }: Props) {
+export function LettersLink({ topic, ...of }: Props) {
   const say = useSay();
   const links = useLinks();
-  const { count } = useFormat();
   const isListed = useDesk().status?.dead_letters === true;
-  const letters = lettersOf(channel, topics);
-  if (letters === undefined) return null;
+  const letters = useLetterCount(of);
+  if (letters === null) return null;
   return (
     <small>
-      <a href={isListed ? links.failedJobs(topic, channel.name) : links.topic(letters.name)}>{say("deadLettersOf", { count: count(lettersLeft(letters)) })}</a>
+      <a href={isListed ? links.failedJobs(topic, of.channel.name) : links.topic(of.channel.dead_letter_topic)}>{say("deadLettersOf", { count: letters.text })}</a>
     </small>
   );
 }
@@ -62,7 +74,7 @@ function SwitchedOff() {
 }
 
 /** How to look at them and how to send them back, from a terminal. */
-export function Letters({ topic, channel, topics }: Props) {
+export function Letters({ topic, channel, topics, listed = null }: Props) {
   const say = useSay();
   const { cluster } = useSnapshot();
   const letters = lettersOf(channel, topics);
@@ -70,8 +82,8 @@ export function Letters({ topic, channel, topics }: Props) {
   return (
     <Panel title={say("letters")}>
       <p>
-        {say("lettersAbout", { name: letters.name })} <LettersLink topic={topic} channel={channel} topics={topics} />
-        {letters.oldest_unfinished_at_ms !== null && (
+        {say("lettersAbout", { name: letters.name })} <LettersLink topic={topic} channel={channel} topics={topics} listed={listed} />
+        {listed === null && letters.oldest_unfinished_at_ms !== null && (
           <small>
             {" · "}
             {say("oldest")} <Time at={letters.oldest_unfinished_at_ms} />

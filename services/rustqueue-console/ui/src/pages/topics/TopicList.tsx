@@ -1,6 +1,7 @@
 import { Download, Star, StarFilled } from "@carbon/icons-react";
 import { Button, Tag } from "@carbon/react";
 import { useDeferredValue, useMemo } from "react";
+import { useSnapshot } from "../../data/cluster";
 import type { Topic } from "../../data/snapshot";
 import { holdsLetters } from "../../lib/backlogs";
 import { save, topicsCsv } from "../../lib/csv";
@@ -14,8 +15,8 @@ import { Actions } from "../../manage/Actions";
 import { acts, useDesk } from "../../manage/desk";
 import { PhaseNote, PhaseTag } from "../../manage/Phase";
 import { Strip } from "../../manage/Strip";
-import { Count, Unseen, useSum } from "../../parts/Count";
-import { Table, type Column } from "../../parts/Table";
+import { Count, Unseen, useFigure, useSum } from "../../parts/Count";
+import { inTableOrder, Table, type Column } from "../../parts/Table";
 import { Time } from "../../parts/Time";
 import { Title } from "../../parts/Title";
 import { useSay } from "../../text/text";
@@ -25,15 +26,22 @@ import { LimitTag } from "./Limits";
 import { ChannelLink, useLinks } from "./links";
 import { NextTick } from "./NextTick";
 
+const USUAL_ORDER = "-waiting";
+
+function worstDepth(topic: Topic) {
+  const channel = worst(topic);
+  return channel === null ? null : unfinished(channel);
+}
+
 const COLUMNS: Column<Topic>[] = [
   { key: "name", title: "topic", by: (t) => t.name, cell: (t) => <Name topic={t} /> },
   { key: "waiting", title: "waiting", tip: "waitingTip", number: true, by: (t) => (holdsLetters(t) ? null : total(t, "waiting")), cell: (t) => (holdsLetters(t) ? "–" : <Count value={t.waiting} missing={t.missing} of="waiting" />) },
   { key: "inFlight", title: "inFlight", tip: "inFlightTip", number: true, from: "medium", by: (t) => total(t, "in_flight"), cell: (t) => <Count value={t.in_flight} missing={t.missing} of="in_flight" /> },
   { key: "deferred", title: "deferred", tip: "deferredTip", number: true, from: "medium", by: (t) => total(t, "deferred"), cell: (t) => <Count value={t.deferred} missing={t.missing} of="deferred" /> },
   { key: "total", title: "total", tip: "totalTip", number: true, from: "widest", by: (t) => (holdsLetters(t) ? null : unfinished(t)), cell: (t) => (holdsLetters(t) ? "–" : <Count value={t.depth} missing={t.missing} of="unfinished" />) },
-  { key: "worst", title: "worst", tip: "worstTip", from: "wide", by: (t) => worst(t)?.name ?? null, cell: (t) => <Worst topic={t} /> },
+  { key: "worst", title: "worst", tip: "worstTip", from: "wide", number: true, by: worstDepth, cell: (t) => <Worst topic={t} /> },
   { key: "oldest", title: "oldest", tip: "oldestTip", number: true, from: "medium", by: (t) => t.oldest_waiting_at_ms, cell: (t) => <Time at={t.oldest_waiting_at_ms} /> },
-  { key: "published", title: "published", tip: "publishedTip", number: true, from: "medium", by: (t) => t.published_per_second, cell: (t) => <Figure value={t.published_per_second} as="rate" /> },
+  { key: "published", title: "published", tip: "publishedTip", number: true, from: "medium", by: (t) => t.published_per_second, cell: (t) => <Published topic={t} /> },
   { key: "clients", title: "connected", tip: "topicConnectionsTip", number: true, from: "wide", by: connections, cell: (t) => <Connections of={t} /> },
   { key: "stored", title: "stored", tip: "storedTip", number: true, from: "wide", by: (t) => total(t, "stored_messages"), cell: (t) => <Count value={t.stored_messages} missing={t.missing} of="stored_messages" /> },
 ];
@@ -45,6 +53,7 @@ export function TopicList({ topics }: { topics: Topic[] }) {
   const { query } = useAddress();
   const { starred } = usePreferences();
   const desk = useDesk();
+  const { complete } = useSnapshot();
   // A letter shows at once; its rows follow in short tasks, which the next letter breaks off.
   const words = useDeferredValue(query.q ?? "");
   const only = useDeferredValue(query.only ?? "");
@@ -55,7 +64,7 @@ export function TopicList({ topics }: { topics: Topic[] }) {
       <Title title={say("topics")} />
       <Strip create={{ action: "create", topic: "", channel: null, ttl: null }} />
       <Finder asked={asked} found={rows.length} all={topics.length}>
-        <Button kind="ghost" size="md" renderIcon={Download} disabled={rows.length === 0} onClick={() => save("topics.csv", topicsCsv(rows))}>
+        <Button kind="ghost" size="md" renderIcon={Download} disabled={rows.length === 0} onClick={() => save("topics.csv", topicsCsv(inTableOrder(rows, COLUMNS, nameOf, query.sort, USUAL_ORDER)))}>
           {say("csv")}
         </Button>
       </Finder>
@@ -64,18 +73,19 @@ export function TopicList({ topics }: { topics: Topic[] }) {
         columns={acts(desk) ? WITH_ACTIONS : COLUMNS}
         rows={rows}
         id={nameOf}
-        sort="-waiting"
+        sort={USUAL_ORDER}
         question={asked}
         hold={desk.opened !== null}
-        empty={say(topics.length === 0 ? "noTopics" : "noMatch")}
+        empty={say(topics.length > 0 ? "noMatch" : complete ? "noTopics" : "noneKnown")}
       />
     </>
   );
 }
 
-function Figure({ value, as }: { value: number | null; as: "count" | "rate" }) {
-  const format = useFormat();
-  return value === null ? "–" : format[as](value);
+function Published({ topic }: { topic: Topic }) {
+  const { rate } = useFormat();
+  const figure = useFigure(topic.missing === null);
+  return topic.published_per_second === null ? "–" : figure(topic.published_per_second, rate);
 }
 
 function Name({ topic }: { topic: Topic }) {

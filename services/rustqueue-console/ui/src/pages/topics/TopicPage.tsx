@@ -11,9 +11,10 @@ import { acts, useDesk } from "../../manage/desk";
 import { PhaseNote, PhaseTag } from "../../manage/Phase";
 import { Strip } from "../../manage/Strip";
 import { Anomalies } from "../../parts/Anomalies";
-import { Count, Unseen, useSum } from "../../parts/Count";
+import { Count, Unseen, useFigure, useSum } from "../../parts/Count";
 import { Outlook } from "../../parts/Outlook";
 import { Facts, Panel } from "../../parts/Panel";
+import { SearchBox } from "../../parts/SearchBox";
 import { Table, type Column } from "../../parts/Table";
 import { Tile, Tiles } from "../../parts/Tile";
 import { Time } from "../../parts/Time";
@@ -24,7 +25,6 @@ import { Declaration } from "./Declaration";
 import { LettersLink, LettersOrigin } from "./Letters";
 import { LimitTag } from "./Limits";
 import { ChannelLink, useLinks } from "./links";
-import { MessageSearch } from "./MessageSearch";
 
 export function TopicPage({ topic, topics }: { topic: Topic; topics: Topic[] }) {
   const say = useSay();
@@ -33,7 +33,8 @@ export function TopicPage({ topic, topics }: { topic: Topic; topics: Topic[] }) 
   const ttl = topic.message_ttl_seconds;
   const desk = useDesk();
   const snapshot = useSnapshot();
-  const sum = useSum(snapshot.complete);
+  const sum = useSum(topic.missing === null);
+  const figure = useFigure(topic.missing === null);
   const anomalies = snapshot.anomalies.filter((a) => a.topic === topic.name && a.channel == null);
   const actions: Column<Channel> = { key: "actions", title: "actions", number: true, cell: (c) => <Actions topic={topic} channel={c} /> };
   const columns: Column<Channel>[] = [
@@ -65,20 +66,22 @@ export function TopicPage({ topic, topics }: { topic: Topic; topics: Topic[] }) 
           <Tile label={say("waiting")} value={sum(topic, "waiting", short)} exact={sum(topic, "waiting", count)} />
         )}
         <Tile label={say("inFlight")} value={sum(topic, "in_flight", short)} exact={sum(topic, "in_flight", count)} sub={say("deferredSub", { count: sum(topic, "deferred", count) })} />
-        <Tile label={say("published")} value={show(topic.published_per_second, rate)} sub={say("publishedSub", { count: count(topic.published_count) })} />
-        <Tile label={say("stored")} value={sum(topic, "stored_messages", short)} exact={sum(topic, "stored_messages", count)} sub={bytes(topic.segment_bytes)} />
+        <Tile label={say("published")} value={show(topic.published_per_second, (value) => figure(value, rate))} sub={say("publishedSub", { count: figure(topic.published_count, count) })} />
+        <Tile label={say("stored")} value={sum(topic, "stored_messages", short)} exact={sum(topic, "stored_messages", count)} sub={figure(topic.segment_bytes, bytes)} />
       </Tiles>
       {holdsLetters(topic) && <LettersOrigin letters={topic} topics={topics} />}
       <Table title={say("channels")} columns={columns} rows={topic.channels} id={(c) => c.name} sort="-waiting" question={topic.name} hold={desk.opened !== null} empty={say(holdsLetters(topic) ? "lettersStay" : "noChannels")} />
-      <MessageSearch key={topic.name} topic={topic.name} />
+      <Panel title={say("searchTitle")}>
+        <SearchBox />
+      </Panel>
       {topic.declared !== undefined && <Declaration topic={topic} declared={topic.declared} />}
       <Panel title={say("about", { name: topic.name })}>
         <Facts
           of={[
             [say("delivery"), topic.policies_differ ? say("policiesDiffer") : ttl === null ? say("reliable") : say("ttl", { time: duration(ttl) })],
-            [say("discarded"), ttl === null ? null : count(topic.ttl_discarded_messages)],
+            [say("discarded"), ttl === null ? null : figure(topic.ttl_discarded_messages, count)],
             [say("brokers"), topic.owners.join(", ")],
-            [say("segments"), `${count(topic.segment_count)} (${bytes(topic.segment_bytes)})`],
+            [say("segments"), `${figure(topic.segment_count, count)} (${figure(topic.segment_bytes, bytes)})`],
             [say("oldest"), topic.oldest_waiting_at_ms === null ? null : <Time key="oldest" at={topic.oldest_waiting_at_ms} />],
           ]}
         />

@@ -29,6 +29,7 @@ export function Topics() {
 function Shown({ topics }: { topics: Topic[] }) {
   const say = useSay();
   const { query } = useAddress();
+  const { complete } = useSnapshot();
   if (query.topic === undefined) return <TopicList topics={topics} />;
   const topic = topics.find((t) => t.name === query.topic);
   const channel = topic?.channels.find((c) => c.name === query.channel);
@@ -37,7 +38,7 @@ function Shown({ topics }: { topics: Topic[] }) {
   return (
     <>
       <Title title={query.channel ?? query.topic} path={[[say("topics"), "#topics"]]} />
-      <p className="empty">{say(topic === undefined ? "noSuchTopic" : "noSuchChannel")}</p>
+      <p className="empty">{say(!complete ? "notOnResponding" : topic === undefined ? "noSuchTopic" : "noSuchChannel")}</p>
     </>
   );
 }

@@ -9,7 +9,7 @@ export function useLinks() {
     list: () => format("topics", kept),
     topic: (topic: string) => format("topics", { ...kept, topic }),
     channel: (topic: string, channel: string) => format("topics", { ...kept, topic, channel }),
-    failedJobs: (topic: string, channel: string) => format("topics", { ...kept, topic, channel, show: "failed" }),
+    failedJobs: (topic: string, channel: string, id = "") => format("topics", { ...kept, topic, channel, show: "failed", id }),
   };
 }
 

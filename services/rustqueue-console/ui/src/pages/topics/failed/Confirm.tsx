@@ -2,7 +2,7 @@ import { Button, TextInput } from "@carbon/react";
 import { useEffect, useId, useRef, useState, type SubmitEvent } from "react";
 import type { FailedAction, FailedChange, FailedPreview } from "../../../data/failedJobs";
 import { refusal, type Refused } from "../../../data/http";
-import type { Target } from "../../../lib/failedJobs";
+import type { Pick, Target } from "../../../lib/failedJobs";
 import { useFormat } from "../../../lib/useFormat";
 import { useDesk } from "../../../manage/desk";
 import { Problem } from "../../../manage/Problem";
@@ -15,7 +15,9 @@ import { MissingBrokers } from "./Notes";
 export interface Order {
   action: FailedAction;
   /** Null for all. */
-  ids: readonly string[] | null;
+  jobs: readonly Pick[] | null;
+  /** How many the list had when the button was pressed. */
+  listed: number;
 }
 
 interface Props {
@@ -30,8 +32,10 @@ export function Confirm(props: Props) {
   const say = useSay();
   const { letters: access, status } = useDesk();
   const [attempt, setAttempt] = useState(0);
+  const [wasLocked, setWasLocked] = useState(false);
+  if (access !== "open" && !wasLocked) setWasLocked(true);
   const title = say(`failedAsk_${props.order.action}`, { name: `${props.target.topic}/${props.target.channel}` });
-  if (access === "open") return <Previewed key={`${status?.csrf_token ?? ""} ${attempt}`} {...props} title={title} onAgain={() => setAttempt(attempt + 1)} />;
+  if (access === "open") return <Previewed key={`${status?.csrf_token ?? ""} ${attempt}`} {...props} title={title} isLate={wasLocked || attempt > 0} onAgain={() => setAttempt(attempt + 1)} />;
   return (
     <Dialog title={title} step="locked" onClose={props.onClose}>
       <p>{say("failedUnlockAbout")}</p>
@@ -40,8 +44,8 @@ export function Confirm(props: Props) {
   );
 }
 
-/** The preview is never renewed behind the person's back, because a new one would take in jobs that have failed since. */
-function Previewed({ target: { topic, channel }, order, title, onStarted, onClose, onAgain }: Props & { title: string; onAgain: () => void }) {
+/** A preview that `isLate`, as after an unlock, could take in jobs that have failed since the button was pressed. It must not. */
+function Previewed({ target: { topic, channel }, order, title, isLate, onStarted, onClose, onAgain }: Props & { title: string; isLate: boolean; onAgain: () => void }) {
   const say = useSay();
   const id = useId();
   const { count } = useFormat();
@@ -51,16 +55,18 @@ function Previewed({ target: { topic, channel }, order, title, onStarted, onClos
   const [text, setText] = useState("");
   const [applying, setApplying] = useState(false);
   const isSent = useRef(false);
-  const { action, ids } = order;
+  const { action, jobs } = order;
   useEffect(() => {
-    session.ask("dead-letters/preview", { action, topic, channel, ...(ids === null ? { all: true } : { ids }) }).then(
+    const which = jobs === null ? { all: true } : { ids: jobs.map((job) => job.id), job_ids: jobs.map((job) => job.shown) };
+    session.ask("dead-letters/preview", { action, topic, channel, ...which }).then(
       (answer) => setPreview(answer as FailedPreview),
       (reason: unknown) => setProblem(isLocked(reason) ? null : refusal(reason)),
     );
-  }, [session, action, topic, channel, ids]);
+  }, [session, action, topic, channel, jobs]);
 
-  const typed = preview?.confirmation_required ?? null;
-  const ready = preview?.action_token != null && text === (typed ?? "");
+  const hasGrown = isLate && jobs === null && preview !== null && preview.total > order.listed;
+  const typed = hasGrown ? null : (preview?.confirmation_required ?? null);
+  const ready = preview?.action_token != null && !hasGrown && text === (typed ?? "");
   const submit = (event: SubmitEvent) => {
     event.preventDefault();
     if (!ready || isSent.current) return;
@@ -81,9 +87,17 @@ function Previewed({ target: { topic, channel }, order, title, onStarted, onClos
     <Dialog title={title} step={typed === null ? "" : "typed"} isBusy={applying} onClose={onClose}>
       <form onSubmit={submit}>
         {preview === null && problem === null && <p className="empty">{say("looking")}</p>}
-        {preview !== null && <p>{preview.total === 0 ? say("failedNothing") : say(`failedAbout_${action}`, { count: total })}</p>}
-        {preview !== null && preview.total > 0 && ids === null && <p>{say("failedAboutAll")}</p>}
-        {preview !== null && (ids === null || preview.total < ids.length) && <MissingBrokers of={preview.missing_brokers} />}
+        {hasGrown && <p className="warning">{say("failedHasGrown")}</p>}
+        {preview !== null && !hasGrown && <p>{preview.total === 0 ? say("failedNothing") : say(`failedAbout_${action}`, { count: total })}</p>}
+        {preview !== null && preview.total > 0 && jobs === null && !hasGrown && <p>{say("failedAboutAll")}</p>}
+        {jobs !== null && (
+          <p className="failed__ids">
+            {jobs.map((job) => (
+              <kbd key={job.id}>{job.shown} </kbd>
+            ))}
+          </p>
+        )}
+        {preview !== null && (jobs === null || preview.total < jobs.length) && <MissingBrokers of={preview.missing_brokers} />}
         {problem !== null && <Problem of={problem} silence={preview === null ? "failedNoResponse" : "failedNoResponseToChange"} />}
         {problem !== null && (preview === null || problem.code === "E_ACTION_TOKEN_EXPIRED") && (
           <Button kind="ghost" size="sm" onClick={onAgain}>

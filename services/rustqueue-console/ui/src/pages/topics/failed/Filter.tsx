@@ -1,6 +1,6 @@
 import { Button, Select, SelectItem, TextInput } from "@carbon/react";
 import { useId, useState, type SubmitEvent } from "react";
-import { useCluster } from "../../../data/cluster";
+import { jobId } from "../../../lib/address";
 import { PERIODS, UNFILTERED, type Period, type View } from "../../../lib/failedJobs";
 import { useSay } from "../../../text/text";
 
@@ -14,8 +14,7 @@ interface Props {
 export function Filter({ view, onChange, onReload }: Props) {
   const say = useSay();
   const id = useId();
-  const { now } = useCluster();
-  const [text, setText] = useState("");
+  const [text, setText] = useState(view.id);
   const [invalid, setInvalid] = useState(false);
   const type = (typed: string) => {
     setText(typed);
@@ -24,17 +23,16 @@ export function Filter({ view, onChange, onReload }: Props) {
   };
   const search = (event: SubmitEvent) => {
     event.preventDefault();
-    const wanted = text.trim().toLowerCase();
-    const valid = /^([0-9a-f]{16})?$/.test(wanted);
-    setInvalid(!valid);
-    if (!valid) return;
+    const wanted = text.trim() === "" ? "" : jobId(text);
+    setInvalid(wanted === null);
+    if (wanted === null) return;
     onChange({ ...UNFILTERED, id: wanted });
     onReload();
   };
   const choose = (period: Period) => {
     setText("");
     setInvalid(false);
-    onChange({ ...UNFILTERED, period, since_ms: period === "all" ? 0 : now - PERIODS[period] });
+    onChange({ ...UNFILTERED, period });
   };
   return (
     <form className="failed__filter" onSubmit={search}>

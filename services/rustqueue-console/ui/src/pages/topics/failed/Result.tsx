@@ -30,7 +30,7 @@ export function Result({ change }: { change: Followed }) {
       </p>
       {failures.map((part) => (
         <p key={part.broker}>
-          {say("failedStopped", { broker: part.broker, count: count(part.done), total: count(part.total) })}
+          {say(part.in_doubt ? "failedInDoubt" : "failedStopped", { broker: part.broker, count: count(part.done), total: count(part.total) })}
           <small>
             <Reported text={part.error} />
           </small>

@@ -8,12 +8,17 @@ interface Props {
   page: FailedPage;
   labelledBy: string;
   isUnlocked: boolean;
+  /** Otherwise they are the rows of the last view, which nobody must select by mistake. */
+  isCurrent: boolean;
   /** Null for somebody who may only look. */
   chosen: readonly string[] | null;
-  onChoose: (ids: readonly string[]) => void;
+  onChoose: (jobs: readonly FailedJob[], isChosen: boolean) => void;
 }
 
-export function Rows({ page, labelledBy, isUnlocked, chosen, onChoose }: Props) {
+/** The Broker has escaped the line breaks. It leaves backslashes alone, as in "C:\new", so the tooltip has its exact text. */
+const errorText = (error: string, isCut: boolean) => visible(error).replaceAll(/(?:\\r)?\\n/g, "\n") + (isCut ? "…" : "");
+
+export function Rows({ page, labelledBy, isUnlocked, isCurrent, chosen, onChoose }: Props) {
   const say = useSay();
   const { count } = useFormat();
   const { jobs } = page;
@@ -25,7 +30,7 @@ export function Rows({ page, labelledBy, isUnlocked, chosen, onChoose }: Props) 
     if (!isUnlocked || !page.with_errors) return <span className="empty">{say(chosen === null ? "failedErrorHidden" : "failedErrorLocked")}</span>;
     return (
       <>
-        {job.error === null ? <span className="empty">{say("failedErrorNone")}</span> : <samp>{visible(job.error)}</samp>}
+        {job.error === null ? <span className="empty">{say("failedErrorNone")}</span> : <samp title={visible(job.error)}>{errorText(job.error, job.error_is_cut === true)}</samp>}
         {job.key !== undefined && (
           <small>
             {say("failedKey")} <samp className="failed__key">{visible(job.key)}</samp>
@@ -35,12 +40,12 @@ export function Rows({ page, labelledBy, isUnlocked, chosen, onChoose }: Props) 
     );
   };
   return (
-    <table className="table" aria-labelledby={labelledBy}>
+    <table className="table" aria-labelledby={labelledBy} aria-busy={!isCurrent}>
       <thead>
         <tr>
           {chosen !== null && (
             <td className="failed__check">
-              <input type="checkbox" aria-label={say("failedChoosePage")} checked={chosen.length === jobs.length} onChange={(event) => onChoose(event.target.checked ? jobs.map((job) => job.id) : [])} />
+              <input type="checkbox" aria-label={say("failedChoosePage")} disabled={!isCurrent} checked={jobs.every((job) => chosen.includes(job.id))} onChange={(event) => onChoose(jobs, event.target.checked)} />
             </td>
           )}
           <th scope="col">{say("failedId")}</th>
@@ -63,7 +68,8 @@ export function Rows({ page, labelledBy, isUnlocked, chosen, onChoose }: Props) 
                   type="checkbox"
                   aria-label={say("failedChoose", { id: job.original_id ?? job.id })}
                   checked={chosen.includes(job.id)}
-                  onChange={(event) => onChoose(event.target.checked ? [...chosen, job.id] : chosen.filter((id) => id !== job.id))}
+                  disabled={!isCurrent}
+                  onChange={(event) => onChoose([job], event.target.checked)}
                 />
               </td>
             )}
