@@ -32,7 +32,10 @@ class World:
 
 
 def anomaly(page, code, subject):
-    """The anomaly, once the Overview lists it."""
+    """The anomaly, once the Overview lists it. The page shows only the first few until you ask for all."""
     row = page.locator(".anomaly", has=page.get_by_text(TITLES[code], exact=True)).filter(has=page.get_by_role("link", name=subject, exact=True))
-    row.wait_for()
+    more = page.locator(".anomalies ~ button[aria-expanded=false]")
+    while not row.count():
+        row.or_(more).first.wait_for()
+        more.evaluate_all("buttons => buttons.forEach(button => button.click())")
     return row

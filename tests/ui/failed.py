@@ -9,6 +9,8 @@ from tests.ui.world import PAGE, TOKEN, Console
 CHANNEL = "topic=emails&channel=sender"
 ADDRESS = "#topics?" + CHANNEL
 BODY = "a-private-body"
+ERRORS = [b"HTTP 502: bad gateway", b"invalid address: nobody", b'<img src=x onerror="alert(1)"><b>bold</b>', b"bell\x07 \xff\xfe \xe2\x80\xae",
+          b"W" * 300, b"timed out"]
 
 
 class Tap(Relay):
@@ -82,6 +84,18 @@ class World:
 
     def logged(self, event):
         return [line for line in self.console.output().splitlines() if event in line]
+
+
+def fail_all(world):
+    return [world.fail(number % 3, error) for number, error in enumerate(ERRORS)]
+
+
+def shown_ids(panel):
+    return panel.locator("tbody kbd").all_text_contents()
+
+
+def confirm(page, label):
+    page.get_by_role("dialog").get_by_role("button", name=label, exact=True).dblclick()
 
 
 def panel_of(page):

@@ -4,23 +4,8 @@ import base64, pathlib, signal
 import pytest
 
 from tests.support.waiting import until
-from tests.ui.failed import ADDRESS, BODY, World, panel_of, unlock
+from tests.ui.failed import ADDRESS, BODY, ERRORS, World, confirm, fail_all, panel_of, shown_ids, unlock
 from tests.ui.page import WIDE, english, findings, opened, tile
-
-ERRORS = [b"HTTP 502: bad gateway", b"invalid address: nobody", b'<img src=x onerror="alert(1)"><b>bold</b>', b"bell\x07 \xff\xfe \xe2\x80\xae",
-          b"W" * 300, b"timed out"]
-
-
-def fail_all(world):
-    return [world.fail(number % 3, error) for number, error in enumerate(ERRORS)]
-
-
-def shown_ids(panel):
-    return panel.locator("tbody kbd").all_text_contents()
-
-
-def confirm(page, label):
-    page.get_by_role("dialog").get_by_role("button", name=label, exact=True).dblclick()
 
 
 def press_on(page, name, key="Enter"):

@@ -1,31 +1,55 @@
-"""Finding a message by its id on a Topic's page."""
-from typing import Any
-
-from tests.support.web import exchange
-from tests.support.workspace import Workspace
-from tests.ui.diagnoses import World
-from tests.ui.page import findings, opened
+"""One search box finds a job by its ID alone."""
+from tests.support.waiting import until
+from tests.support.web import exchange, get
+from tests.ui.failed import BODY, World, panel_of, shown_ids
+from tests.ui.page import WIDE, findings, opened
 
 
-def test_a_message_is_found_without_its_body(browser: Any, workspace: Workspace) -> None:
+def search(page, typed, shown):
+    page.locator(".message-search").get_by_role("textbox").fill(typed)
+    page.keyboard.press("Enter")
+    page.locator("main").get_by_text(shown).wait_for()
+
+
+def test_an_id_leads_to_its_states_and_its_dead_letter(browser, workspace):
     world = World(workspace)
-    world.cluster.create("orders", "billing", "shipping")
-    broker = world.cluster.brokers[1]
-    first = exchange(broker.address, "POST", "/pub?topic=orders&defer=3600000", b"private")[2]["X-RustQueue-Message-Id"]
-    world.cluster.ctl("dead-letters", "move", "orders", "billing", first, "--yes")
+    world.cluster.create("emails", "audit")
+    world.cluster.create("orders", "billing")
+    other, job = (world.fail(1, b"timed out") for _ in range(2))
+    with opened(browser, world.url, "#topics?topic=orders", 400) as page:
+        search(page, "7", "16 hexadecimal digits")
+        search(page, f" {job.upper()}", "rejected by its worker")
+        shared = page.url
+        assert shared == f"{world.url}#find?id={job}" and "orders" not in page.inner_text("main")
+        assert "Waiting" in page.locator("dt", has_text="Channel audit").locator("+ dd").inner_text()
+        assert BODY not in page.content() and findings(page) == [] and page.evaluate(WIDE) <= 0
+        page.get_by_role("link", name="Open the failed job").click()
+        until("only its dead letter is listed", lambda: shown_ids(panel_of(page)) == [job])
 
-    def search(language: str, *steps: tuple[str, str]) -> None:
-        with opened(browser, world.url, "#topics?topic=orders", choices={"language": language}) as page:
-            panel = page.get_by_role("region", name="Find a message" if language == "en" else "查找消息")
-            for typed, shown in steps:
-                panel.get_by_role("textbox").fill(typed)
-                panel.get_by_role("button").click()
-                panel.get_by_text(shown).wait_for()
-            assert "private" not in page.content() and findings(page) == []
+        page.goto(shared)
+        world.cluster.ctl("cancel", "emails", "audit", "--id", other)
+        search(page, other, "Cancelled")
+        search(page, job[:4] + "f" * 12, "No Broker has given out this ID.")
+    with opened(browser, world.url, "#find?id=" + job, choices={"language": "zh"}, quiet=False) as page:
+        page.get_by_role("link", name="emails").wait_for()
+        world.brokers[1].kill()
+        page.reload()
+        page.locator("main").get_by_text("Broker").first.wait_for()
+        assert page.get_by_role("link", name="emails").count() == 0
+    assert get(world.console.address, "/api/v1/find?id=" + job)["result"] == "broker_down"
+    assert BODY.encode() not in world.wire()
 
-    search("en", ("7", "16 hexadecimal digits"), ("0002" + "f" * 12, "no message with this ID"), (f" {first.upper()}", "moved by an administrator"))
-    search("zh", (first, "已延迟"))
-    world.cluster.ctl("cancel", "orders", "shipping", "--id", first)
-    search("en", (first, "Cancelled"))
-    broker.kill()
-    search("en", (first, "a Broker that is down"))
+
+def test_among_a_thousand_topics_only_the_right_one_is_named(workspace):
+    world = World(workspace)
+    broker = world.brokers[0]
+    ids = [exchange(broker.address, "POST", f"/pub?topic=t{number}", b"x")[2]["X-RustQueue-Message-Id"] for number in range(1000)]
+    finished = world.publish(0)
+    assert world.work() == [1, 0, 0]
+
+    def found(job):
+        return [each["message"] for each in get(world.console.address, "/api/v1/find?id=" + job)["found"]]
+    assert [message["topic"] for number in (0, 500, 999) for message in found(ids[number])] == ["t0", "t500", "t999"]
+    assert [(message["topic"], message["channels"][0]["state"]) for message in found(finished)] == [("emails", "finished")]
+    broker.post("/topic/delete?topic=t500")
+    assert found(ids[500]) == []

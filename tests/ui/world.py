@@ -57,12 +57,13 @@ class Traffic:
 class Console(Program):
     """`where` are the flags that name its Brokers."""
 
-    def __init__(self, world, *where, base="", address=None):
+    def __init__(self, world, *where, base="", address=None, refresh_seconds=2):
         self.address, workspace = address or "127.0.0.1:%d" % free_port(), world.workspace
         self.url = "http://%s%s/" % (self.address, base)
         super().__init__(workspace.folder, "console-" + self.address.split(":")[-1], [
             workspace.programs / "rustqueue-console", *where, "--address", self.address, "--token-file", world.token,
-            "--static-dir", world.page, "--poll-seconds", "1", "--catalog-refresh-seconds", "2", *(["--base-path", base] if base else [])])
+            "--static-dir", world.page, "--poll-seconds", "1", "--catalog-refresh-seconds", str(refresh_seconds),
+            *(["--base-path", base] if base else [])])
         workspace.enter_context(self).wait_until("is ready", lambda: answers(self.address, base + "/api/v1/snapshot?catalog="))
 
 
