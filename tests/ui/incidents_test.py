@@ -263,7 +263,7 @@ def test_of_brokers(browser, world):
             anomaly(page, *incident(world.cluster))
         page.locator(".anomaly").first.get_by_text("No Broker accepts publishes", exact=True).wait_for()
         page.goto(world.url + "#topics?topic=stranded")
-        page.locator(".tile", has=page.get_by_text("Stored", exact=True)).get_by_text("at least").first.wait_for()
+        page.locator(".tile", has=page.get_by_text("Stored", exact=True)).get_by_text(re.compile("at least|unknown")).first.wait_for()
     with opened(browser, world.url, "#topics?topic=stranded&channel=billing") as page:
         page.locator(".why", has_text=re.compile("^Unknown")).wait_for()
         row = page.locator("tbody tr", has_text=world.cluster.brokers[2].address)

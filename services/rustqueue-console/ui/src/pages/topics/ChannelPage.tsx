@@ -8,7 +8,7 @@ import { usePoller } from "../../data/usePoller";
 import { watch, type Watched } from "../../lib/channelHistory";
 import { beside } from "../../lib/diagnoses";
 import { visible } from "../../lib/format";
-import { stillMissing, withoutStrangers } from "../../lib/lastKnown";
+import { stillMissing, total, withoutStrangers } from "../../lib/lastKnown";
 import { useFormat } from "../../lib/useFormat";
 import { Actions } from "../../manage/Actions";
 import { useDesk } from "../../manage/desk";
@@ -113,8 +113,8 @@ export function ChannelPage({ topic, channel, topics }: { topic: Topic; channel:
       {others.length > 0 && (live !== null || error !== null) && <Anomalies of={others} why={live?.why} brief />}
       <Tiles>
         <Tile label={say("waiting")} value={sum(counts, "waiting", short)} exact={sum(counts, "waiting", count)} sub={<Outlook of={channel} />} />
-        <Tile label={say("inFlight")} value={sum(counts, "in_flight", short)} exact={sum(counts, "in_flight", count)} sub={say("deferredSub", { count: sum(counts, "deferred", count) })} />
-        <Tile label={say("oldest")} value={age(live?.waiting === 0 ? null : channel.oldest_waiting_at_ms, live?.collected_at_ms, duration)} sub={say("redeliveredSub", { timeouts: figure(channel.timeout_count, count), requeues: figure(channel.requeue_count, count) })} />
+        <Tile label={say("inFlight")} value={sum(counts, "in_flight", short)} exact={sum(counts, "in_flight", count)} sub={(complete || total(counts, "deferred") > 0) && say("deferredSub", { count: sum(counts, "deferred", count) })} />
+        <Tile label={say("oldest")} value={age(live?.waiting === 0 ? null : channel.oldest_waiting_at_ms, live?.collected_at_ms, duration)} sub={complete && say("redeliveredSub", { timeouts: count(channel.timeout_count), requeues: count(channel.requeue_count) })} />
         {hasWorkers ? (
           <Tile label={say("httpWorkers")} value={workerFigure(live.http.count, short)} sub={<>{live.connections > 0 && say("httpWorkersSub", { count: count(live.connections) })} {lettersLink}</>} />
         ) : (
