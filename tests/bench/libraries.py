@@ -5,11 +5,10 @@ Dramatiq, BullMQ and asynq on Redis with `appendfsync always`, and River on Post
 the median of the rounds' ratios to the fastest peer. The exit status is 3 if a goal is missed.
 """
 import argparse, contextlib, json, shutil, statistics, subprocess, sys
-from collections.abc import Iterator
 from pathlib import Path
 from typing import NamedTuple
 
-from tests.bench import host, river, run
+from tests.bench import host, libraries_pages, report, river, run
 from tests.bench.rig import MISSED, Goal, Site, show
 from tests.compat import build
 from tests.support import ROOT, modules
@@ -106,7 +105,7 @@ class Servers:
         return float(output)
 
 
-def compare(servers: Servers, command: list[str], language: str, name: str, options: argparse.Namespace) -> Iterator[Goal]:
+def compare(servers: Servers, command: list[str], language: str, name: str, options: argparse.Namespace) -> tuple[libraries_pages.Result, list[Goal]]:
     case = CASES[name]
     systems = ["ours", *PEERS[language], *["released"] * (name == "direct-1")]
     rounds = [{system: servers.rate(command, case, system, options.scale) for system in systems[::-1 if number % 2 else 1]}
@@ -115,10 +114,12 @@ def compare(servers: Servers, command: list[str], language: str, name: str, opti
     fastest = max(PEERS[language], key=medians.__getitem__)
     ratios = {other: statistics.median(each["ours"] / each[other] for each in rounds) for other in systems}
     show(f"{language} {name}", medians | {"ratio": ratios[fastest]})
+    goals = []
     if case.goal:
-        yield Goal(f"{language} {name}, of {fastest}", ratios[fastest], 1.5 if (language, name) == ("go", "publish-64") else case.goal, True)
+        goals.append(Goal(f"{language} {name}, of {fastest}", ratios[fastest], 1.5 if (language, name) == ("go", "publish-64") else case.goal, True))
     if "released" in ratios:
-        yield Goal(f"{language} {name}, of the last release's library", ratios["released"], 0.97, True)  # Runs vary by more than 3 %.
+        goals.append(Goal(f"{language} {name}, of the last release's library", ratios["released"], 0.97, True))  # Runs vary by more than 3 %.
+    return libraries_pages.Result(medians["ours"], ratios[fastest]), goals
 
 
 def main() -> int:
@@ -128,7 +129,10 @@ def main() -> int:
     parser.add_argument("--programs", type=lambda path: Path(path).absolute(), default=ROOT / "build/release/bin")
     parser.add_argument("--scale", type=float, default=1, help="of the counts of jobs")
     parser.add_argument("--rounds", type=int, default=3)
-    options, met = parser.parse_intermixed_args(), True
+    parser.add_argument("--write", action="store_true", help="put the figures into docs/performance.md and the README")
+    options, met, measured = parser.parse_intermixed_args(), True, {}
+    if options.write and (options.cases or options.language):
+        parser.error("--write needs every case in every language")
     if unknown := set(options.cases) - set(CASES):
         parser.error(f"there is no case {min(unknown)}; the cases are {', '.join(CASES)}")
     if not 0.01 <= options.scale <= 10 or options.rounds < 1:
@@ -140,9 +144,13 @@ def main() -> int:
             servers = Servers(stack, options.programs)
             for name in options.cases or CASES:
                 if CASES[name].system == "rustqueue" or language == "python":
-                    for goal in compare(servers, commands[language], language, name, options):
+                    measured[language, name], goals = compare(servers, commands[language], language, name, options)
+                    for goal in goals:
                         print(goal, flush=True)
                         met &= goal.met
+    if options.write:
+        libraries_pages.write(measured, f"The commit is {report.checked_out()}, and the machine has {run.machine(run.OUT)}. "
+                                        f"Each figure is the median of {options.rounds} rounds.")
     return 0 if met else MISSED
 
 

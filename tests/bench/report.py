@@ -1,4 +1,4 @@
-"""Measures and writes every figure of docs/performance.md, its chart and the README's table. It needs root and about an hour.
+"""Measures and writes the servers' figures in docs/performance.md, and its chart. It needs root and about an hour.
 
 Each part is saved as it ends, in a folder under build/bench/report that belongs to the measured program. The same command resumes
 an interrupted run, and repeats the parts that failed. The exit status is 1 if a part is missing or the Broker lost a message, and

@@ -1,6 +1,6 @@
-"""Writes the results of report.py between the markers of the performance page and the README."""
+"""Writes the results of report.py between the markers of the performance page."""
 import re, textwrap
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Mapping
 from pathlib import Path
 
 from tests.bench import backlog, delays, finishes, life, outage, river, run
@@ -31,7 +31,7 @@ def caveat(results: Results) -> str:
 def run_block(results: Results) -> str:
     words = "The commit is {commit}, and the machine has {machine}.".format_map(results.run)
     if results.run["rounds"] > 1:
-        words += f" The rates of the next two sections are the median of {results.run['rounds']} rounds."
+        words += f" The rates of the next two sections, and of single jobs and batches over HTTP, are the median of {results.run['rounds']} rounds."
     if results.missing:
         words += f" The run lacks {len(results.missing)} of its {len(results.run['parts'])} parts."
     return caveat(results) + textwrap.fill(words, 130)
@@ -56,13 +56,6 @@ def rate_rows(results: Results) -> list[list[str]]:
     return rows + [[f"Consume 200 B, 1 default {library} consumer", "gp3",
                     *compared(*(results.value("cliffs-consumers", f"{library} {name}") for name in SERVERS)), "", ""]
                    for library in ("go-nsq", "pynsq")]
-
-
-def summary_block(results: Results) -> str:
-    """HTTP comes first, because the README recommends it. The much higher rates of NSQ must not pass for its own."""
-    http = ["Receive and finish over HTTP", *BATCHES[1:-1]], batch_rows(results, [best_river(results)])
-    nsq = ["Over the NSQ protocol", "Disk", "RustQueue (/s)", "`nsqd` (/s)", "Ratio"], rate_rows(results)
-    return caveat(results) + "\n\n".join(run.lines(head, [row[:len(head)] for row in rows]) for head, rows in (http, nsq))
 
 
 def throughput_block(results: Results) -> str:
@@ -144,7 +137,7 @@ def best_river(results: Results) -> int:
     return max(river.CONCURRENCIES, key=lambda workers: results.value("pull-batches", f"river-{workers}"))
 
 
-def batch_rows(results: Results, river_workers: Iterable[int]) -> list[list[str]]:
+def batch_rows(results: Results) -> list[list[str]]:
     best = results.value("pull-batches", f"river-{best_river(results)}")
 
     def row(title: str, workers: int, key: str, cpu: str) -> list[str]:
@@ -157,11 +150,11 @@ def batch_rows(results: Results, river_workers: Iterable[int]) -> list[list[str]
     peer = "River {river} on Postgres {postgres}".format_map(results.run["versions"])
     return [
         *(row(title(load), load.workers, name, number(results.value("pull-batches", f"{name} µs"))) for name, load in backlog.LOADS.items()),
-        *(row(peer, workers, f"river-{workers}", "") for workers in river_workers)]
+        *(row(peer, workers, f"river-{workers}", "") for workers in river.CONCURRENCIES)]
 
 
 def batches_block(results: Results) -> str:
-    return run.lines(BATCHES, batch_rows(results, river.CONCURRENCIES))
+    return run.lines(BATCHES, batch_rows(results))
 
 
 def pull_block(results: Results) -> str:
@@ -188,7 +181,6 @@ def transports_block(results: Results) -> str:
 
 
 PAGES: dict[str, dict[str, Callable[[Results], str]]] = {
-    "README.md": {"summary": summary_block},
     "docs/performance.md": {"run": run_block, "peers": peers_block, "throughput": throughput_block, "volume": volume_block,
                             "batches": batches_block, "pull": pull_block,
                             "life": life_block, "outage": outage_block, "cliffs": cliffs_block, "neighbours": neighbours_block,

@@ -5,7 +5,7 @@ from xml.etree import ElementTree
 
 import pytest
 
-from tests.bench import backlog, life, outage, pull_pairs, report, report_chart, report_pages, rig, river, run
+from tests.bench import backlog, libraries, libraries_pages, life, outage, pull_pairs, report, report_chart, report_pages, rig, river, run
 from tests.bench.report_parts import FULL, PEERS, Outcome, parts
 from tests.bench.report_results import Results, number, save
 from tests.support import ROOT
@@ -20,7 +20,7 @@ def saved(folder: Path, figures: dict[str, rig.Figures], planned: list[str] | No
     return Results(folder)
 
 
-def test_both_pages_give_the_median_and_keep_their_prose(tmp_path: Path) -> None:
+def test_the_page_gives_the_median_and_keeps_its_prose(tmp_path: Path) -> None:
     rates = {"rustqueued.1": 9000, "rustqueued.2": 1000, "rustqueued.3": 2004, "nsqd.1": 8000}
     results = saved(tmp_path, {f"throughput-pub-1-gp3-{name}": {run.RATE: rate, run.CPU: 1} for name, rate in rates.items()})
     report_pages.write(results, tmp_path)
@@ -50,14 +50,13 @@ def test_batches_are_compared_with_the_best_rate_of_river(tmp_path: Path) -> Non
     assert [row.split("|")[4].strip() for row in rows] == ["3.00"] * len(backlog.LOADS) + ["0.50", "1.00", "0.50"]
 
 
-def test_the_readme_leads_with_http_beside_river_and_quotes_the_performance_page(tmp_path: Path) -> None:
-    results = with_batches(tmp_path)
-    http, nsq = (table.splitlines() for table in report_pages.summary_block(results).split("\n\n"))
-    assert "HTTP" in http[0] and "NSQ" in nsq[0]
-    assert http[2 + len(backlog.LOADS):] == ["| River 1.0 on Postgres 1.0 | 500 | 20,000 | 1.00 |"]
-    report_pages.write(results, tmp_path)
-    page = (tmp_path / "docs/performance.md").read_text()
-    assert [row for row in http[2:] + nsq[2:] if row not in page] == []
+def test_the_readme_quotes_the_table_of_the_libraries() -> None:
+    measured = {(language, name): libraries_pages.Result(2004, 1.5) for language in libraries_pages.LANGUAGES for name in libraries_pages.TITLES}
+    del measured["go", "publish-asyncio"]
+    pages = libraries_pages.filled(measured, "The machine.")
+    row = "| Publish, 64 callers | 2,000 (1.50) | 2,000 (1.50) | 2,000 (1.50) |"
+    assert all(row in text for text in pages.values()) and "| 2,000 (1.50) |  |" in pages["docs/performance.md"]
+    assert list(libraries_pages.TITLES) == list(libraries.CASES) and "The machine." not in pages["README.md"]
 
 
 def test_a_lower_rate_and_a_higher_cost_are_both_worse_than_the_baseline() -> None:

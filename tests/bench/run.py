@@ -297,7 +297,7 @@ def file_system(directory):
 def machine(directory):
     with open("/proc/cpuinfo") as f:
         model = next((l.split(":", 1)[1].strip() for l in f if l.startswith("model name")), platform.machine())
-    return "%d x %s, Linux %s, data on %s" % (os.cpu_count() or 1, model, platform.release().split("-")[0], file_system(directory))
+    return "%d cores of an %s, Linux %s, data on %s" % (os.cpu_count() or 1, model, platform.release().split("-")[0], file_system(directory))
 
 
 def measure_all(works, kinds_of, args, directory):
