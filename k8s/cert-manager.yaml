@@ -1,4 +1,4 @@
-# The certificates of the Brokers and the proxy from cert-manager, for a RustQueue named rustqueue in prod (docs/security.md).
+# The certificates of the Brokers and the proxy from cert-manager, for a RustQueue named rustqueue in prod (docs/operations/tls.md).
 # The first three objects make a private CA. If you have an issuer, leave them out and name yours in the last two.
 apiVersion: cert-manager.io/v1
 kind: Issuer

@@ -1,4 +1,4 @@
-# RustQueue under Flux (docs/operations/gitops.md). Set the URL of your copy of this repository, and your image.
+# RustQueue under Flux (docs/operations/kubernetes.md). Set the URL of your copy of this repository, and your image.
 # Three Nodes need the label rustqueue.io/eligible=true.
 apiVersion: source.toolkit.fluxcd.io/v1
 kind: GitRepository

@@ -50,7 +50,7 @@ inline constexpr std::string_view kCriticalCodes[] = {
     "storage_unhealthy",     "topic_dropping",       "topic_full",          "topics_not_created"};
 
 struct Finding {
-  std::string_view severity, code;  // docs/operations/runbook.md lists the codes
+  std::string_view severity, code;  // docs/reference/alerts.md lists the codes
   std::string subject;              // a Broker, a Topic or "topic/channel"
   std::string detail;               // in English
   std::string topic{}, channel{};   // of the subject, if it has them

@@ -1,4 +1,4 @@
-# For the certificates of k8s/cert-manager.yaml (docs/security.md).
+# For the certificates of k8s/cert-manager.yaml (docs/operations/tls.md).
 queue:
   clientTlsSecretName: rustqueue-tls
   proxyTlsSecretName: rustqueue-proxy-tls

@@ -1,4 +1,4 @@
-# For a trial on one small Node, as in kind, minikube or OrbStack (docs/operations/trial.md). Use it alone, and never in production.
+# For a trial on one small Node, as in kind, minikube or OrbStack (docs/operations/kubernetes.md). Use it alone, and never in production.
 operator:
   replicas: 1
 queue:

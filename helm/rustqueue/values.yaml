@@ -109,7 +109,7 @@ queue:
   storageSize: 100Gi
   # Annotations that the operator patches onto the Brokers' PVCs, for example for a backup tool. A change restarts nothing.
   volumeAnnotations: {}
-  # The feature level of the data (docs/storage.md). It cannot be lowered, and a Broker that does not know it refuses the data.
+  # The data's feature level (docs/operations/upgrade.md). It cannot be lowered, and a Broker that doesn't know it refuses the data.
   # With null, a new installation gets the highest level, and existing data keeps its own.
   storageFeatureLevel: null
   # A Broker refuses publishes when no more than this is free on its volume. Empty means a tenth of storageSize, at most 10 GiB,
@@ -139,7 +139,7 @@ queue:
   maxMessageBytes: 20971520
   # A new Channel receives the messages that were published within this time before it was created.
   bootstrapRetentionSeconds: 90
-  # A Channel whose consumers are away misses nothing on a new Broker, and a Topic's TTL and pause follow it there (docs/owners.md).
+  # A Channel whose consumers are away misses nothing on a new Broker, and a Topic's TTL and pause follow it there (docs/concepts.md).
   # Changing it restarts the Brokers. The Kodo profile ignores it.
   followOwners: true
   # Workers may receive messages over HTTP, on the port that takes publishes (docs/reference/pulling.md). It needs followOwners.
@@ -196,7 +196,7 @@ queue:
     sourceRanges: []
     # The controller that makes the load balancer. Empty means the default one. An existing load balancer cannot change it.
     loadBalancerClass: ""
-  # Consumers outside the cluster (docs/operations/external-consumers.md). A change restarts no Broker.
+  # Consumers outside the cluster (docs/operations/external-access.md). A change restarts no Broker.
   externalAccess:
     # Creates the Service NAME-ext-N for each Broker, and NAME-ext-lookup. It needs followOwners, and sourceRanges or
     # requireCredentials.
@@ -230,7 +230,7 @@ queue:
   # IPv4 and IPv6, the preferred one first. Empty leaves it to the cluster.
   ipFamilies: []
 
-  # Nobody can publish, consume or change anything without credentials (docs/security.md). It needs clientTlsSecretName, and
+  # Nobody can publish, consume or change anything without credentials (docs/operations/security.md). It needs clientTlsSecretName, and
   # usersSecretName, auth.addresses or clientTls.clientAuth: require-verify. Changing it restarts the Brokers.
   requireCredentials: false
   # Confirms one change that turns off TLS, credentials or networkPolicy.allowedFrom. Helm's error, or the status of the RustQueue,
@@ -246,7 +246,7 @@ queue:
   # use TLS to another Broker. It trusts the Brokers by an optional ca.crt there and by the system's store, or by a bundle as in
   # values-cert-manager.yaml.
   proxyTlsSecretName: ""
-  # A Secret with the users file in users.toml (docs/security.md). Editing it restarts nothing. It excludes auth.addresses.
+  # A Secret with the users file in users.toml (docs/operations/authentication.md). Editing it restarts nothing. It excludes auth.addresses.
   usersSecretName: ""
   clientTls:
     # The policy for client certificates: none, request, require or require-verify. The last needs ca.crt in that Secret.
@@ -400,7 +400,7 @@ monitoring:
     # Relabelings of every scrape.
     relabelings: []
   prometheusRule:
-    # Installs the alert rules (docs/operations/runbook.md).
+    # Installs the alert rules (docs/reference/alerts.md).
     enabled: false
     # Labels that your Prometheus selects rules by.
     labels: {}

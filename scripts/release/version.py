@@ -11,7 +11,7 @@ FIELDS = (
     ("helm/rustqueue/Chart.yaml", "version", r"^version: *(\S+)"),
     ("helm/rustqueue/Chart.yaml", "appVersion", r"^appVersion: *(\S+)"),
     ("k8s/operator.yaml", "image of the operator", r"image: *\S*rustqueue-operator:(\S+)"),
-    ("docs/operations/kubernetes.md", "images", r"rustqueue(?:-operator)?:(%s)" % NUMBER),
+    ("docs/operations/upgrade.md", "images", r"rustqueue(?:-operator)?:(%s)" % NUMBER),
     ("k8s/flux.yaml", "tag and image", r"(?:tag: v|rustqueue:)(%s)" % NUMBER),
     ("docs/install.md", "version in the commands", r"^V=(\S+)"),
     ("docs/from-nsqd.md", "images", r"rustqueue-nsqd(?::|\n  tag: )(%s)" % NUMBER),

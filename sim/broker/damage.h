@@ -29,7 +29,7 @@ struct Damage {
 
   bool hits_segment() const { return path.ends_with(".rqlog"); }
   bool changes_plain_json() const;  // These files have no checksum, so another digit or letter can be as valid as the right one.
-  // The cases that docs/storage.md lists as undetectable, given the files before the damage.
+  // The cases that docs/operations/repair.md lists as undetectable, given the files before the damage.
   bool may_lose_silently(const DataFiles& files) const;
   bool may_redeliver_silently(const DataFiles& files) const;
 };

@@ -5,7 +5,7 @@
 //  BD2 After one salvage the Broker starts and passes a scrub, and a second salvage finds nothing.
 //  BD3 Every delivered body was stored in that Topic.
 //  BD4 Only damage to a segment loses messages, and only those in that segment.
-//  BD5 A loss or a redelivery is reported, except in the cases that docs/storage.md lists as undetectable.
+//  BD5 A loss or a redelivery is reported, except in the cases that docs/operations/repair.md lists as undetectable.
 //  BD6 A message that is published afterwards reaches every Channel.
 //  BD7 A journal from before the last start is refused, and salvage does not replay it.
 //  BD8 A start cuts no record that is known to have been durable, and saves the intact ones that it cuts.

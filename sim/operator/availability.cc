@@ -6,7 +6,7 @@
 //      untroubled for as long. That includes a Broker that is full, in maintenance or leaving, and a consumer outside the
 //      cluster.
 //
-// These are all the outages beyond the troubled part itself. docs/reference/kubernetes.md lists the same under "Faults".
+// These are all the outages beyond the troubled part itself. docs/reference/operator.md lists the same under "Faults".
 //  - A publish that meets a Broker's crash, or the onset of another fault, fails. A hang sets in when it holds a write.
 //  - A proxy that is replaced ends its connections.
 //  - A Broker delivers nothing during its turn in a rollout.

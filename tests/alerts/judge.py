@@ -41,8 +41,8 @@ def test_of(scrapes: str, metrics: set[str]) -> chart.Object:
 
 
 def outages_with_alerts(scrapes: str) -> set[str]:
-    """The critical findings of one fault for which it has fired an alert of their row in the runbook."""
-    rows = re.findall(r"^\| (.*?) \|", (ROOT / "docs" / "operations" / "runbook.md").read_text(), re.M)
+    """The critical findings of one fault for which it has fired an alert of their row in the manual."""
+    rows = re.findall(r"^\| (.*?) \|", (ROOT / "docs/reference/alerts.md").read_text(), re.M)
     fired = re.findall(r"^# FIRES (\w+)", scrapes, re.M)
     return {code for code in re.findall(r"^# OUTAGE (\w+)", scrapes, re.M)
             if any(f"`{code}`" in row and f"`RustQueue{alert}`" in row for row in rows for alert in fired)}

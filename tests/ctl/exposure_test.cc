@@ -53,7 +53,7 @@ TEST(Exposures, ASwitchThatHasNotReachedABrokerIsNoProtection) {
 
 TEST(Exposures, AWhollyOpenBrokerGetsOneSentence) {
   EXPECT_EQ(warnings_for({"live_feed"}), Warnings{"anyone who reaches b can publish, consume and delete; set tokens and TLS in "
-                                                  "[security] (docs/security.md)"});
+                                                  "[security] (docs/operations/security.md)"});
 }
 
 TEST(Exposures, BrokersThatFollowNobodyAreNamedUnlessThatIsAllTheyCanDo) {

@@ -1,4 +1,4 @@
-"""rustqueuectl on a real kube-apiserver with real Brokers, by an account that may do what docs/reference/rustqueuectl.md says
+"""rustqueuectl on a real kube-apiserver with real Brokers, by an account that may do what docs/operations/rustqueuectl.md says
 and no more."""
 import json
 

@@ -1,4 +1,4 @@
-"""A real kube-apiserver, two Brokers, and an account with exactly the rights that docs/reference/rustqueuectl.md lists.
+"""A real kube-apiserver, two Brokers, and an account with exactly the rights that docs/operations/rustqueuectl.md lists.
 
 The definitions come from `rustqueue-operator crd apply`. The operator does not run, so nothing becomes of a change.
 """

@@ -1,4 +1,4 @@
-"""Holds the table of NSQ errors in docs/reference/clients.md against the sources, a real Broker and a real proxy."""
+"""Holds the table of NSQ errors in docs/guides/nsq-clients.md against the sources, a real Broker and a real proxy."""
 import fnmatch, re
 
 import pytest
@@ -8,7 +8,7 @@ from tests.support.client import sized
 from tests.support.cluster import Cluster
 
 ROWS = [[cell.strip() for cell in line.split("|")[1:-1]]
-        for line in (ROOT / "docs/reference/clients.md").read_text().partition("## Client libraries")[0].splitlines() if line.startswith("| `E_")]
+        for line in (ROOT / "docs/guides/nsq-clients.md").read_text().partition("\n## Errors\n")[2].partition("\n## ")[0].splitlines() if line.startswith("| `E_")]
 SOURCES = ("broker/clients/session*.cc", "proxy/session*.cc", "proxy/router*.cc", "nsq/*.cc", "queue/topic/*.cc")
 BODY = sized(b"x")
 

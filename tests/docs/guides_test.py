@@ -60,7 +60,7 @@ def test_each_kind_of_worker_finishes_a_job(tree):
     (tree / "bill.sh").chmod(0o755)
     command, post = sandbox.block("docs/guides/consume.md", "--timeout 5m").splitlines()
     with function(tree):
-        for worker, status in ((command, INTERRUPTED), (post, INTERRUPTED), (sandbox.block("docs/reference/worker.md", "nsq_to_http"), 0)):
+        for worker, status in ((command, INTERRUPTED), (post, INTERRUPTED), (sandbox.block("docs/guides/consume.md", "nsq_to_http"), 0)):
             publish("orders", INVOICE)
             with sandbox.terminal(worker, tree, "", status):
                 until("the job is finished by " + worker, lambda: depth() == 0)

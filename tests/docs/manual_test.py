@@ -67,16 +67,16 @@ def is_private(data):
 
 def test_quick_start(tree):
     with sandbox.terminal(sandbox.block("README.md", "scripts/run"), tree, READY["scripts/run"]):
-        assert sandbox.screen(sandbox.block("README.md", "/v1/finish"), tree) == "OK\nhello\nOK\n"
-        run_worker_of_the_readme(tree)
+        assert sandbox.screen(sandbox.block("README.md", "curl"), tree) == "OK\n"
+        run_worker_of_the_readme(tree, "good morning")
         has_development_disk_limits(4151)
         is_private(tree / "data")
 
 
 def test_cluster_of_the_readme(tree):
     with sandbox.terminal(sandbox.block("README.md", "scripts/cluster"), tree, READY["scripts/cluster"]):
-        assert sandbox.screen(sandbox.block("README.md", "/v1/finish"), tree) == "OK\nhello\nOK\n"
-        run_worker_of_the_readme(tree)
+        assert sandbox.screen(sandbox.block("README.md", "curl"), tree) == "OK\n"
+        run_worker_of_the_readme(tree, "good morning")
         sandbox.paste("curl -d hello 'http://127.0.0.1:4151/pub?topic=nsq'", tree)
         assert sandbox.paste("examples/consume.py nsq readers --count 1 --lookup 127.0.0.1:4161", tree) == "hello\n"
         has_development_disk_limits(4261)
@@ -92,7 +92,7 @@ def test_doctor_in_the_readme(tree):
 
     promised = re.search(r"^```text\n(warning: .*?)^```$", (ROOT / "README.md").read_text(), re.M | re.S)[1]
     worker = "rustqueuectl consume orders billing --brokers 127.0.0.1:4261,127.0.0.1:4271 -- true"
-    doctor = "unset KUBECONFIG KUBERNETES_SERVICE_HOST; HOME=$PWD; rustqueuectl doctor --grace 1s --interval 1s || true"
+    doctor = "unset KUBECONFIG KUBERNETES_SERVICE_HOST; HOME=$PWD; rustqueuectl doctor --lookup 127.0.0.1:4161 --grace 1s --interval 1s || true"
     with sandbox.terminal("scripts/cluster", tree, READY["scripts/cluster"]):
         sandbox.paste("seq 40 | curl --data-binary @- 'http://127.0.0.1:4281/mpub?topic=orders'\n"
                       "rustqueuectl channel create orders billing --lookup 127.0.0.1:4161 --wait", tree)
@@ -163,14 +163,14 @@ def test_example_consumer_over_tls(tree):
 
 def test_recipe_with_users(tree):
     """The security page's first recipe works as written, and doctor finds nothing open."""
-    sandbox.screen(sandbox.block("docs/security.md", "new-user shop") + sandbox.block("docs/security.md", "certificate()"), tree)
+    sandbox.screen(sandbox.block("docs/operations/security.md", "new-user shop") + sandbox.block("docs/operations/security.md", "certificate()"), tree)
     folder = tree / "credentials"
-    (folder / "broker.toml").write_text(sandbox.listing("docs/security.md", "toml", "users_file"))
-    servers = sandbox.block("docs/security.md", "--config broker.toml")
+    (folder / "broker.toml").write_text(sandbox.listing("docs/operations/security.md", "toml", "users_file"))
+    servers = sandbox.block("docs/operations/security.md", "--config broker.toml")
     with contextlib.ExitStack() as running:
         for line, ready in zip(re.split(r"(?<!\\)\n", servers.strip()), ("serving", "ready", "brokers"), strict=True):
             running.enter_context(sandbox.terminal(line, folder, ready, **sandbox.relaxed_disk_limits()))
-        assert "alice" in sandbox.screen(sandbox.block("docs/security.md", "shop.token"), folder)
+        assert "alice" in sandbox.screen(sandbox.block("docs/operations/security.md", "shop.token"), folder)
         said = sandbox.paste("rustqueuectl doctor --brokers 127.0.0.1:4261 --interval 1s 2>&1", folder)
         assert "security" not in said and "note: these stay in clear text" in said
 

@@ -34,15 +34,6 @@ def create_channel(tree, port=4151):
     post(tree, "channel/create?topic=orders&channel=mail", port=port)
 
 
-def test_readme_swap(tree):
-    before, after, check = sandbox.block("README.md", "rustqueue-nsqd").splitlines()
-    with sandbox.terminal(before, tree, LISTENING):
-        create_channel(tree)
-        post(tree, "pub?topic=orders", "kept")
-    with sandbox.terminal(after, tree, LISTENING):
-        assert re.search(r"\[mail +\] depth: 1 ", sandbox.screen(check, tree)), "the message is gone"
-
-
 def test_migration_page(tree):
     swap = sandbox.block("docs/from-nsqd.md", "-data-path=nsq-data\n")
     other_volume = sandbox.block("docs/from-nsqd.md", "--import-nsqd")

@@ -38,7 +38,7 @@ def tree(workspace):
     for folder in ("/var/lib/rustqueue", "/var/backups"):
         os.makedirs(folder)
     os.environ.update(sandbox.relaxed_disk_limits(), RUSTQUEUE_TOKEN_FILE="/etc/rustqueue/admin.token")
-    sandbox.screen(sandbox.block("docs/security.md", "openssl rand"), root)
+    sandbox.screen(sandbox.block("docs/operations/authentication.md", "admin.token"), root)
     return root
 
 
@@ -59,7 +59,7 @@ def test_a_backup_is_restored(workspace, tree, backup):
 
 def test_mutual_tls(tree):
     """With the keys of the security page, the worker of its own page gets a message, and doctor finds nothing open."""
-    CONFIG.write_text(STORAGE + sandbox.listing("docs/security.md", "toml", "require-verify"))
+    CONFIG.write_text(STORAGE + sandbox.listing("docs/operations/tls.md", "toml", "require-verify"))
     for name in ("ca.pem", "node-1.pem", "node-1.key"):
         shutil.copy(tree / "certificates" / name, CONFIG.parent)
         shutil.copy(tree / "certificates" / name, tree / name.replace("node-1", "worker"))

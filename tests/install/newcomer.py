@@ -9,6 +9,7 @@ printed and not judged. --home keeps the user's files, and with them the caches 
 """
 import argparse, contextlib, os, pathlib, pty, re, select, shutil, signal, sys, tempfile, time
 
+from tests.docs import sandbox
 from tests.install import chroot
 from tests.support import ROOT
 from tests.support.waiting import need
@@ -71,7 +72,7 @@ def prepare(system, args, home):
 
 
 def quick_start(system, args):
-    start, use = re.findall(r"^```sh\n(.*?)^```$", (ROOT / "README.md").read_text(), re.M | re.S)[:2]
+    start, use = (sandbox.block("README.md", words) for words in ("scripts/run", "curl"))
     began, first = time.monotonic(), Terminal(system, "exec " + start)
     first.wait_for("serving")
     try:
@@ -79,7 +80,7 @@ def quick_start(system, args):
         printed = Terminal(system, advice + use).finish()
     finally:
         first.finish(typed=b"\x03")
-    need(printed.split() == ["OK", "hello", "OK"], printed)
+    need(printed.split() == ["OK"], printed)
     need(args.system == "conda" or first.passwords, "sudo never asked for the password")
     return "%d s" % (time.monotonic() - began)
 

@@ -112,7 +112,7 @@ def console_token(test):
 
 @row("A6b", "the runbook's commands verify and salvage the Broker's volume")
 def repaired(test):
-    begin, end = (manual.block("docs/operations/runbook.md", words) for words in ("on_volume verify", "k delete pod $POD"))
+    begin, end = (manual.block("docs/operations/repair.md", words) for words in ("on_volume verify", "k delete pod $POD"))
     context = 'kubectl() { command %s "$@"; }\n' % shlex.join(["kubectl", *test.kube.flags()])
     shown = manual.paste(test, context + begin.replace("NAMESPACE=prod", "NAMESPACE=" + test.kube.namespace) + "on_volume salvage\n" + end)
     need("topic greetings" in shown and "ok: 0 repairs" in shown, shown[-800:])

@@ -59,7 +59,7 @@ def expand(test: Any, broker: str) -> None:
     test.kube.patch("pvc", "data-" + broker, {"status": {"capacity": {"storage": "2Gi"}}}, "--subresource=status")
 
 
-@row("F1", "the README's installation has no finding", machine=True)
+@row("F1", "the manual's installation has no finding", machine=True)
 def install(test: Any) -> None:
     # The API server's host has to be admitted for `doctor --proxied`.
     lost.install_as_printed(test, "--set queue.storageSize=1Gi --set 'queue.networkPolicy.extraFrom[0].ipBlock.cidr=%s'" % CONTROL_PLANE["ipBlock"]["cidr"])

@@ -1,4 +1,4 @@
-"""A Topic with a home, on the README's installation: a rollout, a Node drain, a scale-down and a maintenance."""
+"""A Topic with a home, on the manual's installation: a rollout, a Node drain, a scale-down and a maintenance."""
 import collections, contextlib, json, time
 from collections.abc import Iterator
 from pathlib import Path

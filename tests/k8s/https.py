@@ -1,4 +1,4 @@
-"""Applications that use HTTPS, on the recipe of docs/security.md and on Nodes that enforce NetworkPolicies.
+"""Applications that use HTTPS, on the recipe of docs/operations/security.md and on Nodes that enforce NetworkPolicies.
 
 Two Nodes have a Broker. The applications run on the third, so all their jobs cross the network.
 """
@@ -147,8 +147,8 @@ def captured(test: Any) -> None:
 
 @row("H3", "a new certificate for the proxy and one for the Brokers fail no publish and lose no job", machine=True)
 def rotation(test: Any) -> None:
-    renewal = re.sub(r"(?m)^certificate ca .*\n", "", sandbox.block("docs/security.md", "certificate()"))
-    secret_lines = re.findall(r"(?m)^kubectl create secret \w+ \S+-tls .*", sandbox.block("docs/security.md", "usersSecretName"))
+    renewal = re.sub(r"(?m)^certificate ca .*\n", "", sandbox.block("docs/operations/security.md", "certificate()"))
+    secret_lines = re.findall(r"(?m)^kubectl create secret \w+ \S+-tls .*", sandbox.block("docs/operations/security.md", "usersSecretName"))
     of_brokers, of_proxy = (line + " --dry-run=client -o yaml | kubectl replace -f -\n" for line in secret_lines)
     with load(test, 2):
         before = test.queue.uids(), addresses(test, "proxy")
@@ -183,7 +183,7 @@ def outside(test: Any) -> None:
         return subprocess.run(Machine.in_control_plane(*curl), capture_output=True, text=True).stdout
     proxy, trust = addresses(test, "proxy")["n1"], ["--cacert", str(lost.clone(test) / "credentials" / "ca.pem")]
     need(status(HTTPS + "/ping", *trust, *through(proxy)) == "000", "the port is open without the recipe")
-    manifests = sandbox.listing("docs/security.md", "yaml", "externalTrafficPolicy")
+    manifests = sandbox.listing("docs/operations/external-access.md", "yaml", "externalTrafficPolicy")
     test.kube.run("apply", "-f", "-", stdin=manifests.replace("203.0.113.0/24", CONTROL_PLANE["ipBlock"]["cidr"]))
     port = at(test.kube.get("service", "rustqueue-https"), "spec", "ports", 0, "nodePort")
     token = ["-H", "Authorization: Bearer " + read(test, "shop.token").strip()]

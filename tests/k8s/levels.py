@@ -58,7 +58,7 @@ def upgraded(test: Any) -> None:
     follow = 'while sleep 0.1; do kubectl -n "$0" get rustqueues --watch -o "$1"; done'
     watch = subprocess.Popen(["timeout", "1500", "sh", "-c", follow, test.kube.namespace, line], stdout=subprocess.PIPE, text=True)
     try:
-        paste(test, "Upgrade", keeps_crds=True)
+        paste(test, "Upgrade on Kubernetes", keeps_crds=True)
         runs(test, NEWER, 2)
     finally:
         watch.terminate()
@@ -108,7 +108,7 @@ def need_protections(test: Any) -> None:
 def install_secured(test: Any) -> None:
     test.kube.run("delete", "pod", "namesake")
     test.machine.disks(clear(test, []))
-    users, certificates, secure, new_user, helm_test = blocks("docs/security.md")[:5]
+    users, certificates, secure, new_user, helm_test = blocks("docs/operations/security.md")[:5]
     secrets = [line for line in (secure + helm_test).splitlines(keepends=True) if line.startswith("kubectl create secret")]
     manual.paste(test, "".join([users, new_user.splitlines(keepends=True)[0], certificates, *secrets]))
     install_release(test, 2, {**SHORT_CONNECTIONS, "requireCredentials": True, "usersSecretName": "rustqueue-users",
@@ -119,7 +119,7 @@ def install_secured(test: Any) -> None:
 
 @row("V6", "the manual's commands upgrade it, and a third Broker is like the others", machine=True)
 def upgraded_secured(test: Any) -> None:
-    paste(test, "Upgrade")
+    paste(test, "Upgrade on Kubernetes")
     need("storageFeatureLevel" not in test.queue.object()["spec"], "the spec still has a level")
     test.label(test.nodes[2], ELIGIBLE + "=true")
     runs(test, NEWER)

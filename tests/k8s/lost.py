@@ -1,4 +1,4 @@
-"""The README's installation in `prod` loses Nodes, is scaled, and is secured. The manual's blocks run as they are printed."""
+"""The manual's installation in `prod` loses Nodes, is scaled, and is secured. The manual's blocks run as they are printed."""
 import base64, json, subprocess, time
 from typing import Any
 
@@ -16,7 +16,7 @@ from tests.k8s.secure import ctl
 from tests.support import ROOT
 
 NODES = "worker-1 worker-2 worker-3 worker-4"
-GUIDE, SECURITY = "docs/operations/kubernetes.md", "docs/security.md"
+GUIDE, SECURITY = "docs/operations/kubernetes.md", "docs/operations/security.md"
 
 
 def paste(test: Any, script: str, folder: str = ".") -> str:
@@ -54,13 +54,13 @@ def install_as_printed(test: Any, more_flags: str = "") -> str:
             test.machine.load(node, pushed)
     test.clients.start("worker-3")
     # The Nodes have the images already, because there is no registry.
-    script = block("README.md", "helm install").replace("--create-namespace", "--create-namespace --set queue.replicas=3 " + more_flags)
+    script = block(GUIDE, "skopeo").replace("--create-namespace", "--create-namespace --set queue.replicas=3 " + more_flags)
     notes = paste(test, "skopeo() { :; }; k8s/images/build() { :; }\n" + script).partition("NOTES:\n")[2]
     test.queue.settled(3)
     return notes
 
 
-@row("L1", "the README installs three Brokers, and its notes fit on a screen", machine=True)
+@row("L1", "the manual installs three Brokers, and its notes fit on a screen", machine=True)
 def install(test: Any) -> None:
     notes = install_as_printed(test)
     need(0 < len(notes.splitlines()) <= 24, notes)
@@ -148,7 +148,7 @@ def another_ca(test: Any) -> None:
     for certificate in (ca, of_brokers, of_proxy):
         issue(test, certificate, "first")
     # The first two commands need cert-manager itself.
-    paste(test, block(SECURITY, "cert-manager.yaml").split("\n", 2)[2] + "rustqueuectl rollout status -n prod")
+    paste(test, block("docs/operations/tls.md", "cert-manager.yaml").split("\n", 2)[2] + "rustqueuectl rollout status -n prod")
     issue(test, ca, "second")
     paste(test, "cat second.pem >>trust.pem\n"
                 "kubectl create configmap rustqueue-trust -n prod --from-file=trust.pem --dry-run=client -o yaml | kubectl replace -f -\n"

@@ -1,4 +1,4 @@
-"""Workers that pull over HTTP, on the README's installation with small volumes."""
+"""Workers that pull over HTTP, on the manual's installation with small volumes."""
 import collections, contextlib, json, os, re, time
 from collections.abc import Iterator
 from pathlib import Path
@@ -111,7 +111,7 @@ def jobs_that_run_once(test: Any, topic: str) -> Iterator[None]:
         test.kube.run("delete", "pod", topic)
 
 
-@row("W1", "after the README's installation, curl publishes, receives and finishes", machine=True)
+@row("W1", "after the manual's installation, curl publishes, receives and finishes", machine=True)
 def install(test: Any) -> None:
     lost.install_as_printed(test, "--set queue.storageSize=1Gi")
     until("the proxy takes a publish", lambda: test.clients.shell(f"curl -sd hello '{PROXY}/pub?topic=orders' || true") == "OK", 60, 1)

@@ -10,8 +10,8 @@ external tries queue.externalAccess, and trial pastes the manual's page of that 
 levels upgrades the previous release with its defaults and secured, on Nodes that enforce NetworkPolicies. leaving has a scale-down that cannot end.
 users pastes the recipe of the security page.
 https pastes that recipe too, captures the traffic between the Nodes, renews both certificates and drains a Node.
-lost installs by the README on four Nodes, loses some, and pastes the recipes for a dead Node, security and cert-manager.
-pull installs by the README on small volumes, and runs HTTP workers through rollouts, a scale-down, full disks, a Node drain and a lost Node.
+lost installs by the manual on four Nodes, loses some, and pastes the recipes for a dead Node, security and cert-manager.
+pull installs by the manual on small volumes, and runs HTTP workers through rollouts, a scale-down, full disks, a Node drain and a lost Node.
 homes installs likewise, and takes a Topic that has a home through a rollout, a Node drain, a maintenance and a scale-down.
 degraded installs likewise on four Nodes that enforce NetworkPolicies, fills every disk, lets a rollout fail, and sets allowedFrom.
 IPV6=1 starts a cluster without IPv4, and HELM=helm4 uses Helm 4.
@@ -145,7 +145,7 @@ def main():
             machine.disks(name, {"trial": "8Gi", "base": "100Gi"}.get(line.which, "1Gi"), megabytes, in_memory=line.which == "base")
             if line.which == "multi" and len(nodes) < len(multi.BROKERS):
                 machine.network_disks(name, len(multi.BROKERS) - len(nodes))
-            if line.which == "lost":    # The README's claims are too large for the Nodes' own disks.
+            if line.which == "lost":    # The manual's claims are too large for the Nodes' own disks.
                 machine.network_disks(name, len(nodes), "100Gi")
         kube.apply({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name, "labels": {"pod-security.kubernetes.io/enforce": "restricted"}}})
         until("the namespace can have Pods", lambda: kube.get("serviceaccount", "default"), 30)

@@ -13,7 +13,7 @@ DISK_MEGABYTES = 8192
 
 def paste(test: Any, start: str) -> str:
     """Runs the block of the page that begins like this."""
-    return manual.paste(test, next(block for block in blocks("docs/operations/trial.md") if block.startswith(start)))
+    return manual.paste(test, next(block for block in blocks("docs/operations/kubernetes.md") if block.startswith(start)))
 
 
 @row("T1", "the chart is installed, and helm test reads its messages back", machine=True)

@@ -16,7 +16,8 @@ from tests.support import ROOT
 
 def paste(test: Any, heading: str, keeps_crds: bool = False) -> None:
     """Runs the first block under a heading of the manual, with this test's images."""
-    page = (ROOT / "docs/operations/kubernetes.md").read_text().partition("# %s\n" % heading)[2]
+    pages = "".join((ROOT / "docs/operations" / name).read_text() for name in ("kubernetes.md", "upgrade.md"))
+    page = pages.partition("# %s\n" % heading)[2]
     block = re.findall(r"^```sh\n(.*?)^```$", page, re.M | re.S)[0]
     block = re.sub(r"REGISTRY/rustqueue:\S+", NEWER + " --set operator.image.tag=newer", block).replace("REVISION", "1")
     manual.paste(test, re.sub(r"kubectl apply .*/crds\n", "", block) if keeps_crds else block)
@@ -71,7 +72,7 @@ def upgraded(test: Any) -> None:
         scalings = [each["id"] for each in at(queue, "status", "operationHistory", default=[]) if each["kind"].startswith("Scale")]
         return queue["spec"]["minBrokers"], queue["spec"]["maxBrokers"], scalings
     before = counts()
-    paste(test, "Upgrade")
+    paste(test, "Upgrade on Kubernetes")
     runs(test, NEWER, 2)
     need(counts() == before, "%s, and before %s" % (counts(), before))
 
@@ -110,7 +111,7 @@ def right_key(test: Any) -> None:
 
 @row("U5", "the manual's commands roll it back, and nothing is missing", machine=True)
 def rolled_back(test: Any) -> None:
-    paste(test, "Roll back")
+    paste(test, "Roll back on Kubernetes")
     runs(test, RELEASED)
     report = test.ledger.finish()
     test.note("%d acknowledged, %d missing" % (report["acknowledged"], report["missing"]))

@@ -1,4 +1,4 @@
-"""The first recipe of docs/security.md as it is written, and a new user."""
+"""The first recipe of docs/operations/security.md as it is written, and a new user."""
 import time
 from typing import Any
 
@@ -30,7 +30,7 @@ def recipe(test: Any) -> None:
     test.queue.helm("install", {"queue": {**SMALL, "image": NEWER}, "console": {"enabled": False},
                                 "operator": {"replicas": 1, "image": {"tag": "newer"}}})
     test.queue.settled(2)
-    paste(test, *blocks("docs/security.md")[:3])
+    paste(test, *blocks("docs/operations/security.md")[:3])
     test.queue.settled(2)
     test.rolled_out()
     need(test.queue.condition("UsersApplied").get("reason") == "InForce", str(test.queue.status()))
@@ -50,7 +50,7 @@ def grants(test: Any) -> None:
 @row("V3", "a new user restarts nothing", machine=True)
 def new_user(test: Any) -> None:
     before, began = lives(test), time.monotonic()
-    paste(test, blocks("docs/security.md")[3], folder="credentials")
+    paste(test, blocks("docs/operations/security.md")[3], folder="credentials")
     until("both Brokers know it", lambda: all(test.clients.ask(url(broker, "/topic/create?topic=soak_new"), "POST", read(test, "soak.token"))[0] == 200
                                               for broker in BROKERS[:2]), 180, 1)
     test.note("in force after %.0f s" % (time.monotonic() - began))

@@ -10,31 +10,29 @@ from tests.support import ROOT
 from tests.support.report import Report
 
 ALL = ""
-KUBERNETES, RUNBOOK, SECURITY = "docs/operations/kubernetes.md", "docs/operations/runbook.md", "docs/security.md"
+KUBERNETES, UPGRADE, REPAIR, SECURITY, TLS = (f"docs/operations/{name}.md" for name in ("kubernetes", "upgrade", "repair", "security", "tls"))
 # The tests that find their blocks in another way. Those of tests/k8s have no registry, so they use their own images.
 PASTED = {
     "tests/docs/tutorial_test.py": {"docs/tutorial.md": [ALL]},
     "tests/docs/manual_test.py": {"docs/reference/http-api.md": [ALL]},
     "tests/install/run.py": {"docs/install.md": ["sha256sum", ".deb", "cmake --install"]},
-    "tests/k8s/base.py": {RUNBOOK: ["on_volume verify", "k delete pod $POD"]},
-    "tests/k8s/lost.py": {"README.md": ["helm install"], KUBERNETES: ["out-of-service", "queue.replicas=4"],
-                          SECURITY: ["usersSecretName", "new-user soak", "helm test"]},
-    "tests/k8s/secure.py": {SECURITY: ["require-verify"], "docs/reference/security.md": ["publish-token"]},
+    "tests/k8s/base.py": {REPAIR: ["on_volume verify", "k delete pod $POD"]},
+    "tests/k8s/lost.py": {KUBERNETES: ["skopeo", "out-of-service", "queue.replicas=4"], SECURITY: ["usersSecretName", "new-user soak", "helm test"]},
+    "tests/k8s/secure.py": {TLS: ["require-verify"], "docs/operations/authentication.md": ["publish-token"]},
     "tests/k8s/swap.py": {"docs/from-nsqd.md": ["helm upgrade"]},
-    "tests/k8s/trial.py": {"docs/operations/trial.md": ["helm install", "ctl()", "helm uninstall"]},
-    "tests/k8s/upgrade.py": {KUBERNETES: ["queue.image", "brokerConfig", "helm rollback", "delete pvc"]},
+    "tests/k8s/trial.py": {KUBERNETES: ["values-trial.yaml", "ctl()", "helm uninstall"]},
+    "tests/k8s/upgrade.py": {KUBERNETES: ["brokerConfig", "delete pvc"], UPGRADE: ["queue.image", "helm rollback"]},
 }
 NOT_PASTED = {
     "It builds or tests the whole tree, or pushes to a registry.": {
-        "README.md": ["scripts/test"], "docs/install.md": ["scripts/build"], "docs/from-nsqd.md": ["skopeo"],
-        "docs/operations/trial.md": ["k8s/images/build"]},
+        "README.md": ["scripts/test"], "docs/install.md": ["scripts/build"], "docs/from-nsqd.md": ["skopeo"], KUBERNETES: ["# writes them"]},
     "It adds packages or a user to the machine.": {"docs/install.md": ["libisal2"], "docs/operations/broker.md": ["useradd"]},
-    "It needs Docker.": {"docs/guides/testing.md": ["docker run"], "docs/operations/external-consumers.md": ["consume.py"]},
-    "Its first two lines need cert-manager. tests/k8s/lost.py pastes the others.": {SECURITY: ["cert-manager.yaml"]},
-    "It needs a cluster without the chart.": {"docs/reference/kubernetes.md": ["k8s/operator.yaml"]},
+    "It needs Docker.": {"docs/guides/testing.md": ["docker run"], "docs/operations/external-access.md": ["consume.py"]},
+    "Its first two lines need cert-manager. tests/k8s/lost.py pastes the others.": {TLS: ["cert-manager.yaml"]},
+    "It needs a cluster without the chart.": {KUBERNETES: ["k8s/operator.yaml"]},
     "It needs a cluster in a certain state, with the reader's Nodes, volumes, networks or images.": {
-        KUBERNETES: ["kubectl uncordon", "rustqueuectl maintenance"], RUNBOOK: ["data-rustqueue-1", "patch pv"],
-        "docs/operations/console.md": ["helm upgrade"], "docs/operations/external-consumers.md": ["helm upgrade"],
+        KUBERNETES: ["kubectl uncordon", "rustqueuectl maintenance"], REPAIR: ["data-rustqueue-1", "patch pv"],
+        "docs/operations/console.md": ["helm upgrade"], "docs/operations/external-access.md": ["helm upgrade"],
         "docs/operations/rustqueuectl.md": ["helm upgrade"],
         "docs/operations/kodo.md": ["enabled=true", "producerRestartNonce", "condition=Ready", "enabled=false"]},
 }

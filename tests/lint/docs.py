@@ -7,8 +7,7 @@ from tests.support import ROOT
 from tests.support.report import Report
 
 PACKAGES, CONTRIBUTORS = "docs/install.md", "docs/contributing/"
-# The events that need action, and the others. Both pages have a section for each program.
-LOGS = ("docs/reference/logs.md", "docs/contributing/log-events.md")
+LOGS = "docs/reference/logs.md"  # It has a section for each program.
 # What belongs to the other programs. Everything else may be logged by the Broker, and by them as well.
 OTHERS = {"Discovery and proxy": ("core/discovery/", "core/proxy/", "core/gateway/", "services/rustqueue-discovery/", "services/rustqueue-proxy/"),
           "Operator": ("core/operator/", "core/kube/election", "services/rustqueue-operator/"),
@@ -92,14 +91,14 @@ def broken_links(files):
 
 def stale_figures():
     """Rows of the README's performance table that begin no row of the page that they are quoted from."""
-    rows = re.findall(r"(?m)^\|.*\d.*\|$", text("README.md").partition("<!-- report: summary -->")[2].partition("<!-- end -->")[0])
+    rows = re.findall(r"(?m)^\|.*\d.*\|$", text("README.md").partition("<!-- libraries -->")[2].partition("<!-- end -->")[0])
     return [row for row in rows if row not in text("docs/performance.md")] if rows else ["the README has no figures"]
 
 
 report, files = Report(), tracked()
 report.check("every link leads to a file and a heading", broken_links(files))
-pages = [n for n in files if n.startswith("docs/") and n.endswith(".md") and "/releases/" not in n]
-for indexes, inside in ((("README.md", "docs/README.md"), False), (("CONTRIBUTING.md",), True)):
+pages = [n for n in files if n.startswith("docs/") and n.endswith(".md") and "/releases/" not in n and n != "docs/README.md"]
+for indexes, inside in ((("docs/README.md",), False), (("CONTRIBUTING.md",), True)):
     listed = {path for index in indexes for _, path, _ in links(index)}
     report.check("%s links to each of its pages" % " or ".join(indexes), (n for n in pages if n.startswith(CONTRIBUTORS) == inside and n not in listed))
 report.check("the README's figures are those of docs/performance.md", stale_figures())
@@ -107,12 +106,11 @@ events = logged()
 report.check("log events are found", [] if len(events) > 20 else ["only %d" % len(events)])
 elsewhere = tuple(folder for folders in OTHERS.values() for folder in folders)
 for program, folders in {"Broker": (), **OTHERS}.items():
-    urgent, ordinary = (documented(page, program) for page in LOGS)
-    rows = urgent | ordinary
+    rows = documented(LOGS, program)
     own = {e for e, files in events.items() if any(f.startswith(folders) if folders else not f.startswith(elsewhere) for f in files)}
     shared = {e for e, files in events.items() if any(not f.startswith(elsewhere) for f in files)}
-    report.check("%s: every log event is in %s or %s" % (program, *LOGS), sorted("%s: %s" % (min(events[e]), e) for e in own - rows))
-    report.check("%s: every listed event is logged, and is on one page" % program, sorted((rows - own - shared) | (urgent & ordinary)))
+    report.check("%s: every log event is in %s" % (program, LOGS), sorted("%s: %s" % (min(events[e]), e) for e in own - rows))
+    report.check("%s: every listed event is logged" % program, sorted(rows - own - shared))
 needed = set(dockerfile.packages(dockerfile.stages()[-1][2])) - {"curl"}
 report.check("%s names the packages of the image" % PACKAGES, sorted(p for p in needed if not re.search(r"[ `]%s[ `]" % re.escape(p), text(PACKAGES))))
 unit = configparser.ConfigParser(strict=False)

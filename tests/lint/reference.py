@@ -1,7 +1,7 @@
-"""Checks the reference pages and the runbook against the tables in the code: settings, routes, error codes, metrics and alerts.
+"""Checks the reference pages against the tables in the code: settings, routes, error codes, metrics and alerts.
 
     python3 -m tests.lint.reference --fix    first regenerates the tables of docs/reference/configuration.md from rustqueued.example.toml and core/declared/settings.cc,
-                          and that of docs/reference/nsqd-flags.md from core/flags/table.cc
+                          and that of docs/reference/nsqd.md from core/flags/table.cc
 
 Names are compared here, without a build. tests/broker/config_table_test.cc checks the example's defaults, and
 tests/docs/manual_test.py checks the tokens of routes and the types of metrics against running programs.
@@ -13,11 +13,11 @@ from tests.support import ROOT
 from tests.support.report import Report
 
 EXAMPLE, CONFIGURATION = "rustqueued.example.toml", "docs/reference/configuration.md"
-HTTP_API, METRICS, RUNBOOK = "docs/reference/http-api.md", "docs/reference/metrics.md", "docs/operations/runbook.md"
+HTTP_API, METRICS, ALERTS = "docs/reference/http-api.md", "docs/reference/metrics.md", "docs/reference/alerts.md"
 CHART_KEYS = "helm/rustqueue/broker-keys.txt"
 INTERNAL_API = "docs/contributing/internal-api.md"
 GENERATED = "<!-- The rest is generated from rustqueued.example.toml by `python3 -m tests.lint.reference --fix`. -->\n"
-FLAGS = "docs/reference/nsqd-flags.md"
+FLAGS = "docs/reference/nsqd.md"
 FLAGS_GENERATED = "<!-- The rest is generated from core/flags/table.cc by `python3 -m tests.lint.reference --fix`. -->\n"
 NOT_METRICS = {"rustqueue_console_session"}  # a cookie
 NOT_FINDINGS = {"last_resort", "timed_out", "msg_timeout"}  # a field of a finding, a proxy's reason to avoid a Broker, and a setting
@@ -143,7 +143,7 @@ def findings_and_alerts():
     sources = "".join(text(name) for name in cpp("core") if name.startswith(("core/diagnosis/", "core/ctl/inspect/doctor")))
     codes = set(re.findall(r'"(paused|[a-z]+(?:_[a-z]+)+)"', sources)) - NOT_FINDINGS
     alerts = re.findall(r"^- alert: (\w+)", text("helm/rustqueue/templates/_alerts.tpl"), re.M)
-    return differences(RUNBOOK, cured(RUNBOOK, "Findings and alerts") + cured("docs/reference/kodo.md", "Alerts"), [*codes, *alerts])
+    return differences(ALERTS, cured(ALERTS, "Findings and alerts") + cured("docs/operations/kodo.md", "Alerts"), [*codes, *alerts])
 
 if "--fix" in sys.argv[1:]:
     (ROOT / CONFIGURATION).write_text(configuration_page())
@@ -156,5 +156,5 @@ report.check("the HTTP reference lists every route", routes())
 report.check("the HTTP reference lists every error code", error_codes())
 report.check("the metrics reference lists every metric", differences(METRICS, re.findall(r"^\| `(rustqueue_\w+)` \|", text(METRICS), re.M), exported))
 report.check("every metric that a page names exists", metrics_in_pages(exported))
-report.check("the runbook has a cure for every finding and alert", findings_and_alerts())
+report.check("the manual has a fix for every finding and alert", findings_and_alerts())
 report.end()

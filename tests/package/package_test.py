@@ -12,7 +12,7 @@ from tests.support import ROOT
 pytestmark = pytest.mark.steps
 
 UI = "services/rustqueue-console/ui"
-READ = ("CMakeLists.txt", "README.md", "rustqueued.example.toml", "helm", "k8s/operator.yaml", "k8s/flux.yaml", "k8s/images/archive.py", "docs/operations/kubernetes.md", "CHANGELOG.md", "scripts", "packaging",
+READ = ("CMakeLists.txt", "README.md", "rustqueued.example.toml", "helm", "k8s/operator.yaml", "k8s/flux.yaml", "k8s/images/archive.py", "docs/operations/upgrade.md", "CHANGELOG.md", "scripts", "packaging",
         "docs/operations/rustqueued.service", "docs/install.md", "docs/from-nsqd.md", "version.txt", "clients",
         UI + "/package.json", UI + "/package-lock.json")
 VERSION = (ROOT / "version.txt").read_text().strip()
@@ -152,7 +152,7 @@ def test_l25_a_version_out_of_step(bench):
     other = "9.9.9"
     places = [("version.txt", VERSION, "version.txt"), ("helm/rustqueue/Chart.yaml", "\nversion: " + VERSION, "Chart.yaml, version"),
               ("helm/rustqueue/Chart.yaml", "appVersion: " + VERSION, "Chart.yaml, appVersion"), ("k8s/operator.yaml", "rustqueue-operator:" + VERSION, "k8s/operator.yaml"),
-              ("docs/operations/kubernetes.md", "rustqueue:" + VERSION, "kubernetes.md"), ("CHANGELOG.md", "## " + VERSION, "CHANGELOG.md"),
+              ("docs/operations/upgrade.md", "rustqueue:" + VERSION, "upgrade.md"), ("CHANGELOG.md", "## " + VERSION, "CHANGELOG.md"),
               (UI + "/package.json", '"version": "%s"' % VERSION, "package.json"), (UI + "/package-lock.json", '"version": "%s"' % VERSION, "package-lock.json")]
     for name, text, field in places:
         path = bench.tree / name

@@ -116,7 +116,7 @@ void Exposure::warn_of_access(const kube::Json& queue, std::vector<std::string>&
   }
   if (!wholly_open.empty())
     out.push_back(fmt::format("anyone who reaches {} can publish, consume and delete; {}", some_names(wholly_open),
-                              remedy("tokens and TLS in [security] (docs/security.md)")));
+                              remedy("tokens and TLS in [security] (docs/operations/security.md)")));
   for (const Opening& opening : kOpenings)
     if (const auto open = std::ranges::count_if(guarded, opening.applies); open > 0)
       out.push_back(fmt::format("{} on {} of {} Brokers; {}", opening.what, open, access_.size(), remedy(opening.setting)));

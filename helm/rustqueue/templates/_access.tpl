@@ -106,7 +106,7 @@
 {{- end -}}
 {{- if and (not $queue.requireCredentials) (or $queue.clientTlsSecretName $auth $managed) $ways }}
 
-WARNING: {{ if not $kodo }}without queue.requireCredentials=true (docs/security.md), {{ end }}every Pod that reaches the queue can
+WARNING: {{ if not $kodo }}without queue.requireCredentials=true (docs/operations/security.md), {{ end }}every Pod that reaches the queue can
 {{- range $ways }}
   - {{ . }}
 {{- end }}
@@ -119,7 +119,7 @@ WARNING: {{ if not $kodo }}without queue.requireCredentials=true (docs/security.
 {{- if and (or ($queue.auth).addresses (include "rustqueue.requiresCertificates" $queue)) (not $queue.requireCredentials) }}
 
 NOTE: HTTP producers must send {{ if $queue.usersSecretName }}a user's token, or {{ end }}the publish-token of the Secret {{ default (printf "%s-auth" $queue.name) $queue.registrySecretName }}.
-Add that key if it is missing{{ if not $queue.registrySecretName }}, or let queue.requireCredentials generate it{{ end }} (docs/reference/security.md).
+Add that key if it is missing{{ if not $queue.registrySecretName }}, or let queue.requireCredentials generate it{{ end }} (docs/operations/authentication.md).
 {{- end }}
 {{- end -}}
 
@@ -132,7 +132,7 @@ Add that key if it is missing{{ if not $queue.registrySecretName }}, or let queu
 {{- define "rustqueue.clearText" -}}
 {{- if .Values.queue.clientTlsSecretName }}
 
-NOTE: these stay in clear text (docs/security.md):
+NOTE: these stay in clear text (docs/operations/security.md):
   - applications that use port 4151
 {{- if not (or .Values.queue.proxyTlsSecretName (.Values.queue.kodoCompatibility).enabled) }}; queue.proxyTlsSecretName gives them HTTPS on port 4152{{ end }}
   - HTTP from the operator, discovery, the Console and rustqueuectl, including tokens, error texts and peeked bodies

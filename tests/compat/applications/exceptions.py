@@ -1,4 +1,4 @@
-"""The messages that nsqd delivers and we need not. Each rule is a row of the table of differences in docs/reference/nsqd-differences.md."""
+"""The messages that nsqd delivers and we need not. Each rule is a row of the table of differences in docs/reference/nsqd.md."""
 from collections.abc import Callable, Iterator
 
 from tests.compat.applications.model import Model

@@ -28,5 +28,5 @@ def test_application(workspace, seed):
 
 
 def test_each_exception_is_in_the_manual():
-    table = (ROOT / "docs/reference/nsqd-differences.md").read_text().partition("## Differences in behaviour")[2]
+    table = (ROOT / "docs/reference/nsqd.md").read_text().partition("## Differences in behaviour")[2]
     assert [row for row in ROWS if f"\n| {row} |" not in table] == []
