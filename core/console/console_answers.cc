@@ -200,11 +200,12 @@ void Console::answer_inquiries() {
 std::string Console::metrics() const {
   std::string out;
   MetricsText text(out);
-  text.histogram("rustqueue_console_round_duration_seconds", "Time of one round over the cluster.", rounds_);
-  text.counter("rustqueue_console_round_failures_total", "Rounds that could not learn who the Brokers are.", failures_);
-  text.counter("rustqueue_console_broker_failures_total", "Brokers that did not answer in a round.", poller_.failures());
-  text.counter("rustqueue_console_catalogs_total", "Whole observations that were read.", poller_.catalogs());
-  text.gauge("rustqueue_console_brokers", "Brokers that there are to ask.", source_.site().places.size());
+  text.histogram("rustqueue_console_round_duration_seconds", "Time to poll the whole cluster.", rounds_);
+  text.counter("rustqueue_console_round_failures_total", "Polls that could not get the list of Brokers.", failures_);
+  text.counter("rustqueue_console_broker_failures_total", "Times that a Broker did not respond to a poll.", poller_.failures());
+  text.counter("rustqueue_console_catalogs_total", "Full lists of Topics and Channels that were read from Brokers.",
+               poller_.catalogs());
+  text.gauge("rustqueue_console_brokers", "Brokers that the Console polls.", source_.site().places.size());
   return out;
 }
 

@@ -64,8 +64,8 @@ std::string Gateway::metrics_text() const {
   MetricsText text(out);
   proxy::put_metrics(text, inventory_.publishers().size(), inventory_, sources_, tcp_.counters(), tcp_.size(),
                      tcp_.access_state(), true);
-  text.gauge("rustqueue_proxy_gateway_budget_bytes", "Bytes of the Gateway's budget that are in use.", budget_.used());
-  text.counter("rustqueue_proxy_gateway_over_budget_total", "Connections closed because the Gateway's budget was full.",
+  text.gauge("rustqueue_proxy_gateway_budget_bytes", "Bytes of a Gateway's budget that are in use.", budget_.used());
+  text.counter("rustqueue_proxy_gateway_over_budget_total", "Connections that a Gateway closed because its budget was full.",
                tcp_.counters().over_budget);
   return out;
 }

@@ -132,46 +132,51 @@ void Operator::tell_changes(Now now) {
 std::string Operator::metrics(Now now) const {
   std::string out;
   MetricsText text(out);
-  text.gauge("rustqueue_operator_up", "1 while the operator runs.", 1);
-  text.gauge("rustqueue_operator_leader", "1 while this replica leads.", election_.leads(now) ? 1 : 0);
+  text.gauge("rustqueue_operator_up", "Always 1.", 1);
+  text.gauge("rustqueue_operator_leader", "1 while this replica is the leader.", election_.leads(now) ? 1 : 0);
   const auto label = [](const std::string& queue) { return fmt::format("queue=\"{}\"", metrics_label(queue)); };
-  text.family("rustqueue_operator_queue_ready", "gauge", "1 while the cluster is as its RustQueue says.");
+  text.family("rustqueue_operator_queue_ready", "gauge", "1 while the cluster matches its `RustQueue` object. Label: `queue`.");
   for (const auto& [name, controller] : controllers_)
     if (!controller->phase().empty()) text.sample("rustqueue_operator_queue_ready", label(name), controller->ready() ? "1" : "0");
-  text.family("rustqueue_operator_queue_phase", "gauge", "1 for the phase that the cluster is in.");
+  text.family("rustqueue_operator_queue_phase", "gauge", "1 for the cluster's current phase. Labels: `queue`, `phase`.");
   for (const auto& [name, controller] : controllers_)
     if (!controller->phase().empty())
       text.sample("rustqueue_operator_queue_phase",
                   fmt::format("{},phase=\"{}\"", label(name), metrics_label(controller->phase())), "1");
-  text.family("rustqueue_operator_queue_stalled", "gauge", "1 for the reason why the cluster needs a person.");
+  text.family("rustqueue_operator_queue_stalled", "gauge",
+              "1 while the condition `Stalled` of `queue` is true, with its `reason`.");
   for (const auto& [name, controller] : controllers_)
     if (!controller->stall().empty())
       text.sample("rustqueue_operator_queue_stalled",
                   fmt::format("{},reason=\"{}\"", label(name), metrics_label(controller->stall())), "1");
-  text.family("rustqueue_operator_queue_unread_volume", "gauge", "1 while a retained volume is not known to be empty.");
+  text.family("rustqueue_operator_queue_unread_volume", "gauge",
+              "1 while a retained volume is not known to be empty. Label: `queue`.");
   for (const auto& [name, controller] : controllers_)
     if (!controller->phase().empty())
       text.sample("rustqueue_operator_queue_unread_volume", label(name), controller->doubts_volumes() ? "1" : "0");
   text.family("rustqueue_operator_queue_external_ready", "gauge",
-              "1 while consumers outside the cluster can reach every Broker.");
+              "1 while the condition `ExternalAccessReady` of `queue` is true. It is absent without external access.");
   for (const auto& [name, controller] : controllers_)
     if (const auto ready = controller->external_ready(); ready && !controller->phase().empty())
       text.sample("rustqueue_operator_queue_external_ready", label(name), *ready ? "1" : "0");
   // A Pod without an address is no target of Prometheus, so no scrape of its own shows that.
-  text.family("rustqueue_operator_broker_down", "gauge", "1 while a Broker that has run does not answer.");
+  text.family("rustqueue_operator_broker_down", "gauge",
+              "1 while the Broker in `broker` does not respond to the operator, with or without a Pod. It is absent until that "
+              "Broker has run.");
   for (const auto& [name, controller] : controllers_)
     for (const auto& [broker, down] : controller->down())
       text.sample("rustqueue_operator_broker_down", fmt::format("{},broker=\"{}\"", label(name), metrics_label(broker)),
                   down ? "1" : "0");
   // A Broker exits within 250 ms of a storage fault, so no scrape of its own shows that.
   constexpr std::int64_t kFailedNs = 900 * kSecond;
-  text.family("rustqueue_operator_broker_failed", "gauge", "1 for 15 minutes after a Broker has exited with an error.");
+  text.family("rustqueue_operator_broker_failed", "gauge",
+              "1 for 15 minutes after the Pod in `broker` has exited with an error, such as a storage fault.");
   for (const auto& [name, controller] : controllers_)
     for (const Pod& pod : controller->brokers())
       if (pod.failed_at && now.wall.ns - pod.failed_at->ns < kFailedNs)
         text.sample("rustqueue_operator_broker_failed", fmt::format("{},broker=\"{}\"", label(name), metrics_label(pod.name)),
                     "1");
-  text.family("rustqueue_operator_reconcile_errors_total", "counter", "Passes that failed.");
+  text.family("rustqueue_operator_reconcile_errors_total", "counter", "Reconciliations that failed. Label: `queue`.");
   for (const auto& [name, controller] : controllers_)
     text.sample("rustqueue_operator_reconcile_errors_total", label(name), fmt::format("{}", controller->failures()));
   return out;

@@ -110,28 +110,32 @@ std::string Proxy::metrics_text(Instant now) const {
   MetricsText text(out);
   put_metrics(text, balancer_.usable(), inventory_, sources_, counters, tcp_.size(), tcp_.access_state(), false);
   text.counter("rustqueue_proxy_tcp_unbuffered_publishes_total",
-               "TCP publishes that could not be retried because the retry buffer was full.", counters.unkept);
-  text.gauge("rustqueue_proxy_tcp_retry_buffer_bytes", "Bytes of TCP publishes that are kept for a retry.", retry_budget_.used());
-  text.counter("rustqueue_proxy_tls_handshake_failures_total", "TLS handshakes of NSQ producers and HTTPS clients that failed.",
+               "NSQ publishes forwarded without a copy, because the retry buffer was full.", counters.unkept);
+  text.gauge("rustqueue_proxy_tcp_retry_buffer_bytes", "Bytes of NSQ publishes that are kept for a retry.", retry_budget_.used());
+  text.counter("rustqueue_proxy_tls_handshake_failures_total",
+               "TLS handshakes of NSQ producers and HTTPS clients that failed. The log has their causes.",
                counters.failed_handshakes + forwarder_.server().failed_handshakes());
   const Receives& receives = forwarder_.receives();
   text.gauge("rustqueue_proxy_waiting_receives", "HTTP receives that wait for a message.", receives.size());
-  text.counter("rustqueue_proxy_refused_receives_total", "HTTP receives refused because too many were waiting.",
-               receives.refusals());
-  text.counter("rustqueue_proxy_received_messages_total", "Messages relayed to HTTP consumers.", receives.messages());
-  text.counter("rustqueue_proxy_received_batches_total", "Batches relayed to HTTP consumers.", receives.batches());
-  text.counter("rustqueue_proxy_receive_timeouts_total", "Receives that a Broker did not answer in time.", receives.timeouts());
-  text.counter("rustqueue_proxy_returned_messages_total", "Messages given back because nobody waited for them any more.",
-               receives.given_back());
+  text.counter("rustqueue_proxy_refused_receives_total",
+               "HTTP receives that got 429 because waiting ones held half of `--max-connections`.", receives.refusals());
+  text.counter("rustqueue_proxy_received_messages_total", "Messages relayed to HTTP workers, alone or in batches.",
+               receives.messages());
+  text.counter("rustqueue_proxy_received_batches_total", "Batches relayed to HTTP workers.", receives.batches());
+  text.counter("rustqueue_proxy_receive_timeouts_total",
+               "Receives that went to another Broker because the first did not respond in time.", receives.timeouts());
+  text.counter(
+      "rustqueue_proxy_returned_messages_total",
+      "Messages that the proxy gave back without using an attempt, because they arrived too late or their worker had left.",
+      receives.given_back());
   text.gauge("rustqueue_proxy_watches", "Connections on which the proxy waits for a Channel's messages at a Broker.",
              receives.budget().watches());
   text.gauge("rustqueue_proxy_missing_watches", "Watches that the proxy replaces with polling, because connections have run out.",
              receives.budget().turns());
   const wire::ProxyStatus known = status(now);
-  text.gauge("rustqueue_proxy_discovery_stale", "1 while no discovery answers, so that the proxy uses its last list.",
-             known.discovery_stale ? 1 : 0);
+  text.gauge("rustqueue_proxy_discovery_stale", "1 while no discovery responds.", known.discovery_stale ? 1 : 0);
   text.gauge("rustqueue_proxy_unresolved_brokers", "Host names of Brokers whose latest lookup failed.", known.unresolved.size());
-  text.family("rustqueue_proxy_broker_avoided", "gauge", "1 for each Broker that the proxy avoids, with the reason.");
+  text.family("rustqueue_proxy_broker_avoided", "gauge", "1 for each avoided Broker, with `node_id`, `broker` and `reason`.");
   std::set<std::string> series;  // Two discoveries can list one Broker at two addresses.
   for (const wire::AvoidedBroker& broker : known.avoided)
     series.insert(

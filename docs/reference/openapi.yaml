@@ -62,8 +62,8 @@ paths:
         - name: binary
           in: query
           description: >-
-            With true, the body is a message count followed by each message's size and bytes. Counts and sizes are 32-bit
-            big-endian. The value `attributes`, which gives each message its own key, is described in the HTTP API reference.
+            With `true`, the body is a message count followed by each message's size and bytes. Counts and sizes are 32-bit
+            big-endian. With `attributes`, each message also has its own key. Otherwise each non-empty line is a message.
           schema: {type: boolean}
         - $ref: "#/components/parameters/Ids"
       requestBody:
@@ -78,7 +78,7 @@ paths:
     post:
       operationId: receiveMessage
       tags: [workers]
-      summary: Receive messages
+      summary: Receive a message, or a batch
       description: >-
         Waits for a message, and leases it to the caller. It creates a missing Topic and Channel. Give your client a timeout of
         60 s. A single message's receipt is in a header, so a generated client must use the variant of this call that returns the
@@ -90,53 +90,61 @@ paths:
         - $ref: "#/components/parameters/Channel"
         - name: wait
           in: query
-          description: How long to wait for a message, in milliseconds.
+          description: >-
+            How long to wait for a job, in milliseconds: 2,000 by default, and at most 20,000. Keep it below every timeout between
+            you and the Broker.
           schema: {type: integer, format: int64, minimum: 0, maximum: 20000, default: 2000}
         - name: lease
           in: query
-          description: How long the caller may keep it, in milliseconds. The default is `queue.message_timeout_ms`.
+          description: >-
+            The lease's length in milliseconds, from 1,000 up to the longest lease. The default is `queue.message_timeout_ms`.
           schema: {type: integer, format: int64, minimum: 1000}
         - name: max
           in: query
-          description: Return up to this many messages as JSON. It never waits to fill the batch.
+          description: Asks for a batch of 1 to 100 jobs, as JSON. It never waits to fill the batch.
           schema: {type: integer, minimum: 1, maximum: 100}
       responses:
         "200":
           description: >-
-            A batch as JSON, or a single message as it is. With `max`, a message is sent singly if it is above 256 KiB.
+            A batch as JSON, or a single message as it is. With `max`, a message is sent singly if it is above 256 KiB. In a
+            batch, each message has fields instead of the headers that describe it.
           headers:
             X-RustQueue-Receipt:
-              description: Names the delivery of a single message in the other routes.
+              description: Pass it as `receipt`. It is valid for this delivery only.
               schema: {type: string, pattern: "^[0-9a-f-]+$", nullable: true}
             X-RustQueue-Message-Id:
-              description: The ID of a single message.
+              description: The ID that the publish returned. A redriven message has a new one.
               schema: {type: string, pattern: "^[0-9a-f]{16}$", nullable: true}
             X-RustQueue-Attempts:
-              description: 1 for the first delivery of a single message.
+              description: 1 for the first delivery.
               schema: {type: string, pattern: "^[0-9]+$", nullable: true}
             X-RustQueue-Timestamp:
-              description: When a single message was published, in Unix nanoseconds.
+              description: When the message was published, in Unix nanoseconds.
               schema: {type: string, pattern: "^[0-9]+$", nullable: true}
             X-RustQueue-Key:
-              description: The key of a single message that has one, percent-encoded.
+              description: The job's key, percent-encoded, if it has one.
               schema: {type: string, nullable: true}
             X-RustQueue-Traceparent:
-              description: The trace context of a single message that has one.
+              description: The job's trace context, if it has one.
               schema: {type: string, nullable: true}
             X-RustQueue-Last-Attempt:
-              description: It is `true` if another failure makes a single message a dead letter, and absent otherwise.
+              description: It is `true` if another failure makes the job a dead letter, and otherwise absent.
               schema: {type: string, nullable: true}
             X-RustQueue-Run-Alone:
-              description: It is `true` if the last two leases of a single message have expired, and absent otherwise.
+              description: >-
+                It is `true` if the job's last two leases have expired, and otherwise absent. It may be killing its workers, so
+                run it without other jobs. A give-back keeps this mark, and a restart of the Broker forgets it.
               schema: {type: string, nullable: true}
             X-RustQueue-Broker:
               description: With `max`, receipts that came with the same value can share a request.
               schema: {type: string, nullable: true}
             X-RustQueue-Lease:
-              description: The milliseconds until the lease ends.
+              description: >-
+                The milliseconds until the job goes to another worker. The lease of a large message starts again while it is being
+                sent.
               schema: {$ref: "#/components/schemas/Digits"}
             X-RustQueue-Waiting:
-              description: An estimate of the messages that still wait on this Broker.
+              description: An estimate of the jobs that still wait on that Broker, without those that a limit holds back.
               schema: {$ref: "#/components/schemas/Digits"}
           content:
             application/octet-stream: {schema: {type: string, format: binary}}
@@ -145,7 +153,8 @@ paths:
           description: No message came in time.
           headers:
             X-RustQueue-No-Topic:
-              description: It is `true` if the Topic is missing and only its home may create it, and absent otherwise.
+              description: >-
+                It is `true` on a 204 if the Topic is missing, and only its home, which this receive didn't reach, may create it.
               schema: {type: string, nullable: true}
         default: {$ref: "#/components/responses/Refused"}
   /v1/finish:
@@ -180,12 +189,14 @@ paths:
         - name: defer
           in: query
           description: >-
-            The delay in milliseconds. It is shortened to `queue.max_defer_ms` or the Topic's `max_defer_seconds`, whichever is
-            longer.
+            The delay before the retry, in milliseconds, up to `queue.max_defer_ms` or the Topic's `max_defer_seconds`, whichever
+            is longer. Beyond that it is shortened, and the response's header `X-RustQueue-Defer-Shortened` has the milliseconds
+            that apply.
           schema: {type: integer, format: int64, minimum: 0}
         - name: attempt
           in: query
-          description: With false, this delivery doesn't count as an attempt, so the message never becomes a dead letter.
+          description: >-
+            `false` gives the job back without using an attempt, for example when your worker shuts down.
           schema: {type: boolean}
       requestBody:
         description: The error text, whose start a dead letter keeps.
@@ -229,7 +240,9 @@ paths:
         - $ref: "#/components/parameters/Receipts"
         - name: lease
           in: query
-          description: The lease's length from now on, in milliseconds. The default is its current length.
+          description: >-
+            The lease's length from now on, in milliseconds, from 1,000 up to the longest lease. The default is its current
+            length.
           schema: {type: integer, format: int64, minimum: 1000}
       responses:
         "200":
@@ -303,7 +316,7 @@ paths:
     post:
       operationId: cancelMessages
       tags: [topics]
-      summary: Finish messages by their IDs
+      summary: Cancel messages by their IDs
       x-tokens: [admin]
       security: [{bearer: []}, {header: []}, {}]
       parameters:
@@ -420,7 +433,7 @@ paths:
     post:
       operationId: rewindChannel
       tags: [channels]
-      summary: Deliver a Channel's stored messages again
+      summary: Rewind a Channel, to deliver its stored messages again
       x-tokens: [admin]
       security: [{bearer: []}, {header: []}, {}]
       parameters:
@@ -433,11 +446,12 @@ paths:
           schema: {type: integer, format: int64}
         - name: create
           in: query
-          description: Create a missing Channel at that time.
+          description: >-
+            With `true`, a missing Channel is created at that time. A Topic's first Channel still gets the whole backlog.
           schema: {type: boolean}
         - name: dry_run
           in: query
-          description: Change nothing.
+          description: With `true`, the Broker only reports what would happen.
           schema: {type: boolean}
       responses:
         "200":
@@ -449,7 +463,7 @@ paths:
     get:
       operationId: findMessage
       tags: [messages]
-      summary: The state of one message
+      summary: The state of one message, without its body
       description: >-
         With `channel`, it admits whoever may receive from that Channel. The proxy asks the Broker that the ID names, and returns
         503 if that doesn't respond. It never shows the body. For that, call `/v1/peek` with `scope=log` and the same `id`.
@@ -486,7 +500,8 @@ paths:
           schema: {$ref: "#/components/schemas/Name"}
         - name: scope
           in: query
-          description: With `log`, list all stored messages, finished or not. It excludes `channel` and `state`.
+          description: >-
+            With `log` instead of `backlog`, list all stored messages, finished or not. It excludes `channel` and `state`.
           schema: {type: string, enum: [backlog, log]}
         - $ref: "#/components/parameters/State"
         - $ref: "#/components/parameters/OnlyId"
@@ -841,7 +856,7 @@ paths:
     post:
       operationId: scrubStorage
       tags: [broker]
-      summary: Verify all sealed segments
+      summary: Verify all sealed segments, and return `records_checked` when that is done
       x-tokens: [admin]
       security: [{bearer: []}, {header: []}, {}]
       responses:
@@ -854,7 +869,7 @@ paths:
     get:
       operationId: listUsers
       tags: [broker]
-      summary: List the users, and the use of their secrets and tokens
+      summary: List the users, with the connections and the last use of each secret and token
       x-tokens: [admin]
       security: [{bearer: []}, {header: []}, {}]
       responses:
@@ -867,7 +882,7 @@ paths:
     get:
       operationId: openLiveFeed
       tags: [messages]
-      summary: Open a WebSocket live feed of a TTL Topic
+      summary: Open a WebSocket live feed of a TTL Topic, which uses AUTH instead of a token
       description: >-
         It needs `websocket.enabled` and a WebSocket client. The manual's page on the live feed describes the frames.
       parameters:
@@ -920,24 +935,24 @@ components:
     Defer:
       name: defer
       in: query
-      description: The delay before delivery, in milliseconds.
+      description: The delay in milliseconds, at most the Topic's `max_defer_seconds`, or else `queue.max_defer_ms`.
       schema: {type: integer, format: int64}
     Key:
       name: key
       in: query
-      description: >-
-        The key of every message, such as a customer's ID: 1 to 128 bytes of UTF-8 without control characters. Below storage
-        feature level 4, it gets 409 `E_FEATURE_LEVEL`.
+      description: The key of every message, such as a customer's ID. It has 1 to 128 bytes of UTF-8 without control characters.
       schema: {type: string, minLength: 1, maxLength: 128}
     Traceparent:
       name: traceparent
       in: query
-      description: The W3C trace context of every message. It needs the same feature level as `key`.
+      description: >-
+        The W3C trace context of every message, in lower case, such as `00-0123456789abcdef0123456789abcdef-0123456789abcdef-01`.
+        The Broker only passes it on.
       schema: {type: string, pattern: "^[0-9a-f]{2}-[0-9a-f]{32}-[0-9a-f]{16}-[0-9a-f]{2}$"}
     Ids:
       name: ids
       in: query
-      description: With true, the response is a JSON object with the IDs instead of `OK`.
+      description: With `true`, the response is JSON with `count`, `first_id` and `last_id`.
       schema: {type: boolean}
     Id:
       name: id
@@ -976,7 +991,7 @@ components:
     State:
       name: state
       in: query
-      description: Only messages in this state.
+      description: Only messages that are `waiting`, `in_flight` or `deferred`.
       schema: {type: string, enum: [waiting, in_flight, deferred]}
     SinceMs:
       name: since_ms
@@ -986,17 +1001,17 @@ components:
     From:
       name: from
       in: query
-      description: "The position at which the page begins: the `next` of the page before."
+      description: The position at which the page begins. Pass the `next` of the page before. The default is 1.
       schema: {type: integer, format: int64}
     PageLimit:
       name: limit
       in: query
-      description: Messages in the page. The default is 20.
+      description: Messages in the page, at most 1,000. The default is 20.
       schema: {type: integer, minimum: 1, maximum: 1000}
     BodyBytes:
       name: body_bytes
       in: query
-      description: The most bytes of each body. The default is 4096.
+      description: The most bytes of each body. The default is 4096. A page has at most 4 MiB of bodies, or one message.
       schema: {type: integer, minimum: 0, maximum: 104857600}
     Option:
       name: option

@@ -1,7 +1,7 @@
 """Checks the reference pages against the tables in the code: settings, routes, error codes, metrics and alerts.
 
-    python3 -m tests.lint.reference --fix    first regenerates the tables of docs/reference/configuration.md from rustqueued.example.toml and core/declared/settings.cc,
-                          and that of docs/reference/nsqd.md from core/flags/table.cc
+    scripts/check --fix    first regenerates the tables of docs/reference/configuration.md from rustqueued.example.toml and
+                           core/declared/settings.cc, and that of docs/reference/nsqd.md from core/flags/table.cc
 
 Names are compared here, without a build. tests/broker/config_table_test.cc checks the example's defaults, and
 tests/docs/manual_test.py checks the tokens of routes and the types of metrics against running programs.
@@ -16,9 +16,9 @@ EXAMPLE, CONFIGURATION = "rustqueued.example.toml", "docs/reference/configuratio
 HTTP_API, METRICS, ALERTS = "docs/reference/http-api.md", "docs/reference/metrics.md", "docs/reference/alerts.md"
 CHART_KEYS = "helm/rustqueue/broker-keys.txt"
 INTERNAL_API = "docs/contributing/internal-api.md"
-GENERATED = "<!-- The rest is generated from rustqueued.example.toml by `python3 -m tests.lint.reference --fix`. -->\n"
+GENERATED = "<!-- The rest is generated from rustqueued.example.toml by `scripts/check --fix`. -->\n"
 FLAGS = "docs/reference/nsqd.md"
-FLAGS_GENERATED = "<!-- The rest is generated from core/flags/table.cc by `python3 -m tests.lint.reference --fix`. -->\n"
+FLAGS_GENERATED = "<!-- The rest is generated from core/flags/table.cc by `scripts/check --fix`. -->\n"
 NOT_METRICS = {"rustqueue_console_session"}  # a cookie
 NOT_FINDINGS = {"last_resort", "timed_out", "msg_timeout"}  # a field of a finding, a proxy's reason to avoid a Broker, and a setting
 LIVE_FEED_CODES = {"E_AUTH_FAILED", "E_WS_CAPACITY"}  # described with the live feed
@@ -70,7 +70,7 @@ def topics_file_tables():
 def chart_keys():
     """The chart refuses every other key of queue.brokerConfig."""
     keys = "".join((section + "." + key).lstrip(".") + "\n" for section, key, *_ in example_settings())
-    return "# The keys of the Broker. `python3 -m tests.lint.reference --fix` writes this file.\n" + keys
+    return "# The keys of the Broker. `scripts/check --fix` writes this file.\n" + keys
 
 def settings():
     def named(key, variable):
@@ -81,7 +81,7 @@ def settings():
     yield from ("%s: %s needs a sentence above it" % (EXAMPLE, key) for _, key, _, description, _ in shown if not description.endswith("."))
     for name, wanted in ((CONFIGURATION, configuration_page()), (CHART_KEYS, chart_keys())):
         if text(name) != wanted:
-            yield "%s is out of date: run python3 -m tests.lint.reference --fix" % name
+            yield "%s is out of date: run scripts/check --fix" % name
 
 def http_pages():
     """The routes for users, and those that the programs call on each other."""
@@ -105,7 +105,7 @@ def flags():
     if len(flag_rows()) != len(re.findall(r'", Type::', text("core/flags/table.cc"))):
         yield "core/flags/table.cc has a row that this script cannot read"
     if text(FLAGS) != flags_page():
-        yield "%s is out of date: run python3 -m tests.lint.reference --fix" % FLAGS
+        yield "%s is out of date: run scripts/check --fix" % FLAGS
 
 def routes():
     """A route with an argument in its path is compared by its prefix, since the code has no table of its methods."""

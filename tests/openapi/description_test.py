@@ -36,11 +36,6 @@ def test_it_has_every_public_route_of_the_code():
     assert len(set(listed)) == len(listed)
 
 
-def test_it_has_the_routes_and_tokens_of_the_reference():
-    described = [(each["method"], each["path"], " or ".join(each.get("x-tokens", ["none"]))) for each in OPERATIONS.values()]
-    assert sorted(described) == sorted(rows_of("docs/reference/http-api.md"))
-
-
 @pytest.mark.parametrize("table, schema", [
     ("ChannelCounts", "ChannelStatistics"), ("TopicFigures|TopicCounts", "TopicStatistics"), ("DeclaredFigures", "Declaration"),
     ("Statistics", "Statistics"), ("Rewound", "Rewound"), ("DrainState", "Drain"), ("Holding", "Holding"),

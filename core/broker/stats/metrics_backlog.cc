@@ -71,14 +71,21 @@ void put_backlog_metrics(MetricsText& out, const std::vector<queue::TopicStats>&
       if (channel.retained_bytes > volume_bytes / kNamedFromVolumeDivisor) largest.offer(topic, channel, channel.retained_bytes);
     }
   }
-  out.gauge("rustqueue_oldest_waiting_age_seconds", "Age of the oldest message that waits for a consumer.", waiting_seconds);
+  out.gauge("rustqueue_oldest_waiting_age_seconds",
+            "The longest time for which a waiting message of any Channel has been due, or 0. In-flight messages and delays do "
+            "not count.",
+            waiting_seconds);
   out.gauge("rustqueue_blocked_channels", "Channels that deliver no new messages until older ones are finished.", blocked_count);
-  out.gauge("rustqueue_delayed_retained_bytes", "Disk that only delayed messages keep from collection.", delayed_bytes);
-  blocked.put(out, "rustqueue_channel_blocked", "1 for a Channel that delivers no new messages until older ones are finished.");
-  gaps.put(out, "rustqueue_channel_gap_percent", "How much of its limit on gaps the Channel uses, from 10 percent on.");
+  out.gauge("rustqueue_delayed_retained_bytes", "Size of the sealed segments that are kept only for delayed messages.",
+            delayed_bytes);
+  blocked.put(out, "rustqueue_channel_blocked", "1 while the Channel is blocked.");
+  gaps.put(out, "rustqueue_channel_gap_percent",
+           "How much of its limit on gaps the Channel uses or is expected to use, reported from 10 on.");
   largest.put(out, "rustqueue_channel_retained_bytes",
-              "Disk that the Channel keeps from collection, above a tenth of the volume.");
-  largest.put(out, "rustqueue_channel_delayed_retained_bytes", "The part of it that the Channel keeps only for delayed messages.",
+              "Size of the sealed segments from the Channel's oldest unfinished message on, reported from a tenth of the volume "
+              "on. Channels of one Topic share segments, so do not add these up.");
+  largest.put(out, "rustqueue_channel_delayed_retained_bytes",
+              "Size of the sealed segments that the Channel needs only for delayed messages.",
               &queue::ChannelStats::delayed_retained_bytes);
 }
 

@@ -26,18 +26,19 @@ void put_channel_limits(MetricsText& out, const std::vector<queue::TopicStats>& 
   std::ranges::stable_sort(rows, {}, [](const Row& row) { return row.channel->limited_by.empty(); });
   rows.resize(std::min(rows.size(), kLimitSeriesChannelsMax));
 
-  out.family("rustqueue_channel_limited", "gauge", "1 while jobs wait behind one of the Channel's limits.");
+  out.family("rustqueue_channel_limited", "gauge", "1 while jobs wait behind a limit of `channel` in `topic`, and otherwise 0.");
   for (const Row& row : rows) out.sample("rustqueue_channel_limited", row.labels(), row.channel->limited_by.empty() ? "0" : "1");
-  out.family("rustqueue_channel_max_deliveries_per_hour", "gauge", "The Channel's rate.");
+  out.family("rustqueue_channel_max_deliveries_per_hour", "gauge", "The Channel's `rate`.");
   for (const Row& row : rows)
     if (const std::optional<Rate> rate = parse_rate(row.channel->rate))
       out.sample("rustqueue_channel_max_deliveries_per_hour", row.labels(),
                  std::to_string(rate->runs * static_cast<std::uint64_t>(3'600 * kSecond / rate->per_ns)));
-  out.family("rustqueue_channel_max_running", "gauge", "The Channel's max_running.");
+  out.family("rustqueue_channel_max_running", "gauge", "The Channel's `max_running`.");
   for (const Row& row : rows)
     if (row.channel->max_running > 0)
       out.sample("rustqueue_channel_max_running", row.labels(), std::to_string(row.channel->max_running));
-  out.family("rustqueue_channel_waiting_for_key", "gauge", "Jobs that wait for an earlier one with the same key.");
+  out.family("rustqueue_channel_waiting_for_key", "gauge",
+             "Jobs that wait for an earlier one with the same key, if the Channel has a `max_running_per_key`.");
   for (const Row& row : rows)
     if (row.channel->max_running_per_key > 0)
       out.sample("rustqueue_channel_waiting_for_key", row.labels(), std::to_string(row.channel->waiting_for_key));
@@ -47,11 +48,11 @@ void put_channel_limits(MetricsText& out, const std::vector<queue::TopicStats>& 
 
 void put_declared_metrics(MetricsText& out, const std::vector<queue::TopicStats>& topics, bool file_invalid, bool file_doubtful) {
   out.gauge("rustqueue_topics_file_invalid", "1 while the topics file is ignored because it is invalid.", file_invalid ? 1 : 0);
-  out.gauge("rustqueue_topics_file_doubtful", "1 while the topics file is missing or has a key without effect.",
-            file_doubtful ? 1 : 0);
+  out.gauge("rustqueue_topics_file_doubtful",
+            "1 while the topics file is missing in a Pod, or has an unknown key or one without effect.", file_doubtful ? 1 : 0);
   const auto shortened =
       std::ranges::count_if(topics, [](const queue::TopicStats& each) { return each.history_shortens_at_ms.has_value(); });
-  out.gauge("rustqueue_history_shortened_topics", "Topics whose history gets shorter within an hour.",
+  out.gauge("rustqueue_history_shortened_topics", "Topics whose replay window gets shorter within an hour.",
             static_cast<std::uint64_t>(shortened));
   struct Limited {
     const std::string* topic;
@@ -69,19 +70,23 @@ void put_declared_metrics(MetricsText& out, const std::vector<queue::TopicStats>
     for (const Limited& each : limited)
       out.sample(name, "topic=\"" + metrics_label(*each.topic) + "\"", std::to_string(each.figures->*figure));
   };
-  put("rustqueue_topic_limit_bytes", "gauge", "The Topic's size limit.", &wire::DeclaredFigures::max_backlog_bytes);
-  put("rustqueue_topic_limit_used_bytes", "gauge", "The bytes that count against it.", &wire::DeclaredFigures::backlog_bytes);
-  put("rustqueue_topic_limit_refused_total", "counter", "Publishes refused at it.", &wire::DeclaredFigures::refused_publishes);
-  put("rustqueue_topic_limit_dropped_messages_total", "counter", "Messages dropped at it.",
+  put("rustqueue_topic_limit_bytes", "gauge", "The size limit of `topic`.", &wire::DeclaredFigures::max_backlog_bytes);
+  put("rustqueue_topic_limit_used_bytes", "gauge", "Bytes that count against the Topic's size limit.",
+      &wire::DeclaredFigures::backlog_bytes);
+  put("rustqueue_topic_limit_refused_total", "counter", "Publishes that the Topic's size limit has refused.",
+      &wire::DeclaredFigures::refused_publishes);
+  put("rustqueue_topic_limit_dropped_messages_total", "counter", "Unfinished messages that `drop_oldest` has deleted.",
       &wire::DeclaredFigures::dropped_messages);
   put_channel_limits(out, topics);
 }
 
 void put_schedule_metrics(MetricsText& out, const ScheduleFigures& figures) {
   out.gauge("rustqueue_schedule_topics", "Scheduled Topics whose home is this Broker.", figures.topics);
-  out.counter("rustqueue_schedule_ticks_total", "Ticks stored.", figures.ticks);
-  out.counter("rustqueue_schedule_skips_total", "Times that a schedule left out one or more ticks.", figures.skips);
-  out.gauge("rustqueue_schedule_overdue_seconds", "How long the oldest tick that is not stored has been due.",
+  out.counter("rustqueue_schedule_ticks_total", "Ticks that this Broker has stored. They also count as published messages.",
+              figures.ticks);
+  out.counter("rustqueue_schedule_skips_total", "Times that a schedule has left out one or more ticks, as after an outage.",
+              figures.skips);
+  out.gauge("rustqueue_schedule_overdue_seconds", "How long the oldest tick that is not stored has been due, or 0.",
             figures.overdue_seconds);
 }
 

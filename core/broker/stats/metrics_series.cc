@@ -12,7 +12,6 @@ using Topic = queue::TopicStats;
 using Channel = queue::ChannelStats;
 
 constexpr std::uint64_t kTopicSeries = 6, kChannelSeries = 4, kOutcomeSeries = 4, kAgeSeries = 1;
-constexpr const char* kAgeFamily = "rustqueue_channel_oldest_waiting_age_seconds";
 
 struct TopicFamily {
   const char* name;
@@ -21,17 +20,17 @@ struct TopicFamily {
   std::string (*value)(const Topic&);
 };
 constexpr TopicFamily kTopicFamilies[] = {
-    {"rustqueue_topic_messages", "gauge", "Stored messages of the Topic.",
+    {"rustqueue_topic_messages", "gauge", "Messages stored in the Topic.",
      +[](const Topic& t) { return std::to_string(t.message_count); }},
-    {"rustqueue_topic_last_durable_position", "gauge", "Its last durable position.",
+    {"rustqueue_topic_last_durable_position", "gauge", "Position of the Topic's newest synced message.",
      +[](const Topic& t) { return std::to_string(t.last_durable_position); }},
-    {"rustqueue_topic_publish_unsynced_messages", "gauge", "Its messages a power loss could take.",
+    {"rustqueue_topic_publish_unsynced_messages", "gauge", "Messages of the Topic that are written but not synced.",
      +[](const Topic& t) { return std::to_string(t.unsynced_messages); }},
-    {"rustqueue_topic_publish_unsynced_bytes", "gauge", "Their bytes.",
+    {"rustqueue_topic_publish_unsynced_bytes", "gauge", "Size of the Topic's unsynced messages.",
      +[](const Topic& t) { return std::to_string(t.unsynced_bytes); }},
-    {"rustqueue_topic_publish_sync_lag_seconds", "gauge", "Age of the oldest of them.",
+    {"rustqueue_topic_publish_sync_lag_seconds", "gauge", "Age of the Topic's oldest unsynced message.",
      +[](const Topic& t) { return seconds_text(t.sync_lag_ms * 1'000); }},
-    {"rustqueue_topic_ttl_discarded_messages_total", "counter", "Its messages discarded at their TTL.",
+    {"rustqueue_topic_ttl_discarded_messages_total", "counter", "Messages that the Topic's TTL discarded.",
      +[](const Topic& t) { return std::to_string(t.ttl_discarded_messages); }},
 };
 static_assert(std::size(kTopicFamilies) == kTopicSeries);
@@ -42,17 +41,21 @@ struct ChannelFamily {
   std::uint64_t (*value)(const Channel&);
 };
 constexpr ChannelFamily kChannelFamilies[] = {
-    {"rustqueue_channel_depth", "Outstanding messages of the Channel.", +[](const Channel& c) { return c.depth; }},
-    {"rustqueue_channel_in_flight", "In flight.", +[](const Channel& c) { return c.in_flight_count; }},
-    {"rustqueue_channel_deferred", "Deferred.", +[](const Channel& c) { return c.deferred_count; }},
-    {"rustqueue_channel_ack_gap", "Finished above the oldest unfinished one.", +[](const Channel& c) { return c.ack_gap; }},
-    {"rustqueue_channel_finished_messages_total", "Messages that its consumers finished.",
+    {"rustqueue_channel_depth", "Unfinished messages of the Channel.", +[](const Channel& c) { return c.depth; }},
+    {"rustqueue_channel_in_flight", "In-flight messages of the Channel.", +[](const Channel& c) { return c.in_flight_count; }},
+    {"rustqueue_channel_deferred", "Deferred messages of the Channel.", +[](const Channel& c) { return c.deferred_count; }},
+    {"rustqueue_channel_ack_gap", "Finished messages that are newer than the Channel's oldest unfinished message.",
+     +[](const Channel& c) { return c.ack_gap; }},
+    {"rustqueue_channel_finished_messages_total",
+     "The Channel's finishes that became durable, over NSQ or HTTP. Emptied and expired messages do not count.",
      +[](const Channel& c) { return c.outcomes.finished; }},
-    {"rustqueue_channel_requeued_messages_total", "Deliveries that they requeued.",
+    {"rustqueue_channel_requeued_messages_total", "The Channel's requeues that became durable, over NSQ or HTTP.",
      +[](const Channel& c) { return c.outcomes.requeued; }},
-    {"rustqueue_channel_timed_out_messages_total", "Deliveries that timed out, or whose consumer left a durable Channel.",
+    {"rustqueue_channel_timed_out_messages_total",
+     "The Channel's deliveries whose message timeout or lease expired, or whose consumer died or disconnected from a durable "
+     "Channel.",
      +[](const Channel& c) { return c.outcomes.timed_out; }},
-    {"rustqueue_channel_dead_letter_messages_total", "Messages moved to its dead letters.",
+    {"rustqueue_channel_dead_letter_messages_total", "Messages moved from the Channel to its dead-letter Topic, for any cause.",
      +[](const Channel& c) { return c.outcomes.dead_letters; }},
 };
 static_assert(std::size(kChannelFamilies) == kChannelSeries + kOutcomeSeries);
@@ -84,15 +87,18 @@ DetailedSeries::DetailedSeries(MetricsText& out, const std::vector<Topic>& topic
   emitted += aged_.size() * kAgeSeries;
   for (const NamedChannel& named : longest_waiting(topics))
     if (std::ranges::find(aged_, named) == aged_.end()) aged_.push_back(named);
-  out.gauge("rustqueue_detailed_queue_metric_series", "Detailed series below.", emitted);
-  out.gauge("rustqueue_detailed_queue_metric_series_omitted", "Detailed series left out.", wanted - emitted);
-  out.family(kAgeFamily, "gauge", "Age of the Channel's oldest waiting message. Without detailed series, from 5 minutes on.");
+  out.gauge("rustqueue_detailed_queue_metric_series", "Number of detailed series in this response.", emitted);
+  out.gauge("rustqueue_detailed_queue_metric_series_omitted",
+            "Number of detailed series left out, because of the limit or because they are disabled.", wanted - emitted);
+  out.family("rustqueue_channel_oldest_waiting_age_seconds", "gauge",
+             "The longest time for which a waiting message of the Channel has been due, reported from 5 minutes on. With "
+             "detailed metrics, every Channel has it all the time.");
 }
 
 bool DetailedSeries::step(MetricsText& out) {
   if (next_aged_ < aged_.size()) {
     const NamedChannel& named = aged_[next_aged_++];
-    out.sample(kAgeFamily, labels_of(named), std::to_string(named.second->waiting_seconds));
+    out.sample("rustqueue_channel_oldest_waiting_age_seconds", labels_of(named), std::to_string(named.second->waiting_seconds));
     return true;
   }
   const bool of_topics = family_ < kTopicSeries;
