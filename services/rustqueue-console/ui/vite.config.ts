@@ -9,7 +9,7 @@ export default defineConfig({
   base: "./",
   plugins: [react()],
   define: { __VERSION__: JSON.stringify(version) },
-  build: { outDir: "../../../build/ui", emptyOutDir: true, target: "es2022", assetsInlineLimit: 0, modulePreload: { polyfill: false }, chunkSizeWarningLimit: 1200 },
+  build: { outDir: "../../../build/ui", emptyOutDir: true, assetsInlineLimit: 0, modulePreload: { polyfill: false }, chunkSizeWarningLimit: 1200 },
   css: { preprocessorOptions: { scss: { quietDeps: true } } },
   server: { host: "127.0.0.1", proxy: { "/api": process.env.CONSOLE ?? "http://127.0.0.1:4180" } },
   test: { include: ["src/**/*.test.ts"], environment: "node" },

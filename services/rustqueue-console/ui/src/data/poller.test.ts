@@ -17,7 +17,7 @@ function scene() {
   };
   const poller = new Poller<number>(ports, (answer, before) => (answer as number) + (before ?? 0));
   const settle = () => new Promise((done) => setImmediate(done));
-  const wait = () => timer as { run: () => void; ms: number } | null;
+  const wait = () => timer;
   return { asked, poller, settle, wait };
 }
 

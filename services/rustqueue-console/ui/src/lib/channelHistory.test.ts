@@ -13,7 +13,7 @@ function answer(seconds: number, ...finished: (number | null)[]): Clients {
     error: null,
     ...(count === null ? {} : { outcomes: { finished: count, requeued: 2 * count, timed_out: 0, dead_letters: 1 } }),
   }));
-  return { ...counts, collected_at_ms: seconds * 1000, complete: true, errors: [], paused_owners: 0, owners, clients: [], http: { count: 0, exact: true, finish_count: 0, requeue_count: 0, last_finish_at_ms: null, workers: [] } };
+  return { ...counts, collected_at_ms: seconds * 1000, complete: true, errors: [], why_on_responding: "flowing", paused_owners: 0, owners, clients: [], http: { count: 0, exact: true, finish_count: 0, requeue_count: 0, last_finish_at_ms: null, workers: [] } };
 }
 
 const after = (...answers: Clients[]) => answers.reduce<Watched | null>((before, now) => watch(now, before), null);

@@ -53,7 +53,7 @@ function options(title: string, language: Language, dark: boolean, utc: boolean,
   const clock = new Intl.DateTimeFormat("en-GB", { timeStyle: "short", ...(utc ? { timeZone: "UTC" } : {}) });
   return {
     accessibility: { svgAriaLabel: title },
-    theme: (dark ? "g100" : "g10") as never,
+    theme: dark ? "g100" : "g10",
     height: "260px",
     animations: false,
     curve: "curveMonotoneX",
@@ -67,7 +67,7 @@ function options(title: string, language: Language, dark: boolean, utc: boolean,
       // The library has no option for what it calls an axis without a title.
       customHTML: (_: unknown, html: string) => html.replace("x-value", say(language, "time")).replace("y-value", title),
     },
-    legend: { alignment: "left" as never, truncation: { type: "none" } },
+    legend: { alignment: "left", truncation: { type: "none" } },
     locale: { code: LOCALE[language], translations: { group: say(language, "series"), total: say(language, "sum") } },
     // Its buttons cannot be reached by everybody; those of Trend.tsx can.
     toolbar: { enabled: false },
