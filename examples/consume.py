@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Prints the messages of a Channel, one per line, and finishes each after it is printed.
 
-This is a minimal NSQ consumer that needs only Python 3.9, or 3.11 for TLS. It has no AUTH and does not reconnect, so use an
+This is a minimal NSQ consumer that needs only Python. It has no AUTH and does not reconnect, so use an
 NSQ client library in an application.
 """
 from __future__ import annotations

@@ -60,7 +60,6 @@ func (c *call) invoke(ctx context.Context, handler BatchHandler) {
 	}()
 	jobs := make([]*Job, len(c.jobs))
 	for i, job := range c.jobs {
-		job := job // The handler gets copies, which it may change.
 		jobs[i] = &job
 	}
 	c.err = errors.New("the handler's goroutine exited without returning")

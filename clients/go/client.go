@@ -68,19 +68,3 @@ func firstOf[T comparable](values ...T) T {
 	}
 	return zero
 }
-
-// greatest is the built-in max, which Go 1.19 lacks.
-func greatest[T ~int | ~int64](a, b T) T {
-	if a > b {
-		return a
-	}
-	return b
-}
-
-// least is the built-in min, which Go 1.19 lacks.
-func least[T ~int | ~int64](a, b T) T {
-	if a < b {
-		return a
-	}
-	return b
-}

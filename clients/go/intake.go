@@ -19,9 +19,9 @@ func (in *intake) count(free int) int {
 		return 1
 	}
 	if in.owed > 0 {
-		return least(free, batchLimit)
+		return min(free, batchLimit)
 	}
-	return least(free*in.size, batchLimit)
+	return min(free*in.size, batchLimit)
 }
 
 // split returns the jobs of each handler call in order, and the jobs to give back.
@@ -46,15 +46,15 @@ func (in *intake) split(held []heldJob, free int) (groups [][]heldJob, surplus [
 		}
 	}
 
-	owed := in.owed - least(in.owed, len(held))
+	owed := in.owed - min(in.owed, len(held))
 	if owed == 0 && in.owed > 0 && len(fresh) < len(held) {
 		owed = 1
 	}
-	in.owed = greatest(owed, len(surplus))
+	in.owed = max(owed, len(surplus))
 
 	for len(fresh) > 0 {
 		count := 1
-		for count < least(in.size, len(fresh)) && fresh[count].job.Topic == fresh[0].job.Topic {
+		for count < min(in.size, len(fresh)) && fresh[count].job.Topic == fresh[0].job.Topic {
 			count++
 		}
 		groups, fresh = append(groups, fresh[:count]), fresh[count:]

@@ -122,7 +122,7 @@ func (l *lane) renew(due []*lease) []*lease {
 	if len(results) == 0 {
 		// The handlers keep running, because a lease survives a planned restart of its Broker.
 		for _, held := range due {
-			held.renewAt = sentAt.Add(least(renewalRetry, held.length/3))
+			held.renewAt = sentAt.Add(min(renewalRetry, held.length/3))
 		}
 		return nil
 	}
@@ -137,7 +137,7 @@ func (l *lane) renew(due []*lease) []*lease {
 }
 
 func (l *lane) noteExtension(held *lease, sentAt time.Time, remaining time.Duration) {
-	held.renewAt = sentAt.Add(least(held.length/3, remaining))
+	held.renewAt = sentAt.Add(min(held.length/3, remaining))
 	if remaining < held.length/10*9 && !held.capped && !held.settled {
 		held.capped = true
 		l.logger.warn("the lease of job %s ends in %v and cannot be extended. %s", held.id, remaining, ttlOrCap)
@@ -232,10 +232,10 @@ func (l *lane) send(a action, leases []*lease) []result {
 	receipts := make([]string, len(leases))
 	for i, held := range leases {
 		receipts[i] = held.receipt
-		timeout = least(timeout, held.length/3) // A request that hangs must leave time for another.
+		timeout = min(timeout, held.length/3) // A request that hangs must leave time for another.
 	}
 	// But a TTL can leave a lease only milliseconds, and that must not fail the others in the request.
-	results, err := l.receipts.send(l.leases.ctx, a, receipts, greatest(timeout, shortestTimeout))
+	results, err := l.receipts.send(l.leases.ctx, a, receipts, max(timeout, shortestTimeout))
 	if err != nil && l.leases.ctx.Err() == nil {
 		l.logger.retrying(a.verb, err)
 	}

@@ -58,7 +58,7 @@ func newLeases(client *Client, channel string) *leases {
 
 // hold starts renewing a job's lease.
 func (l *leases) hold(d delivery) *lease {
-	key := laneKey{d.job.Topic, d.job.ID[:least(len(d.job.ID), 4)]} // An ID starts with the number of its Broker.
+	key := laneKey{d.job.Topic, d.job.ID[:min(len(d.job.ID), 4)]} // An ID starts with the number of its Broker.
 	if l.lanes[key] == nil {
 		l.lanes[key] = newLane(l, key.topic)
 	}
@@ -108,11 +108,9 @@ func (l *leases) noteReported(count int) {
 }
 
 func (l *leases) spawn(loop func()) {
-	l.goroutines.Add(1)
-	go func() {
-		defer l.goroutines.Done()
+	l.goroutines.Go(func() {
 		loop()
-	}()
+	})
 }
 
 // close abandons whatever is still unacknowledged. Nothing may be held or settled afterwards.

@@ -62,7 +62,7 @@ func (j judge) failure(jobs []Job, err error) outcome {
 	if j.overran > 0 {
 		text = fmt.Sprintf("timed out after %g s: %s", j.overran.Seconds(), text)
 	}
-	a := action{verb: "requeue", errorText: strings.ToValidUTF8(text[:least(len(text), errorBytes)], "")}
+	a := action{verb: "requeue", errorText: strings.ToValidUTF8(text[:min(len(text), errorBytes)], "")}
 	retry, chosen := mark.(*retryError)
 	_, permanent := mark.(*permanentError)
 	switch {
@@ -74,8 +74,7 @@ func (j judge) failure(jobs []Job, err error) outcome {
 		a.delay = retryDelay(jobs[0].Attempts)
 	}
 
-	var crash *panicError
-	if errors.As(err, &crash) {
+	if crash, ok := errors.AsType[*panicError](err); ok {
 		text += "\n" + string(crash.stack)
 	}
 	if a.verb == "reject" || jobs[0].LastAttempt {

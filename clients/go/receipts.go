@@ -46,9 +46,9 @@ type receipts struct {
 
 // send returns results for as many of the receipts as fit in one request, in order.
 func (r *receipts) send(ctx context.Context, a action, receipts []string, timeout time.Duration) ([]result, error) {
-	receipts = receipts[:least(len(receipts), batchLimit)]
+	receipts = receipts[:min(len(receipts), batchLimit)]
 	if r.hasFirewall.Load() {
-		receipts = receipts[:least(len(receipts), firewallLimit)]
+		receipts = receipts[:min(len(receipts), firewallLimit)]
 	}
 	query := url.Values{"topic": {r.topic}, "channel": {r.channel}, "receipts": {strings.Join(receipts, ",")}}
 	if a.keepsAttempt {

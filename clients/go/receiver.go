@@ -57,7 +57,7 @@ func newReceiver(client *Client, topics []string, channel string) *receiver {
 //
 // stopping cuts the pause short, but only ctx ends the requests, whose jobs may already be on their way.
 func (r *receiver) receive(ctx, stopping context.Context, count, free int) (deliveries []delivery, _ error) {
-	topics, wait := r.rotation.next(least(count, free))
+	topics, wait := r.rotation.next(min(count, free))
 	answers := r.askAll(ctx, topics, wait, count/len(topics))
 	if ctx.Err() != nil {
 		return nil, nil
@@ -85,7 +85,7 @@ func (r *receiver) receive(ctx, stopping context.Context, count, free int) (deli
 }
 
 func (r *receiver) pauseAfter(stopping context.Context, failed []answer) error {
-	longer := least(2*r.silence, longestSilence)
+	longer := min(2*r.silence, longestSilence)
 	for _, one := range failed {
 		if !requestError(one.err).Retryable && !r.workingTopics[one.topic] {
 			return one.err

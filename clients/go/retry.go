@@ -21,7 +21,7 @@ const (
 type backoff struct{ ceiling time.Duration }
 
 func (b *backoff) next() time.Duration {
-	b.ceiling = least(firstOf(2*b.ceiling, firstPause), longestPause)
+	b.ceiling = min(firstOf(2*b.ceiling, firstPause), longestPause)
 	return jitter(b.ceiling, 0.5, 1)
 }
 

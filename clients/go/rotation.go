@@ -40,7 +40,7 @@ func (r *rotation) next(most int) (topics []string, wait time.Duration) {
 		r.endRound()
 		return r.topics[:1], idleWait
 	}
-	width := greatest(1, least(len(r.empty)/widening, least(most, len(r.unasked))))
+	width := max(1, min(len(r.empty)/widening, min(most, len(r.unasked))))
 	topics, r.unasked = r.unasked[:width], r.unasked[width:]
 	return topics, 0
 }
@@ -74,7 +74,7 @@ func (r *rotation) startRound() (topics []string) {
 }
 
 func (r *rotation) endRound() {
-	until := time.Now().Add(least(greatest(time.Since(r.began), shortestSkip), longestSkip))
+	until := time.Now().Add(min(max(time.Since(r.began), shortestSkip), longestSkip))
 	for _, topic := range r.empty {
 		r.skipUntil[topic] = until
 	}

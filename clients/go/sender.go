@@ -209,7 +209,7 @@ func (s *sender) tend(l *line) {
 		l.gathering = true
 		go s.gather(l)
 	case l.timer == nil:
-		l.timer = time.AfterFunc(least(l.pause(), openPeriod), func() {
+		l.timer = time.AfterFunc(min(l.pause(), openPeriod), func() {
 			s.mu.Lock()
 			defer s.mu.Unlock()
 			if l.timer = nil; l.waiting.Len() > 0 {

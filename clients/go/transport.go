@@ -140,7 +140,7 @@ func (t *transport) roundTrip(ctx context.Context, r request, onProgress func())
 		return nil, err
 	}
 	defer reply.Body.Close()
-	body := bytes.NewBuffer(make([]byte, 0, least(reply.ContentLength, requestBytes)+bytes.MinRead))
+	body := bytes.NewBuffer(make([]byte, 0, min(reply.ContentLength, requestBytes)+bytes.MinRead))
 	_, err = body.ReadFrom(progressReader{reply.Body, onProgress})
 	return &response{status: reply.StatusCode, header: reply.Header, body: body.Bytes()}, err
 }
@@ -179,7 +179,7 @@ func (r request) failed() string {
 func refusal(r request, reply *response) *Error {
 	var body struct{ Message, Detail string }
 	if json.Unmarshal(reply.body, &body) != nil { // A load balancer's error page isn't JSON.
-		body.Detail = strings.Join(strings.Fields(string(reply.body[:least(len(reply.body), 200)])), " ")
+		body.Detail = strings.Join(strings.Fields(string(reply.body[:min(len(reply.body), 200)])), " ")
 	}
 	status, code := reply.status, body.Message
 	retryable := status == http.StatusRequestTimeout || status == http.StatusTooManyRequests || status >= 500

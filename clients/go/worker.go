@@ -80,7 +80,7 @@ func (c *Client) WorkBatches(ctx context.Context, config WorkConfig, handler Bat
 		slots:    make(chan struct{}, config.Concurrency),
 	}
 	w.stopping, w.stop = context.WithCancel(ctx)
-	w.handlers, w.interrupt = context.WithCancel(valuesOnly{ctx})
+	w.handlers, w.interrupt = context.WithCancel(context.WithoutCancel(ctx))
 	return w.work()
 }
 
@@ -247,10 +247,3 @@ func giveBackAll(group []heldJob) {
 		one.lease.lane.settle(one.lease, giveBack)
 	}
 }
-
-// valuesOnly is context.WithoutCancel, which Go 1.19 lacks.
-type valuesOnly struct{ context.Context }
-
-func (valuesOnly) Deadline() (time.Time, bool) { return time.Time{}, false }
-func (valuesOnly) Done() <-chan struct{}       { return nil }
-func (valuesOnly) Err() error                  { return nil }

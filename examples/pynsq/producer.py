@@ -31,7 +31,7 @@ async def attempt(writer: nsq.Writer, topic: str, body: bytes) -> object:
     writer.pub(topic, body, lambda _connection, response: responses.put_nowait(response))
     try:
         return await asyncio.wait_for(responses.get(), RESPONSE_SECONDS)
-    except asyncio.TimeoutError as error:
+    except TimeoutError as error:
         return error
 
 

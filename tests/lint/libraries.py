@@ -50,12 +50,11 @@ def main():
         findings(GO, "gofmt", "-w", ".")
     report.check("Python: ruff format", findings(PYTHON, tools / "ruff", "format", "--diff", *ruff))
     report.check("Python: ruff check", findings(PYTHON, tools / "ruff", "check", "--output-format", "concise", *ruff))
-    report.check("Python: mypy", findings(PYTHON, tools / "mypy", "--strict", "--python-version", "3.10", "--cache-dir",
-                                          ROOT / "build/lint/mypy", "rustqueue"))
+    report.check("Python: mypy", findings(PYTHON, tools / "mypy", "--strict", "--cache-dir", ROOT / "build/lint/mypy", "rustqueue"))
     report.check("TypeScript: prettier and eslint", findings(TYPESCRIPT, "npm", "run", "--silent", "lint"))
     report.check("TypeScript: tsc", findings(TYPESCRIPT, "npm", "run", "--silent", "types"))
-    report.check("TypeScript: tsc on the example", findings(TYPESCRIPT, tsc, "--noEmit", "--strict", "--checkJs", "--module", "nodenext",
-                                                            "--types", "node", ROOT / "examples/node/worker.js"))
+    report.check("TypeScript: tsc on the example", findings(TYPESCRIPT, tsc, "--ignoreConfig", "--noEmit", "--strict", "--checkJs",
+                                                            "--module", "nodenext", "--types", "node", ROOT / "examples/node/worker.js"))
     if fix:
         (TYPESCRIPT / "types").mkdir(exist_ok=True)
         for name in PUBLIC:

@@ -1,6 +1,6 @@
 module rustqueue.test/soak
 
-go 1.19
+go 1.27
 
 require github.com/nsqio/go-nsq v1.1.0
 

@@ -1,6 +1,6 @@
 module rustqueue/tests/workflows
 
-go 1.19
+go 1.27
 
 require github.com/rhysd/actionlint v1.7.7
 

@@ -5,7 +5,6 @@ import functools
 import math
 import os
 from collections.abc import Awaitable, Callable, Iterable, Iterator, Mapping, Sequence
-from typing import Generic, TypeVar
 
 from . import _requests
 from ._errors import Error, PartialPublish, require_seconds
@@ -20,10 +19,9 @@ DEFAULT_URL = "http://127.0.0.1:4151"
 
 Failures = Mapping[str, Exception] | None
 Bodies = Iterable[bytes | str | Message]
-W = TypeVar("W")
 
 
-class _BaseClient(Generic[W]):
+class _BaseClient[W]:
     _make_worker: Callable[[Transport, Settings], W]
 
     def __init__(
@@ -129,7 +127,7 @@ class Client(_BaseClient[Worker]):
 
     _make_worker = Worker
 
-    def __enter__(self) -> "Client":
+    def __enter__(self) -> Client:
         return self
 
     def __exit__(self, *_: object) -> None:
@@ -189,7 +187,7 @@ class AsyncClient(_BaseClient[AsyncWorker]):
 
     _make_worker = AsyncWorker
 
-    async def __aenter__(self) -> "AsyncClient":
+    async def __aenter__(self) -> AsyncClient:
         return self
 
     async def __aexit__(self, *_: object) -> None:

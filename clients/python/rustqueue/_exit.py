@@ -25,7 +25,7 @@ def force_exit_if(is_stuck: Callable[[], bool]) -> None:
     threading.Thread(target=_watch, args=(is_stuck,), name="rustqueue-exit", daemon=True).start()
 
 
-def force_exit_with_loop_if(is_stuck: Callable[[], bool]) -> "asyncio.Task[bool]":
+def force_exit_with_loop_if(is_stuck: Callable[[], bool]) -> asyncio.Task[bool]:
     """Call it on the loop, and keep the result. It does nothing until `asyncio.run` cancels the last tasks."""
     witness = asyncio.create_task(asyncio.Event().wait())
     if threading.current_thread() is threading.main_thread():

@@ -6,7 +6,7 @@ import math
 import threading
 import uuid
 from dataclasses import dataclass, field
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 from typing import Any
 
 from ._errors import Permanent
@@ -48,7 +48,7 @@ class Job:
     body: bytes = field(repr=False)
     key: str | None = field(default=None, repr=False)
     traceparent: str | None = None
-    published_at: datetime = field(default_factory=lambda: datetime.now(timezone.utc))
+    published_at: datetime = field(default_factory=lambda: datetime.now(UTC))
     attempts: int = 1
     last_attempt: bool = False
     deadline: float = math.inf

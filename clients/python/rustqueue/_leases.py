@@ -32,7 +32,7 @@ class Lease:
     id: str
     receipt: str
     seconds: float
-    lane: "Lane"
+    lane: Lane
     renew_at: float
     retried: bool  # The job has been delivered before.
     capped: bool = False

@@ -20,7 +20,7 @@ ATTRIBUTE_BYTES = 128
 NO_ATTRIBUTES = b"\0\0"
 
 
-class CancelResult(str, enum.Enum):
+class CancelResult(enum.StrEnum):
     """What `Client.cancel` found."""
 
     CANCELLED = "cancelled"
@@ -35,7 +35,7 @@ class CancelResult(str, enum.Enum):
     """The Topic doesn't store this job, which is normal a few minutes after it has finished."""
 
 
-class JobState(str, enum.Enum):
+class JobState(enum.StrEnum):
     """What one Channel has done with a job, or with its latest copy if it was redriven."""
 
     WAITING = "waiting"

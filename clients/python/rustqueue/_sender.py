@@ -15,7 +15,7 @@ import threading
 import time
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
-from typing import Any, Generic, TypeVar
+from typing import Any
 
 from . import _requests
 from ._errors import Error
@@ -31,11 +31,10 @@ MOST_CONNECTIONS = 256  # Of all lanes together.
 UNROUTED_SECONDS = 5.0
 ALONE = "alone"
 
-T = TypeVar("T")
 
 
 @dataclass(eq=False)
-class Call(Generic[T]):
+class Call[T]:
     """One caller's wait for a response. With a `job`, it's a publish that may share its request."""
 
     topic: str
@@ -44,9 +43,9 @@ class Call(Generic[T]):
     job: Encoded | None = None
 
     deadline: float = field(init=False)
-    lane: "Lane" = field(init=False)
-    flight: "Flight | None" = None
-    signal: "threading.Lock | None" = None  # A thread waits on this, and a task on the future.
+    lane: Lane = field(init=False)
+    flight: Flight | None = None
+    signal: threading.Lock | None = None  # A thread waits on this, and a task on the future.
     future: asyncio.Future[None] | None = None
     done: bool = False
     result: T = field(init=False)
@@ -120,7 +119,7 @@ class Sender:
         self._lock = threading.Lock()  # Guards the lanes, their flights and their calls.
         self._lanes: dict[tuple[str, str], Lane] = {}
 
-    def wait(self, call: Call[T]) -> T:
+    def wait[T](self, call: Call[T]) -> T:
         call.deadline = time.monotonic() + self._timeout
         with self._lock:
             lane = self._enter(call)
@@ -141,7 +140,7 @@ class Sender:
             self._leave(call)
         return _outcome(call)
 
-    async def wait_async(self, call: Call[T]) -> T:
+    async def wait_async[T](self, call: Call[T]) -> T:
         call.deadline = time.monotonic() + self._timeout
         loop = asyncio.get_running_loop()
         call.future = loop.create_future()
@@ -287,7 +286,7 @@ def _resolve(futures: Sequence[asyncio.Future[None]]) -> None:
             future.set_result(None)
 
 
-def _outcome(call: Call[T]) -> T:
+def _outcome[T](call: Call[T]) -> T:
     if call.error:
         raise copy.copy(call.error) from call.error.__cause__  # Each caller needs a traceback of its own.
     return call.result

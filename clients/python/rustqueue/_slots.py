@@ -10,7 +10,7 @@ import threading
 import time
 from collections.abc import Awaitable, Sequence
 from dataclasses import dataclass
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 
 from ._event_loop import EventLoop
 from ._gate import Gate
@@ -130,7 +130,7 @@ class Slots:
                 body=one.body,
                 key=one.key,
                 traceparent=one.traceparent,
-                published_at=datetime.fromtimestamp(one.timestamp_ms / 1000, timezone.utc),
+                published_at=datetime.fromtimestamp(one.timestamp_ms / 1000, UTC),
                 attempts=one.attempts,
                 last_attempt=one.last_attempt,
                 deadline=deadline,

@@ -167,7 +167,7 @@ def _refusal(request: Request, response: Response) -> Error:
     try:
         fields = json.loads(response.body)
         code, detail = str(fields["message"]), fields.get("detail", "")
-    except (ValueError, LookupError, TypeError):
+    except ValueError, LookupError, TypeError:
         code, detail = "", " ".join(response.body[:200].decode(errors="replace").split())
     retryable = status in (408, 429) or status >= 500
 

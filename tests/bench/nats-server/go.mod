@@ -1,6 +1,6 @@
 module rustqueue.test/bench/nats-server
 
-go 1.24.0
+go 1.27
 
 tool github.com/nats-io/nats-server/v2
 

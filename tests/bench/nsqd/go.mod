@@ -1,6 +1,6 @@
 module rustqueue.test/bench/nsqd
 
-go 1.19
+go 1.27
 
 require github.com/nsqio/nsq v1.3.0
 

@@ -1,5 +1,5 @@
 module rustqueue.test/bench/peers
 
-go 1.19
+go 1.27
 
 require github.com/rabbitmq/amqp091-go v1.9.0

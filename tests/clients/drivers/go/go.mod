@@ -1,6 +1,6 @@
 module driver
 
-go 1.19
+go 1.27
 
 require rustqueue.example/client v0.0.0
 

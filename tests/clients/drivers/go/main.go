@@ -110,9 +110,9 @@ func handle(ctx context.Context, job *rustqueue.Job, batch int) error {
 	case "permanent":
 		return rustqueue.Permanent(errors.New("the job is hopeless"))
 	case "mixed":
-		return joined{rustqueue.Permanent(errors.New("the job is hopeless")), errors.New("the commit failed: no database")}
+		return errors.Join(rustqueue.Permanent(errors.New("the job is hopeless")), errors.New("the commit failed: no database"))
 	case "wrapped":
-		return fmt.Errorf("wrapped: %w", joined{rustqueue.Permanent(errors.New("the job is hopeless"))})
+		return fmt.Errorf("wrapped: %w", errors.Join(rustqueue.Permanent(errors.New("the job is hopeless"))))
 	case "retry":
 		return rustqueue.RetryAfter(duration(seconds), nil)
 	case "snooze":
@@ -150,29 +150,16 @@ func handleBatch(ctx context.Context, jobs []*rustqueue.Job) error {
 			failures["no such ID"] = errors.New("who?")
 		}
 		if action == "join" {
-			result = joined{failures, errors.New("the commit failed")}
+			result = errors.Join(failures, errors.New("the commit failed"))
 		}
 		if action == "wrap" {
 			result = fmt.Errorf("the commit failed: %w", failures)
 		}
 		if action == "join-nil" {
-			result = joined{failures}
+			result = errors.Join(failures)
 		}
 	}
 	return result
-}
-
-// joined is what errors.Join returns, which Go 1.19 lacks.
-type joined []error
-
-func (j joined) Unwrap() []error { return j }
-
-func (j joined) Error() string {
-	var lines []string
-	for _, err := range j {
-		lines = append(lines, err.Error())
-	}
-	return strings.Join(lines, "\n")
 }
 
 func watchHealth(health *rustqueue.Health) {

@@ -1,6 +1,6 @@
 module rustqueue.test/segmentio
 
-go 1.19
+go 1.27
 
 require github.com/segmentio/nsq-go v1.2.7
 
