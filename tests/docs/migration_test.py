@@ -1,5 +1,5 @@
 """The migration page and the README's swap, pasted beside the real programs of NSQ."""
-import contextlib, json, re
+import contextlib, json
 
 import pytest
 

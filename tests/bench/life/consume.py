@@ -1,7 +1,9 @@
 """What consume.go does, with pynsq at its defaults.  consume.py ADDRESS CHANNEL TOPIC..."""
-import functools, logging, os, sys, time
+import asyncio, functools, logging, os, sys, time
 
 import nsq
+
+asyncio.set_event_loop(asyncio.new_event_loop())  # This tornado expects that there is one.
 
 
 def handle(topic: str, message: nsq.Message) -> bool:

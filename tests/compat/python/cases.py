@@ -395,6 +395,6 @@ async def main():
 
 
 if __name__ == "__main__":
-    asyncio.get_event_loop_policy().get_event_loop()
+    asyncio.set_event_loop(asyncio.new_event_loop())
     loop = tornado.ioloop.IOLoop.current()
     loop.run_sync(main)

@@ -4,11 +4,12 @@ that it has asked. With --count 0 it prints each as it comes, until it is ended.
 
     lookup.py --lookup HOST:PORT --topic T --count N
 """
-import argparse, logging, os, sys
+import argparse, asyncio, logging, os, sys
 
 import nsq
 import tornado.ioloop
 
+asyncio.set_event_loop(asyncio.new_event_loop())  # This tornado expects that there is one.
 logging.disable(logging.CRITICAL)
 
 

@@ -3,11 +3,12 @@
 
     steady.py --tcp HOST:PORT --topic T [--tls-ca FILE --auth-secret SECRET]
 """
-import argparse, itertools, logging, ssl
+import argparse, asyncio, itertools, logging, ssl
 
 import nsq
 import tornado.ioloop
 
+asyncio.set_event_loop(asyncio.new_event_loop())  # This tornado expects that there is one.
 logging.disable(logging.CRITICAL)
 
 

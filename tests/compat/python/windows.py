@@ -5,6 +5,7 @@ import asyncio, logging, sys
 import nsq
 import tornado.ioloop
 
+asyncio.set_event_loop(asyncio.new_event_loop())  # This tornado expects that there is one.
 logging.disable(logging.CRITICAL)
 IN_FLIGHT = 8
 SETTINGS = {"renamed": {"user_agent": "billing/2"}, "deflate": {"deflate": True}, "auth": {"auth_secret": b"secret"}}
