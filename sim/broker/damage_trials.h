@@ -4,7 +4,7 @@
 //  BD1 `--verify` does not pass a directory that the Broker refuses, and a refusal names the damaged file or its directory.
 //  BD2 After one salvage the Broker starts and passes a scrub, and a second salvage finds nothing.
 //  BD3 Every delivered body was stored in that Topic.
-//  BD4 Only damage to a segment loses messages, and only those in that segment.
+//  BD4 Only damage to a segment or to the journal loses messages, and only those in that file.
 //  BD5 A loss or a redelivery is reported, except in the cases that docs/operations/repair.md lists as undetectable.
 //  BD6 A message that is published afterwards reaches every Channel.
 //  BD7 A journal from before the last start is refused, and salvage does not replay it.
