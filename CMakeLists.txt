@@ -1,10 +1,13 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 file(STRINGS version.txt version)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS version.txt)
 project(rustqueue VERSION ${version} LANGUAGES CXX)
 
 if(NOT CMAKE_SYSTEM_NAME STREQUAL "Linux")
   message(FATAL_ERROR "RustQueue builds only on Linux. Elsewhere, use `docker compose up -d` and `make test`.")
+endif()
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 16 AND NOT CMAKE_CROSSCOMPILING)
+  message(FATAL_ERROR "RustQueue needs GCC 16 or newer, and ${CMAKE_CXX_COMPILER} is ${CMAKE_CXX_COMPILER_VERSION}. See docs/install.md.")
 endif()
 if(NOT CMAKE_BUILD_TYPE AND NOT CMAKE_CONFIGURATION_TYPES)
   set(CMAKE_BUILD_TYPE Release CACHE STRING "Debug, Release, RelWithDebInfo, or None for CMAKE_CXX_FLAGS alone" FORCE)
@@ -22,9 +25,10 @@ cmake_dependent_option(RQ_TESTS "Build the unit and property tests" ON "RQ_FAULT
 cmake_dependent_option(RQ_HARDEN "Stack protection, _FORTIFY_SOURCE, full RELRO and PIE" ON "NOT RQ_FAULT_INJECTION;NOT RQ_SANITIZE" OFF)
 set(RQ_SANITIZE "" CACHE STRING "Sanitizers, for example address,undefined")
 
-set(CMAKE_CXX_STANDARD 20)
+set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)  # There are none, and a scan would preprocess every file once more.
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
 
@@ -45,9 +49,6 @@ endif()
 add_compile_options(-Wall -Wextra -Wpedantic -Wshadow -Wnon-virtual-dtor -Woverloaded-virtual)
 if(RQ_WERROR)
   add_compile_options(-Werror)
-endif()
-if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 13)
-  add_compile_options(-Wno-restrict -Wno-array-bounds -Wno-stringop-overflow -Wno-stringop-overread)  # false alarms in std::string from -O2 on (GCC bug 105651)
 endif()
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")  # The compiler collects no garbage below 512 MiB. The code that it emits is the same.
   add_compile_options(--param=ggc-min-heapsize=524288)
@@ -81,6 +82,7 @@ add_compile_definitions(RQ_VERSION="${PROJECT_VERSION}")
 include_directories(${CMAKE_SOURCE_DIR})
 
 include(cmake/libraries.cmake)
+include(cmake/runtime.cmake)
 if(RQ_FAULT_INJECTION)
   include(cmake/plants.cmake)
 endif()
@@ -88,7 +90,7 @@ endif()
 # rq_precompile(TARGET OWNER): TARGET takes the precompiled headers of OWNER, or makes them when it is the owner. Only what comes from
 # outside the tree is in them, so a change here never makes everything else be compiled again.
 set(RQ_PRECOMPILED <algorithm> <array> <cstdint> <deque> <functional> <limits> <map> <memory> <optional> <set> <span> <string> <string_view> <utility> <vector>
-    <charconv> <variant> <fmt/format.h> <fmt/ranges.h> <tl/expected.hpp> <boost/intrusive/list.hpp> <boost/intrusive/set.hpp>
+    <charconv> <variant> <expected> <fmt/format.h> <fmt/ranges.h> <boost/intrusive/list.hpp> <boost/intrusive/set.hpp>
     <boost/json/parse.hpp> <boost/json/serialize.hpp> <boost/unordered/unordered_flat_map.hpp>)
 function(rq_precompile target owner)
   if(NOT RQ_PCH)
@@ -221,7 +223,7 @@ function(rq_program name)
   add_executable(${name} ${sources})
   rq_link(${name} ${ARGN})
   rq_precompile(${name} rq_base)
-  # An archive carries its libraries there. Unlike RUNPATH, RPATH also applies to the libraries that these load.
+  # libstdc++ is there, and in an archive all libraries are. Unlike RUNPATH, RPATH also applies to the libraries that these load.
   set_target_properties(${name} PROPERTIES INSTALL_RPATH "$ORIGIN/../lib/rustqueue" BUILD_WITH_INSTALL_RPATH ON
                         INSTALL_RPATH_USE_LINK_PATH ON)
   target_link_options(${name} PRIVATE -Wl,--disable-new-dtags)

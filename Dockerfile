@@ -1,6 +1,10 @@
 # The image for one machine: every program but the operator, and the Console's page.
 #   docker build -t rustqueue:dev .
+FROM mambaorg/micromamba:2 AS micromamba
+
 FROM debian:bookworm-slim AS build
+# scripts/setup gets GCC, CMake and the other languages from conda-forge, because Debian's are too old.
+COPY --from=micromamba /bin/micromamba /usr/local/bin/
 WORKDIR /src
 # Each step gets only the files that it reads, so that an edit repeats as little as possible.
 COPY scripts/lib.sh scripts/setup scripts/ui scripts/
@@ -27,6 +31,7 @@ RUN mkdir /data && chown 65532:65532 /data && ln -s rustqueued /usr/local/bin/ru
 COPY --from=build /src/build/release/bin/rustqueued /src/build/release/bin/rustqueue-discovery /src/build/release/bin/rustqueue-proxy \
      /src/build/release/bin/rustqueuectl /src/build/release/bin/rustqueue-bench \
      /src/build/release/bin/rustqueue-ledger /src/build/release/bin/rustqueue-console /usr/local/bin/
+COPY --from=build /src/build/release/lib /usr/local/lib
 COPY --from=build /src/build/ui /usr/share/rustqueue-console
 COPY rustqueued.example.toml /etc/rustqueue/rustqueue.toml
 USER 65532:65532

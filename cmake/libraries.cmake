@@ -16,7 +16,6 @@ rq_require(ISAL 2.30)
 rq_require(OpenSSL 3.0)
 rq_require(RE2 9)
 rq_require(Snappy 1.1.9 CONFIG)
-rq_require(tl-expected 1.0 CONFIG)
 rq_require(tomlplusplus 3.3 CONFIG)
 rq_require(yaml-cpp 0.7 CONFIG)
 rq_require(ZLIB 1.2.13)
@@ -32,7 +31,7 @@ if(NOT TARGET yaml-cpp::yaml-cpp)  # The name before 0.8 has no namespace.
 endif()
 
 # All parts share one precompiled header, so all must be compiled with the definitions of the libraries in it.
-link_libraries(Boost::json fmt::fmt tl::expected)
+link_libraries(Boost::json fmt::fmt)
 # Every part sees the other headers, and links only what it calls. toml++ is never linked, since services/program/toml.h
 # configures its inline functions.
 foreach(library Asio::Asio CLI11::CLI11 ISAL::ISAL OpenSSL::SSL RE2::RE2 Snappy::snappy tomlplusplus::tomlplusplus

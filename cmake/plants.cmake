@@ -1,5 +1,5 @@
 # A build with fault injection compiles a patched copy of each source that sim/plants changes, instead of the source itself.
-find_package(Python3 3.11 REQUIRED COMPONENTS Interpreter)
+find_package(Python3 3.15 REQUIRED COMPONENTS Interpreter)
 set(generate ${Python3_EXECUTABLE} ${CMAKE_SOURCE_DIR}/scripts/plants/generate.py)
 file(GLOB catalogue CONFIGURE_DEPENDS sim/plants/*.toml)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${catalogue})

@@ -1,5 +1,5 @@
 # Writes the unity files of all targets. CMake's own name their sources by absolute paths, so a clone in another folder would find
-# none of their objects in the compiler's cache. The target property UNITY_BUILD_RELOCATABLE can replace this file from CMake 4.0 on.
+# none of their objects in the compiler's cache. UNITY_BUILD_RELOCATABLE would fix that, but can't keep the batches stable for RQ_ALONE.
 set(RQ_ALONE "" CACHE STRING "A regular expression for the sources that are being edited, which then compile alone")
 
 function(rq_unite target)

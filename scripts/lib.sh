@@ -27,6 +27,7 @@ export CCACHE_DEPEND=1
 
 . scripts/machine/packages.sh
 . scripts/machine/apt.sh
+. scripts/machine/languages.sh
 . scripts/machine/toolchain.sh
 
 # development_config DATA >CONFIG: a configuration for a developer's machine.

@@ -46,7 +46,7 @@ jobs:
       - run: find /unused -mindepth 2 -delete && df -h .
       # The cache is found only if zstd is there both when it is restored and when it is saved, or at neither time.
       - run: apt-get update && apt-get install --yes --no-install-recommends ca-certificates git zstd
-      - uses: mamba-org/setup-micromamba@v2  # for Kubernetes and the stages `conda` and `openssl-4`
+      - uses: mamba-org/setup-micromamba@v2  # for the compilers, Kubernetes and some stages
         with:
           init-shell: none
       - uses: actions/checkout@v5
@@ -58,7 +58,7 @@ jobs:
         with:
           path: |
             ~/.cache/ccache
-            ~/.cache/rustqueue-clang-14
+            ~/.cache/rustqueue-clang-syntax
             ~/.cache/rustqueue-clang-tidy
           key: compiler/${{ matrix.name }}/${{ github.sha }}
           restore-keys: compiler/${{ matrix.name }}/

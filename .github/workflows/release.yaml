@@ -17,7 +17,10 @@ jobs:
     runs-on: ${{ matrix.runner }}
     container: debian:12
     steps:
-      - run: apt-get update && apt-get install --yes --no-install-recommends ca-certificates git python3
+      - run: apt-get update && apt-get install --yes --no-install-recommends bzip2 ca-certificates git python3
+      - uses: mamba-org/setup-micromamba@v2  # for the compilers
+        with:
+          init-shell: none
       - uses: actions/checkout@v5
       - run: |
           git config --global --add safe.directory "$GITHUB_WORKSPACE"

@@ -19,7 +19,10 @@ jobs:
     timeout-minutes: 360
     container: debian:12
     steps:
-      - run: apt-get update && apt-get install --yes --no-install-recommends ca-certificates git
+      - run: apt-get update && apt-get install --yes --no-install-recommends bzip2 ca-certificates git
+      - uses: mamba-org/setup-micromamba@v2  # for the compilers
+        with:
+          init-shell: none
       - uses: actions/checkout@v5
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/cache/restore@v5

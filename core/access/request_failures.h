@@ -59,10 +59,6 @@ class RequestFailures {
   template <class Text>
   using KeyOf = std::tuple<Request::Operation, Text, Text, Text>;  // with the Topic, the Channel and the user
   using Key = KeyOf<std::string_view>;
-  struct KeyOrder {  // std::less<> would compare two types of tuple, which clang 14 cannot compile.
-    using is_transparent = void;
-    bool operator()(const Key& left, const Key& right) const { return left < right; }
-  };
   struct Series {
     std::uint64_t failures = 0;
     Instant began{}, latest{};
@@ -82,7 +78,7 @@ class RequestFailures {
   void end_series(const Request& request);
   Series* begin_series(const Key& key, Instant now);  // null if it stays a candidate
 
-  std::map<KeyOf<std::string>, Series, KeyOrder> series_;
+  std::map<KeyOf<std::string>, Series, std::less<>> series_;
   std::vector<Candidate> candidates_;
   Instant crowded_at_{};  // when a name last found all series in use
 };

@@ -276,14 +276,14 @@ bool is_listen_address(std::string_view text) {
   return is_socket_address(text.starts_with(':') ? "0.0.0.0" + std::string(text) : std::string(text));
 }
 
-tl::expected<Config, std::string> load_config(const ConfigFile& file, const Environment& environment) {
+std::expected<Config, std::string> load_config(const ConfigFile& file, const Environment& environment) {
   Config config;
   if (const auto usual = environment.find(kDefaultDataPathVariable); usual != environment.end() && !usual->second.empty())
     config.storage.data_path = usual->second;
-  if (Failure failure = apply_file(config, file)) return tl::unexpected(*failure);
-  if (Failure failure = apply_environment(config, environment)) return tl::unexpected(*failure);
+  if (Failure failure = apply_file(config, file)) return std::unexpected(*failure);
+  if (Failure failure = apply_environment(config, environment)) return std::unexpected(*failure);
   unwrap_host(config.node.broadcast_address);
-  if (Failure failure = choose_listeners(config, environment)) return tl::unexpected(*failure);
+  if (Failure failure = choose_listeners(config, environment)) return std::unexpected(*failure);
   // Otherwise a client would get around the check by not starting TLS.
   if (config.security.tls.requires_certificate()) config.security.tls.required = true;
   return config;

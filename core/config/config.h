@@ -9,11 +9,11 @@
 #pragma once
 
 #include <cstdint>
+#include <expected>
 #include <map>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -246,7 +246,7 @@ using ConfigFile = std::vector<std::pair<std::string, ConfigValue>>;
 using Environment = std::map<std::string, std::string>;
 
 // Defaults, then the file, then the environment (POD_NAME included). The error names the key or variable.
-tl::expected<Config, std::string> load_config(const ConfigFile& file, const Environment& environment);
+std::expected<Config, std::string> load_config(const ConfigFile& file, const Environment& environment);
 
 // What the rules about files of certificates and tokens need to know about the file system.
 struct PathProbe {

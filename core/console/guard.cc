@@ -72,15 +72,15 @@ std::string cookie(std::string_view value, std::int64_t seconds) {
 
 http::Response refused(const manage::Refusal& refusal) { return console::refusal(refusal.status, refusal.code, refusal.detail); }
 
-tl::expected<kube::Json, http::Response> json_body(const Incoming& incoming) {
+std::expected<kube::Json, http::Response> json_body(const Incoming& incoming) {
   const std::string type = media_type(incoming.request);
   if (type != "application/json" && !(type.starts_with("application/") && type.ends_with("+json")))
-    return tl::unexpected(refusal(415, "E_CONTENT_TYPE", "the body has to be application/json"));
+    return std::unexpected(refusal(415, "E_CONTENT_TYPE", "the body has to be application/json"));
   boost::system::error_code error;
   kube::Json document =
       boost::json::parse({reinterpret_cast<const char*>(incoming.body.bytes().data()), incoming.body.size()}, error);
-  if (error) return tl::unexpected(refusal(400, "E_BAD_BODY", "the body is no JSON document: " + error.message()));
-  return tl::expected<kube::Json, http::Response>(tl::in_place, std::move(document));
+  if (error) return std::unexpected(refusal(400, "E_BAD_BODY", "the body is no JSON document: " + error.message()));
+  return std::expected<kube::Json, http::Response>(std::in_place, std::move(document));
 }
 
 Guard::Guard(ManagementOptions options, const Place& place)
@@ -127,21 +127,21 @@ std::optional<http::Response> Guard::check_page(const http::Request& request) co
   return std::nullopt;
 }
 
-tl::expected<Guard::Caller, http::Response> Guard::identify(const Incoming& incoming, Now now) const {
+std::expected<Guard::Caller, http::Response> Guard::identify(const Incoming& incoming, Now now) const {
   const http::Request& request = incoming.request;
-  if (!hosts_.has(request.header("Host"))) return tl::unexpected(foreign_host(request));
+  if (!hosts_.has(request.header("Host"))) return std::unexpected(foreign_host(request));
   const Visitor who = visitor(request);
   const std::string_view agent = request.header("User-Agent");
   return Caller{session(request, who, now),
                 {shown(who.name), std::string(host_of(incoming.peer)), shown(agent.empty() ? "unknown" : agent)}};
 }
 
-tl::expected<Guard::Caller, http::Response> Guard::admit(const Incoming& incoming, Now now) const {
-  if (auto response = check_page(incoming.request)) return tl::unexpected(std::move(*response));
-  tl::expected<Caller, http::Response> caller = identify(incoming, now);
+std::expected<Guard::Caller, http::Response> Guard::admit(const Incoming& incoming, Now now) const {
+  if (auto response = check_page(incoming.request)) return std::unexpected(std::move(*response));
+  std::expected<Caller, http::Response> caller = identify(incoming, now);
   if (!caller) return caller;
   if (caller->session == nullptr || !manage::equal_secretly(incoming.request.header("X-RustQueue-CSRF"), caller->session->csrf))
-    return tl::unexpected(refusal(401, "E_MANAGEMENT_LOCKED", "changes are locked: unlock them first"));
+    return std::unexpected(refusal(401, "E_MANAGEMENT_LOCKED", "changes are locked: unlock them first"));
   return caller;
 }
 

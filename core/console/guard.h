@@ -6,9 +6,9 @@
 #pragma once
 
 #include <cstdint>
+#include <expected>
 #include <optional>
 #include <string>
-#include <tl/expected.hpp>
 #include <vector>
 
 #include "core/base/slice.h"
@@ -39,7 +39,7 @@ struct Incoming {
 };
 
 http::Response refused(const manage::Refusal& refusal);
-tl::expected<kube::Json, http::Response> json_body(const Incoming& incoming);
+std::expected<kube::Json, http::Response> json_body(const Incoming& incoming);
 
 class Guard {
  public:
@@ -59,9 +59,9 @@ class Guard {
     manage::Person person;
   };
   // For a request that changes something. The caller has a session.
-  tl::expected<Caller, http::Response> admit(const Incoming& incoming, Now now) const;
+  std::expected<Caller, http::Response> admit(const Incoming& incoming, Now now) const;
   // For a GET, whose response a page of another origin cannot read. The caller has no session while changes are locked.
-  tl::expected<Caller, http::Response> identify(const Incoming& incoming, Now now) const;
+  std::expected<Caller, http::Response> identify(const Incoming& incoming, Now now) const;
 
  private:
   struct Visitor {

@@ -39,8 +39,8 @@ std::optional<LetterCursor> parse_cursor(std::string_view text) {
   return LetterCursor{*ms, *node, *position};
 }
 
-tl::unexpected<manage::Refusal> bad_query(std::string_view code, std::string detail) {
-  return tl::unexpected(manage::Refusal{400, code, std::move(detail)});
+std::unexpected<manage::Refusal> bad_query(std::string_view code, std::string detail) {
+  return std::unexpected(manage::Refusal{400, code, std::move(detail)});
 }
 
 std::string_view reason_of(const admin::Reply& reply) {
@@ -112,7 +112,7 @@ std::string LetterQuery::target(std::uint64_t from) const {
   return out;
 }
 
-tl::expected<LetterQuery, manage::Refusal> read_letter_query(std::string_view query) {
+std::expected<LetterQuery, manage::Refusal> read_letter_query(std::string_view query) {
   const auto arguments = http::Query::parse(query);
   if (!arguments) return bad_query("E_QUERY", "the query cannot be read");
   const auto text = [&](std::string_view key, const char* otherwise = "") {

@@ -8,10 +8,10 @@
 
 #include <compare>
 #include <cstdint>
+#include <expected>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 #include <vector>
 
 #include "core/admin/broker_client.h"
@@ -38,7 +38,7 @@ struct LetterQuery {
   std::string target(std::uint64_t from) const;  // of the request to a Broker
 };
 // From the query of a browser's request. It has `errors` unless it says errors=false, so the caller must check its right.
-tl::expected<LetterQuery, manage::Refusal> read_letter_query(std::string_view query);
+std::expected<LetterQuery, manage::Refusal> read_letter_query(std::string_view query);
 
 struct Letter {
   std::string id, first_id, cause, error;  // The Broker may have forgotten all but the first.

@@ -16,14 +16,14 @@ namespace rq::console {
 namespace {
 
 // The ids that a preview names, without repeats. It is empty for "all", which must be asked for by name.
-tl::expected<std::vector<std::uint64_t>, std::string> chosen_ids(const kube::Json& body) {
+std::expected<std::vector<std::uint64_t>, std::string> chosen_ids(const kube::Json& body) {
   const boost::json::array& listed = kube::list_at(body, {"ids"});
   if (kube::flag_at(body, {"all"}) ? kube::find(body, {"ids"}) != nullptr : listed.empty() || listed.size() > wire::kIdsMax)
-    return tl::unexpected(fmt::format("send either all: true, or ids with 1 to {} dead letters", wire::kIdsMax));
+    return std::unexpected(fmt::format("send either all: true, or ids with 1 to {} dead letters", wire::kIdsMax));
   std::set<std::uint64_t> ids;
   for (const kube::Json& text : listed) {
     const std::optional<std::uint64_t> id = parse_hex16(kube::text_at(text, {}));
-    if (!id) return tl::unexpected<std::string>("each of the ids is 16 lowercase hexadecimal digits");
+    if (!id) return std::unexpected<std::string>("each of the ids is 16 lowercase hexadecimal digits");
     ids.insert(*id);
   }
   return std::vector(ids.begin(), ids.end());

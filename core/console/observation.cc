@@ -144,15 +144,15 @@ class Queue final : public JsonTarget {
 
 }  // namespace
 
-tl::expected<Head, std::string> read_head(ConstBuf json) {
-  if (json.size() > kHeadBytesMax) return tl::unexpected<std::string>("longer than 256 KiB");
+std::expected<Head, std::string> read_head(ConstBuf json) {
+  if (json.size() > kHeadBytesMax) return std::unexpected<std::string>("longer than 256 KiB");
   boost::system::error_code error;
   const Json document = boost::json::parse({reinterpret_cast<const char*>(json.data()), json.size()}, error);
-  if (error) return tl::unexpected<std::string>("not a JSON document");
+  if (error) return std::unexpected<std::string>("not a JSON document");
   auto members = pick(document, kHead);
-  if (!members) return tl::unexpected(members.error());
+  if (!members) return std::unexpected(members.error());
   auto health = wire::read_health(json);
-  if (!health) return tl::unexpected<std::string>("its readiness cannot be read");
+  if (!health) return std::unexpected<std::string>("its readiness cannot be read");
   Head head;
   head.health = std::move(*health);
   head.revision = count_at(*members, {"registry_revision"});
@@ -164,8 +164,8 @@ tl::expected<Head, std::string> read_head(ConstBuf json) {
   return head;
 }
 
-tl::expected<Catalog, std::string> read_catalog(ConstBuf json) {
-  if (json.size() > kCatalogBytesMax) return tl::unexpected<std::string>("longer than 32 MiB");
+std::expected<Catalog, std::string> read_catalog(ConstBuf json) {
+  if (json.size() > kCatalogBytesMax) return std::unexpected<std::string>("longer than 32 MiB");
   Catalog catalog;
   Json storage, rest;
   Tree storage_tree(storage);
@@ -175,13 +175,13 @@ tl::expected<Catalog, std::string> read_catalog(ConstBuf json) {
   document.add("registry_revision", catalog.revision, Need::optional);
   document.add("storage", storage_tree);
   document.add("queue", queue);
-  if (const JsonDefect defect = read_json(json, document)) return tl::unexpected(*defect);
-  if (!queue.with_topics()) return tl::unexpected<std::string>("missing key queue.topics");
+  if (const JsonDefect defect = read_json(json, document)) return std::unexpected(*defect);
+  if (!queue.with_topics()) return std::unexpected<std::string>("missing key queue.topics");
   auto picked = pick(storage, kStorage);
-  if (!picked) return tl::unexpected("storage: " + picked.error());
+  if (!picked) return std::unexpected("storage: " + picked.error());
   catalog.storage = std::move(*picked);
   picked = pick(rest, kQueue);
-  if (!picked) return tl::unexpected("queue: " + picked.error());
+  if (!picked) return std::unexpected("queue: " + picked.error());
   catalog.queue = std::move(*picked);
   wire::sort_by_name(catalog.topics);
   return catalog;

@@ -6,10 +6,10 @@
 #pragma once
 
 #include <cstdint>
+#include <expected>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 #include <vector>
 
 #include "core/base/bytes.h"
@@ -39,7 +39,7 @@ struct Catalog {
 };
 
 // The failure says what is wrong with the document.
-tl::expected<Head, std::string> read_head(ConstBuf json);
-tl::expected<Catalog, std::string> read_catalog(ConstBuf json);
+std::expected<Head, std::string> read_head(ConstBuf json);
+std::expected<Catalog, std::string> read_catalog(ConstBuf json);
 
 }  // namespace rq::console

@@ -63,15 +63,15 @@ std::string name_of_member(const Member& member) {
 
 }  // namespace
 
-tl::expected<Json, std::string> pick(const Json& document, std::span<const Member> members) {
-  if (!document.is_object()) return tl::unexpected<std::string>("no JSON object");
+std::expected<Json, std::string> pick(const Json& document, std::span<const Member> members) {
+  if (!document.is_object()) return std::unexpected<std::string>("no JSON object");
   object out;
   for (const Member& member : members) {
     const Json* value =
         member.object.empty() ? kube::find(document, {member.key}) : kube::find(document, {member.object, member.key});
-    if (value == nullptr && member.needed) return tl::unexpected("missing key " + name_of_member(member));
+    if (value == nullptr && member.needed) return std::unexpected("missing key " + name_of_member(member));
     if (value != nullptr && !fits(*value, member.kind))
-      return tl::unexpected("value of the wrong type at " + name_of_member(member));
+      return std::unexpected("value of the wrong type at " + name_of_member(member));
     object* into = &out;
     if (!member.object.empty()) {
       Json& inner = out[view_of(member.object)];

@@ -3,10 +3,10 @@
 #pragma once
 
 #include <cstdint>
+#include <expected>
 #include <span>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 
 #include "core/base/json_writer.h"
 #include "core/kube/json.h"
@@ -22,7 +22,7 @@ struct Member {
 };
 
 // The failure names the member.
-tl::expected<kube::Json, std::string> pick(const kube::Json& document, std::span<const Member> members);
+std::expected<kube::Json, std::string> pick(const kube::Json& document, std::span<const Member> members);
 
 inline boost::json::string_view view_of(std::string_view text) { return {text.data(), text.size()}; }  // as keys are looked up
 

@@ -65,7 +65,7 @@ class Poller {
   struct Document {
     std::size_t place = 0;
     Slice text;
-    tl::expected<Catalog, std::string> value;
+    std::expected<Catalog, std::string> value;
   };
 
   void serve();

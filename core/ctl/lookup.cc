@@ -27,7 +27,7 @@ Lookup::Result read_owners(const kube::Json& document) {
   Lookup::Found found{.owners_only = true};
   for (const kube::Json& producer : kube::list_at(document, {"producers"})) {
     const std::string address = address_in(producer, "tcp_port");
-    if (!is_host_port(address)) return tl::unexpected<std::string>("it lists a Broker without a valid address");
+    if (!is_host_port(address)) return std::unexpected<std::string>("it lists a Broker without a valid address");
     found.brokers.push_back({.name = address, .absence = "the lookup lists only its NSQ port", .nsq_address = address});
   }
   return found;
@@ -107,7 +107,8 @@ Lookup::Result Lookup::conclude() {
     }
     return *best_;
   }
-  if (!joined_) return tl::unexpected(fmt::format("--lookup {}. Without discovery, name the Brokers with --brokers.", failures_));
+  if (!joined_)
+    return std::unexpected(fmt::format("--lookup {}. Without discovery, name the Brokers with --brokers.", failures_));
   // One nsqlookupd stands in for another, but a Broker does not.
   if (selves_.empty()) return *joined_;
   for (Broker& broker : silent_) {
@@ -129,7 +130,7 @@ std::optional<Lookup::Result> Lookup::take(const http::CallEvent& event, Now now
     return boost::json::parse(text_of(body.bytes()), ec);
   };
   if (step_ == Step::advertised_id) return take_advertised_id(kube::text_at(own_document(), {"start_id"}));
-  if (status == 0) return Result(tl::unexpected(std::string(event.failure.reason)));
+  if (status == 0) return Result(std::unexpected(std::string(event.failure.reason)));
   if (step_ == Step::info && status < 500) return take_info(own_document(), now);
   if (step_ == Step::own_id) {
     selves_.at(asked_).start_id = kube::text_at(own_document(), {"start_id"});
@@ -143,7 +144,7 @@ std::optional<Lookup::Result> Lookup::take(const http::CallEvent& event, Now now
   Result result = read(event);
   const std::string doubt = result ? doubt_of(*result, event) : "";
   if (doubt.empty()) return result;
-  if (!subscribes(command_.action) && command_.action != Action::publish) return Result(tl::unexpected(doubt));
+  if (!subscribes(command_.action) && command_.action != Action::publish) return Result(std::unexpected(doubt));
   result->doubt = fmt::format("{}: {}", servers_[asked_].authority, doubt);
   return result;
 }
@@ -168,7 +169,7 @@ Lookup::Result Lookup::take_advertised_id(std::string_view start_id) {
   const http::Url& server = servers_[asked_];
   const bool same = !start_id.empty() && start_id == self.start_id;
   if (!same && (server.https || !prefix_of(server).empty()))
-    return tl::unexpected(fmt::format("this Broker does not answer at {}, which it advertises", printable(self.advertised)));
+    return std::unexpected(fmt::format("this Broker does not answer at {}, which it advertises", printable(self.advertised)));
   self.address = same ? self.advertised : server.address();
   return only(self.address);
 }
@@ -188,20 +189,21 @@ Lookup::Result Lookup::read(const http::CallEvent& event) {
   const std::string_view text = text_of(body.bytes());
   if (step_ == Step::owners && http_.head(event.id).status == 404 && wire::read_error_body(text).code == "TOPIC_NOT_FOUND")
     return Found{.owners_only = true};
-  if (text.starts_with("E_BROKER_REQUIRED ")) return tl::unexpected<std::string>(kIsProxy);
+  if (text.starts_with("E_BROKER_REQUIRED ")) return std::unexpected<std::string>(kIsProxy);
   if (const int status = http_.head(event.id).status; status != 200)
-    return tl::unexpected(fmt::format("{} {}", status, printable(text.substr(0, std::min<std::size_t>(text.find('\n'), 200)))));
+    return std::unexpected(fmt::format("{} {}", status, printable(text.substr(0, std::min<std::size_t>(text.find('\n'), 200)))));
   boost::system::error_code ec;
   const kube::Json document = boost::json::parse({text.data(), text.size()}, ec);
-  if (kube::find(document, {"producers"}) == nullptr) return tl::unexpected<std::string>("the response is not a list of Brokers");
+  if (kube::find(document, {"producers"}) == nullptr)
+    return std::unexpected<std::string>("the response is not a list of Brokers");
   if (step_ == Step::owners) return read_owners(document);
   Found found;
   for (const kube::Json& producer : kube::list_at(document, {"producers"})) {
     const std::string address = address_in(producer, "http_port");
-    if (!is_host_port(address)) return tl::unexpected<std::string>("it lists a Broker without a valid address");
+    if (!is_host_port(address)) return std::unexpected<std::string>("it lists a Broker without a valid address");
     // Commands change and count per Broker, so two of them must not hide behind one address.
     if (std::ranges::count(found.brokers, address, &Broker::name) > 0)
-      return tl::unexpected(
+      return std::unexpected(
           fmt::format("two Brokers announce {}; give each its own node.broadcast_address, or use --brokers", address));
     found.brokers.push_back({.name = address, .address = address, .node_id = count_at(producer, "node_id")});
   }

@@ -11,10 +11,10 @@
 //     refused, except for `consume`, `tail` and `pub`, which may well work with it and get a warning.
 #pragma once
 
+#include <expected>
 #include <map>
 #include <optional>
 #include <string>
-#include <tl/expected.hpp>
 #include <vector>
 
 #include "core/ctl/common/brokers.h"
@@ -31,7 +31,7 @@ class Lookup {
     bool owners_only = false;  // of the Topic, which may have none yet
     std::string doubt{};       // the warning of I5
   };
-  using Result = tl::expected<Found, std::string>;
+  using Result = std::expected<Found, std::string>;
 
   Lookup(io::Host& host, const Command& command) : command_(command), servers_(command.lookups), http_(host, {}) {}
 

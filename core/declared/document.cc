@@ -193,17 +193,17 @@ Parsed read_entries(const boost::json::value& list, const Reading& reading) {
   Document document;
   std::vector<Entry> entries;
   if (Defect defect = EntryReader(reading, document.warnings).read_list(list, "topics", entry_settings(), entries))
-    return tl::unexpected(std::move(*defect));
+    return std::unexpected(std::move(*defect));
   document.declarations = Declarations(std::move(entries));
   return document;
 }
 
 Parsed read_file_root(const boost::json::value& root, const Reading& reading) {
-  if (!root.is_object()) return tl::unexpected("expected a table, found " + shown_value(root));
+  if (!root.is_object()) return std::unexpected("expected a table, found " + shown_value(root));
   const Value none;
   const Value* topics = root.get_object().if_contains("topics");
   if (topics != nullptr && topics->is_object())
-    return tl::unexpected(std::string("topics: each entry begins with [[topics]], not [topics]"));
+    return std::unexpected(std::string("topics: each entry begins with [[topics]], not [topics]"));
   Parsed parsed = read_entries(topics != nullptr ? *topics : none, reading);
   if (!parsed) return parsed;
   for (const auto& member : root.get_object())

@@ -4,9 +4,9 @@
 
 #include <boost/json/fwd.hpp>
 #include <cstdint>
+#include <expected>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 #include <vector>
 
 #include "core/declared/declarations.h"
@@ -29,7 +29,7 @@ struct Document {
   std::vector<std::string> warnings;  // about unknown keys, which a newer version may know, and keys without effect
 };
 // An error names the entry and the key.
-using Parsed = tl::expected<Document, std::string>;
+using Parsed = std::expected<Document, std::string>;
 
 Parsed read_entries(const boost::json::value& list, const Reading& reading = {});
 Parsed read_file_root(const boost::json::value& root, const Reading& reading = {});  // a table with the list `topics`

@@ -62,41 +62,42 @@ std::optional<unsigned> cron_number(std::string_view text) {
   return number;
 }
 
-tl::expected<unsigned, std::string> cron_value(const CronField& field, std::string_view text) {
+std::expected<unsigned, std::string> cron_value(const CronField& field, std::string_view text) {
   const auto& names = field.value_names;
   if (const auto name = std::ranges::find(names, lower(text)); name != names.end())
     return field.first + static_cast<unsigned>(name - names.begin());
   if (const auto number = cron_number(text); number && *number >= field.first && *number <= field.value_max) return *number;
-  return tl::unexpected(fmt::format("the {} must be {} to {}{}, not \"{}\"", field.name, field.first, field.value_max,
-                                    names.empty() ? "" : fmt::format(" or {} to {}", names.front(), names.back()), text));
+  return std::unexpected(fmt::format("the {} must be {} to {}{}, not \"{}\"", field.name, field.first, field.value_max,
+                                     names.empty() ? "" : fmt::format(" or {} to {}", names.front(), names.back()), text));
 }
 
 // `*`, `5` or `5-10`. Before a step, `5` runs to the field's end.
-tl::expected<std::pair<unsigned, unsigned>, std::string> cron_range(const CronField& field, std::string_view text, bool stepped) {
+std::expected<std::pair<unsigned, unsigned>, std::string> cron_range(const CronField& field, std::string_view text,
+                                                                     bool stepped) {
   if (text == "*") return std::pair(field.first, field.last);
   const std::size_t dash = text.find('-');
   const auto from = cron_value(field, text.substr(0, dash));
-  if (!from) return tl::unexpected(from.error());
+  if (!from) return std::unexpected(from.error());
   if (dash == std::string_view::npos) return std::pair(*from, stepped ? std::max(*from, field.last) : *from);
   const auto to = cron_value(field, text.substr(dash + 1));
-  if (!to) return tl::unexpected(to.error());
+  if (!to) return std::unexpected(to.error());
   if (*from <= *to) return std::pair(*from, *to);
   if (*to == 0 && field.value_max == kLateSunday) return std::pair(*from, kLateSunday);  // fri-sun
-  return tl::unexpected(fmt::format("the {}'s range \"{}\" runs backwards; write {}-{},{}-{}", field.name, text, *from,
-                                    field.value_max, field.first, *to));
+  return std::unexpected(fmt::format("the {}'s range \"{}\" runs backwards; write {}-{},{}-{}", field.name, text, *from,
+                                     field.value_max, field.first, *to));
 }
 
-tl::expected<CronValues, std::string> cron_values(const CronField& field, std::string_view list) {
+std::expected<CronValues, std::string> cron_values(const CronField& field, std::string_view list) {
   CronValues values;
   for (const std::string_view item : split_at(list, ",")) {
     const std::size_t slash = item.find('/');
     const bool stepped = slash != std::string_view::npos;
     const auto range = cron_range(field, item.substr(0, slash), stepped);
-    if (!range) return tl::unexpected(range.error());
+    if (!range) return std::unexpected(range.error());
     // A step starts over with each hour or day, so `*/90` would not mean every 90 minutes.
     const unsigned step = stepped ? cron_number(item.substr(slash + 1)).value_or(0) : 1, step_max = field.last - field.first + 1;
     if (step == 0 || step > step_max)
-      return tl::unexpected(
+      return std::unexpected(
           fmt::format("the {}'s step must be 1 to {}, not \"{}\"", field.name, step_max, item.substr(slash + 1)));
     for (unsigned value = range->first; value <= range->second; value += step)
       values.bits |= std::uint64_t{1} << (value > field.last ? field.first : value);
@@ -114,33 +115,33 @@ bool names_time_zone(std::span<const std::string_view> words) {
   return initial >= 'a' && initial <= 'z' && !cron_values(kCronFields[4], words.back());
 }
 
-tl::expected<std::vector<std::string_view>, std::string> cron_words(std::string_view text) {
-  if (text.size() > Schedule::kTextBytesMax) return tl::unexpected(fmt::format("it is over {} bytes", Schedule::kTextBytesMax));
+std::expected<std::vector<std::string_view>, std::string> cron_words(std::string_view text) {
+  if (text.size() > Schedule::kTextBytesMax) return std::unexpected(fmt::format("it is over {} bytes", Schedule::kTextBytesMax));
   if (!std::ranges::all_of(text, [](char c) { return c == '\t' || (c >= ' ' && c <= '~'); }))
-    return tl::unexpected<std::string>("it must be one line of ASCII text");
+    return std::unexpected<std::string>("it must be one line of ASCII text");
   std::vector<std::string_view> words = split_at(text, " \t");
   std::erase(words, std::string_view());
   if (!words.empty() && names_time_zone(words))
-    return tl::unexpected<std::string>("schedules are always in UTC, so remove the time zone");
+    return std::unexpected<std::string>("schedules are always in UTC, so remove the time zone");
   if (!words.empty() && words.front().starts_with('@')) {
     for (const auto& [shorthand, fields] : kShorthands)
       if (words.size() == 1 && equal_ignoring_case(words.front(), shorthand)) return split_at(fields, " ");
-    return tl::unexpected<std::string>("the shorthands are @hourly, @daily, @weekly, @monthly and @yearly");
+    return std::unexpected<std::string>("the shorthands are @hourly, @daily, @weekly, @monthly and @yearly");
   }
   if (words.size() == std::size(kCronFields)) return words;
-  return tl::unexpected(fmt::format("it needs five fields (minute, hour, day of the month, month, day of the week), not {}{}",
-                                    words.size(), words.size() > 5 ? "; there is none for seconds or years" : ""));
+  return std::unexpected(fmt::format("it needs five fields (minute, hour, day of the month, month, day of the week), not {}{}",
+                                     words.size(), words.size() > 5 ? "; there is none for seconds or years" : ""));
 }
 
 }  // namespace
 
-tl::expected<Schedule, std::string> Schedule::parse(std::string_view text) {
+std::expected<Schedule, std::string> Schedule::parse(std::string_view text) {
   const auto words = cron_words(text);
-  if (!words) return tl::unexpected(words.error());
+  if (!words) return std::unexpected(words.error());
   CronValues fields[std::size(kCronFields)];
   for (std::size_t i = 0; i < std::size(fields); ++i) {
     const auto values = cron_values(kCronFields[i], (*words)[i]);
-    if (!values) return tl::unexpected(values.error());
+    if (!values) return std::unexpected(values.error());
     fields[i] = *values;
   }
   const auto& [minutes, hours, days, months, weekdays] = fields;
@@ -151,7 +152,7 @@ tl::expected<Schedule, std::string> Schedule::parse(std::string_view text) {
   schedule.months_ = months.bits;
   schedule.weekdays_ = weekdays.bits;
   schedule.either_day_ = !days.unrestricted && !weekdays.unrestricted;
-  if (!schedule.has_a_date()) return tl::unexpected<std::string>("it never fires, because none of its months has such a day");
+  if (!schedule.has_a_date()) return std::unexpected<std::string>("it never fires, because none of its months has such a day");
   return schedule;
 }
 

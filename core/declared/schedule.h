@@ -6,9 +6,9 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <expected>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 
 namespace rq::declared {
 
@@ -17,7 +17,7 @@ class Schedule {
   static constexpr std::size_t kTextBytesMax = 512;  // enough to list every value of every field
 
   // Five fields with names, ranges, lists and steps, or a shorthand such as `@daily`. An error says what to fix.
-  static tl::expected<Schedule, std::string> parse(std::string_view text);
+  static std::expected<Schedule, std::string> parse(std::string_view text);
 
   std::int64_t next(std::int64_t after) const;    // the first tick later than that
   std::int64_t latest(std::int64_t until) const;  // the last tick that is not later than that

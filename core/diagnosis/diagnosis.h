@@ -30,7 +30,7 @@ struct BrokerReport {
 
 struct ProxyReport {
   std::string name;
-  tl::expected<wire::ProxyStatus, std::string> status;  // or why it does not serve
+  std::expected<wire::ProxyStatus, std::string> status;  // or why it does not serve
 };
 
 struct Options {

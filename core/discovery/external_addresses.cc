@@ -10,16 +10,16 @@
 
 namespace rq::discovery {
 
-tl::expected<ExternalAddresses, std::string> ExternalAddresses::parse(std::string_view text) {
+std::expected<ExternalAddresses, std::string> ExternalAddresses::parse(std::string_view text) {
   const auto decoded = utf8_text(text);
-  if (!decoded) return tl::unexpected(fmt::format("it {}", decoded.error()));
+  if (!decoded) return std::unexpected(fmt::format("it {}", decoded.error()));
   text = *decoded;
   ExternalAddresses out;
   for (std::size_t number = 1; !text.empty(); ++number) {
     const std::string_view line = text.substr(0, text.find('\n'));
     text.remove_prefix(std::min(line.size() + 1, text.size()));
     const std::string defect = out.add(trimmed(line.substr(0, line.find('#')), " \t\r"));
-    if (!defect.empty()) return tl::unexpected(fmt::format("line {} {}", number, defect));
+    if (!defect.empty()) return std::unexpected(fmt::format("line {} {}", number, defect));
   }
   return out;
 }

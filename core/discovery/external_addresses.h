@@ -6,11 +6,11 @@
 #pragma once
 
 #include <cstdint>
+#include <expected>
 #include <map>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 
 #include "core/wire/producers.h"
 
@@ -21,7 +21,7 @@ class ExternalAddresses {
   static constexpr std::uint64_t kBytesMax = 1 << 20;
 
   // The failure names the first line that is wrong.
-  static tl::expected<ExternalAddresses, std::string> parse(std::string_view text);
+  static std::expected<ExternalAddresses, std::string> parse(std::string_view text);
 
   // The Broker as those consumers must see it: with its external host and port, and without an HTTP port.
   std::optional<wire::Producer> of(const wire::Producer& broker) const;

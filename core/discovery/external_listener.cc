@@ -56,11 +56,11 @@ void ExternalListener::stop() {
   server_.stop_accepting();
 }
 
-tl::expected<ExternalAddresses, std::string> ExternalListener::file_content() {
+std::expected<ExternalAddresses, std::string> ExternalListener::file_content() {
   using Result = io::FileRead::Result;
   if (file_.result() == Result::ok) return ExternalAddresses::parse(file_.content());
-  if (file_.result() == Result::failed) return tl::unexpected<std::string>(io::errc_name(file_.error().code));
-  return tl::unexpected<std::string>(file_.result() == Result::missing ? "it does not exist" : "it is longer than 1 MiB");
+  if (file_.result() == Result::failed) return std::unexpected<std::string>(io::errc_name(file_.error().code));
+  return std::unexpected<std::string>(file_.result() == Result::missing ? "it does not exist" : "it is longer than 1 MiB");
 }
 
 void ExternalListener::on_file_step(io::Op&) {

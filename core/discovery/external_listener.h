@@ -45,7 +45,7 @@ class ExternalListener {
  private:
   void log_left_out(const Catalog& catalog);
   void on_file_step(io::Op&);
-  tl::expected<ExternalAddresses, std::string> file_content();
+  std::expected<ExternalAddresses, std::string> file_content();
 
   io::Host& host_;
   const ExternalOptions options_;

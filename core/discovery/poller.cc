@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <tl/expected.hpp>
+#include <expected>
 #include <utility>
 
 #include "core/base/check.h"
@@ -30,7 +30,7 @@ struct Poller::Registry {
   std::string endpoint;
   Instant began, heard;
   Slice text;
-  tl::expected<wire::Registry, std::string> value;
+  std::expected<wire::Registry, std::string> value;
   io::Op op;  // of the worker that reads `text` into `value`
   bool reading = false;
   bool left = false;  // the Broker is no longer among the endpoints

@@ -127,8 +127,8 @@ Value Options::value(std::string_view name) const {
   return typed_value(flag->type, flag->preset).value_or(std::int64_t{0});
 }
 
-tl::expected<Options, Refusal> read_command_line(std::span<const std::string> words) {
-  const auto refuse = [](int status, std::string why) { return tl::unexpected(Refusal{status, std::move(why)}); };
+std::expected<Options, Refusal> read_command_line(std::span<const std::string> words) {
+  const auto refuse = [](int status, std::string why) { return std::unexpected(Refusal{status, std::move(why)}); };
   Options options;
   std::size_t at = 0;
   while (at < words.size() && words[at].size() > 1 && words[at].front() == '-') {

@@ -6,12 +6,12 @@
 #pragma once
 
 #include <cstdint>
+#include <expected>
 #include <map>
 #include <optional>
 #include <span>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 #include <variant>
 #include <vector>
 
@@ -50,7 +50,7 @@ struct Refusal {
 };
 
 // `words` are the arguments after the program's name.
-tl::expected<Options, Refusal> read_command_line(std::span<const std::string> words);
+std::expected<Options, Refusal> read_command_line(std::span<const std::string> words);
 // Returns what is wrong with a value, by its key.
 std::optional<std::string> add_file(Options& options, const std::vector<FileEntry>& file);
 

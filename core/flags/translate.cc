@@ -185,17 +185,17 @@ void keep_given_options(const Options& options, broker::Config& config) {
 
 }  // namespace
 
-tl::expected<Translation, std::string> translate(const Options& options, broker::Environment environment,
-                                                 const Machine& machine) {
+std::expected<Translation, std::string> translate(const Options& options, broker::Environment environment,
+                                                  const Machine& machine) {
   Translation out;
   out.folder = machine.absolute(options.text("data-path"));
   Translator translator(options, machine, out.warnings);
-  if (auto refused = translator.run(out.folder)) return tl::unexpected(std::move(*refused));
+  if (auto refused = translator.run(out.folder)) return std::unexpected(std::move(*refused));
 
   environment.erase("POD_NAME");  // Pods of nsqd have it for their broadcast address, also in a Deployment.
   broker::ConfigFile file = translator.file();
   const auto given = broker::load_config(file, environment);
-  if (!given) return tl::unexpected(given.error());
+  if (!given) return std::unexpected(given.error());
   const auto stored = machine.stored(given->storage.data_path);
   const Resources resources = machine.resources(given->storage.data_path);
   for (auto& fitted : fitted_keys(*given, resources)) file.push_back(std::move(fitted));
@@ -209,7 +209,7 @@ tl::expected<Translation, std::string> translate(const Options& options, broker:
 
   const auto alone = broker::load_config(file, {});
   const auto loaded = alone ? broker::load_config(file, environment) : alone;
-  if (!loaded) return tl::unexpected(loaded.error());
+  if (!loaded) return std::unexpected(loaded.error());
   out.overrides = broker::overrides(*alone, *loaded, environment);
   broker::Config& config = out.config = *loaded;
 

@@ -8,10 +8,10 @@
 #pragma once
 
 #include <cstdint>
+#include <expected>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 #include <vector>
 
 #include "core/config/config.h"
@@ -48,6 +48,7 @@ struct Translation {
   std::optional<std::string> shortage;  // why no new data is created on this machine; existing data only gets a warning
 };
 
-tl::expected<Translation, std::string> translate(const Options& options, broker::Environment environment, const Machine& machine);
+std::expected<Translation, std::string> translate(const Options& options, broker::Environment environment,
+                                                  const Machine& machine);
 
 }  // namespace rq::flags

@@ -53,9 +53,9 @@ std::optional<std::int64_t> parse_http_date(std::string_view text, WallTime now)
 
 }  // namespace
 
-tl::expected<Headers, std::string> read_header_file(std::string_view text) {
+std::expected<Headers, std::string> read_header_file(std::string_view text) {
   const auto decoded = utf8_text(text);
-  if (!decoded) return tl::unexpected(fmt::format("it {}", decoded.error()));
+  if (!decoded) return std::unexpected(fmt::format("it {}", decoded.error()));
   text = *decoded;
   Headers out;
   for (std::size_t number = 1; !text.empty(); ++number) {
@@ -65,29 +65,29 @@ tl::expected<Headers, std::string> read_header_file(std::string_view text) {
     if (line.empty() || line.starts_with('#')) continue;
     const std::size_t colon = line.find(':');
     const std::string_view name = trimmed(line.substr(0, colon), " \t");
-    if (colon == line.npos || !is_token(name)) return tl::unexpected(fmt::format("line {} is not \"Name: value\"", number));
-    if (frames_the_request(name)) return tl::unexpected(fmt::format("line {}: {} cannot be set", number, name));
+    if (colon == line.npos || !is_token(name)) return std::unexpected(fmt::format("line {} is not \"Name: value\"", number));
+    if (frames_the_request(name)) return std::unexpected(fmt::format("line {}: {} cannot be set", number, name));
     const std::string_view value = trimmed(line.substr(colon + 1), " \t");
     if (std::ranges::any_of(value, [](char c) { return (static_cast<unsigned char>(c) < ' ' && c != '\t') || c == '\x7f'; }))
-      return tl::unexpected(fmt::format("line {}: the value of {} contains a control character", number, name));
+      return std::unexpected(fmt::format("line {}: the value of {} contains a control character", number, name));
     out.add(name, value);
   }
   return out;
 }
 
-tl::expected<UrlWithUser, std::string> parse_url_with_user(std::string_view text) {
+std::expected<UrlWithUser, std::string> parse_url_with_user(std::string_view text) {
   const std::size_t mark = text.find("://"), authority = mark == text.npos ? text.size() : mark + 3;
   const std::string_view rest = text.substr(authority);
   const std::size_t at = rest.substr(0, rest.find_first_of("/?#")).rfind('@');
   auto url = parse_url(at == rest.npos ? std::string(text) : fmt::format("{}{}", text.substr(0, authority), rest.substr(at + 1)));
-  if (!url) return tl::unexpected(url.error());
+  if (!url) return std::unexpected(url.error());
   if (at == rest.npos || at == 0) return UrlWithUser{std::move(*url)};
   const std::string_view given = rest.substr(0, at);
   const std::size_t colon = std::min(given.find(':'), given.size());
   const auto user = percent_decode(given.substr(0, colon), false);
   const auto password = percent_decode(given.substr(std::min(colon + 1, given.size())), false);
-  if (!user || !password) return tl::unexpected<std::string>("has a % in its user or password that must be written as %25");
-  if (user->find(':') != user->npos) return tl::unexpected<std::string>("has a colon in its user, which HTTP cannot carry");
+  if (!user || !password) return std::unexpected<std::string>("has a % in its user or password that must be written as %25");
+  if (user->find(':') != user->npos) return std::unexpected<std::string>("has a colon in its user, which HTTP cannot carry");
   return UrlWithUser{std::move(*url), "Basic " + to_base64(*user + ":" + *password)};
 }
 

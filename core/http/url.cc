@@ -14,7 +14,7 @@ bool starts_with_scheme(std::string_view text, std::string_view scheme) {
   return equal_ignoring_case(text.substr(0, scheme.size()), scheme);
 }
 
-tl::unexpected<std::string> fault(const char* what) { return tl::unexpected<std::string>(what); }
+std::unexpected<std::string> fault(const char* what) { return std::unexpected<std::string>(what); }
 
 }  // namespace
 
@@ -22,7 +22,7 @@ std::string Url::address() const { return join_host_port(host, port); }
 
 std::string Url::text() const { return std::string(https ? kHttps : kHttp) + authority + target; }
 
-tl::expected<Url, std::string> parse_url(std::string_view text) {
+std::expected<Url, std::string> parse_url(std::string_view text) {
   if (!std::ranges::all_of(text, [](char c) { return c > ' ' && c <= '~'; }))
     return fault("has a character that a URL cannot have");
   Url url;

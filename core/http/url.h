@@ -4,9 +4,9 @@
 #pragma once
 
 #include <cstdint>
+#include <expected>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 
 namespace rq::http {
 
@@ -24,6 +24,6 @@ struct Url {
 
 // The failure says what is wrong, without the text. A fragment is left out. A user or password is refused: it would stand in logs
 // and arguments, so whoever takes one keeps it apart.
-tl::expected<Url, std::string> parse_url(std::string_view text);
+std::expected<Url, std::string> parse_url(std::string_view text);
 
 }  // namespace rq::http

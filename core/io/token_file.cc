@@ -15,8 +15,8 @@ bool same_token(std::string_view a, std::string_view b) {
   return difference == 0;
 }
 
-tl::expected<std::string_view, const char*> parse_token(std::string_view content) {
-  using Defect = tl::unexpected<const char*>;
+std::expected<std::string_view, const char*> parse_token(std::string_view content) {
+  using Defect = std::unexpected<const char*>;
   const auto text = utf8_text(content);
   if (!text) return text;
   const std::string_view token = trimmed(*text, " \t\r\n\v\f");

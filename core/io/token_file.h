@@ -5,10 +5,10 @@
 #pragma once
 
 #include <cstdint>
+#include <expected>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 #include <vector>
 
 #include "core/base/time.h"
@@ -19,7 +19,7 @@ namespace rq::io {
 bool same_token(std::string_view a, std::string_view b);
 
 // The token in the content of a file, without the blanks around it. The error is a literal that completes "token file PATH".
-tl::expected<std::string_view, const char*> parse_token(std::string_view content);
+std::expected<std::string_view, const char*> parse_token(std::string_view content);
 
 class TokenFile {
  public:

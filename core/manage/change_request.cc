@@ -16,12 +16,12 @@ namespace {
 
 using kube::Json;
 
-tl::unexpected<Refusal> bad(std::string_view code, std::string detail) {
-  return tl::unexpected(Refusal{400, code, std::move(detail)});
+std::unexpected<Refusal> bad(std::string_view code, std::string detail) {
+  return std::unexpected(Refusal{400, code, std::move(detail)});
 }
 
-tl::unexpected<Refusal> misplaced(std::string_view key, std::string_view type) {
-  return tl::unexpected(Refusal{422, "E_BAD_BODY", fmt::format("{} has to be {}", key, type)});
+std::unexpected<Refusal> misplaced(std::string_view key, std::string_view type) {
+  return std::unexpected(Refusal{422, "E_BAD_BODY", fmt::format("{} has to be {}", key, type)});
 }
 
 // The first of these names that is there and is not null.
@@ -37,7 +37,7 @@ std::optional<Act> act_named(std::string_view name) {
   return std::nullopt;
 }
 
-tl::expected<void, Refusal> read_policy(const Json& from, ChangeRequest& request) {
+std::expected<void, Refusal> read_policy(const Json& from, ChangeRequest& request) {
   const Json* mode = member(from, {"delivery_mode", "deliveryMode"});
   const Json* ttl = member(from, {"message_ttl_seconds", "messageTtlSeconds"});
   if (mode != nullptr && !mode->is_string()) return misplaced("delivery_mode", "a text");
@@ -74,7 +74,7 @@ tl::expected<void, Refusal> read_policy(const Json& from, ChangeRequest& request
 
 }  // namespace
 
-tl::expected<ChangeRequest, Refusal> read_change_request(const Json& from) {
+std::expected<ChangeRequest, Refusal> read_change_request(const Json& from) {
   if (!from.is_object()) return misplaced("the body", "a JSON object");
   for (const std::string_view key : {"kind", "action", "topic"})
     if (const Json* value = member(from, {key}); value == nullptr || !value->is_string()) return misplaced(key, "a text");
@@ -102,12 +102,12 @@ tl::expected<ChangeRequest, Refusal> read_change_request(const Json& from) {
     if (!nsq::valid_name(request.target.channel))
       return bad("E_BAD_CHANNEL", "a Channel's name has 1 to 64 letters, digits, dots, dashes or underscores");
     if (nsq::ephemeral_name(request.target.channel))
-      return tl::unexpected(
+      return std::unexpected(
           Refusal{409, "E_EPHEMERAL_UNMANAGED", "an ephemeral Channel comes and goes with its consumers: nobody manages it"});
   }
   for (const std::string_view key : wire::kNarrowingArguments)
     if (key != "channel" && member(from, {key}) != nullptr) return bad("E_BAD_ARGUMENT", wire::narrowing_refusal(key));
-  if (auto read = read_policy(from, request); !read) return tl::unexpected(std::move(read.error()));
+  if (auto read = read_policy(from, request); !read) return std::unexpected(std::move(read.error()));
   return request;
 }
 

@@ -1,9 +1,9 @@
 // A change that somebody asks for, and what is wrong with it.
 #pragma once
 
+#include <expected>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 
 #include "core/kube/json.h"
 #include "core/manage/resource.h"
@@ -29,6 +29,6 @@ struct ChangeRequest {
 };
 
 // Members of the wrong type are told apart from values that mean nothing: 422 and 400.
-tl::expected<ChangeRequest, Refusal> read_change_request(const kube::Json& from);
+std::expected<ChangeRequest, Refusal> read_change_request(const kube::Json& from);
 
 }  // namespace rq::manage

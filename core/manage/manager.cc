@@ -77,10 +77,10 @@ bool Manager::needs_fresh_round() const {
 
 // --- people
 
-tl::expected<Manager::Offered, Refusal> Manager::preview(const Session& session, const ChangeRequest& request, Now now) {
-  if (auto why = trouble(now)) return tl::unexpected(std::move(*why));
+std::expected<Manager::Offered, Refusal> Manager::preview(const Session& session, const ChangeRequest& request, Now now) {
+  if (auto why = trouble(now)) return std::unexpected(std::move(*why));
   auto preview = look_ahead(request, records_, *seen_);
-  if (!preview) return tl::unexpected(std::move(preview.error()));
+  if (!preview) return std::unexpected(std::move(preview.error()));
   Offered out;
   out.token = sessions_.promise(session, preview->offer, now);
   out.expires_ms = now.wall.ms() + Sessions::kTokenNs / kMillisecond;

@@ -64,7 +64,7 @@ class Manager {
     std::int64_t expires_ms = 0;
     Preview preview;
   };
-  tl::expected<Offered, Refusal> preview(const Session& session, const ChangeRequest& request, Now now);
+  std::expected<Offered, Refusal> preview(const Session& session, const ChangeRequest& request, Now now);
   struct Order {
     ChangeRequest request;
     std::string token, confirmation;

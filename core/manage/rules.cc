@@ -12,14 +12,14 @@ namespace {
 
 using Row = Records::Row;
 using Owners = std::vector<std::string>;
-using Resolved = tl::expected<Owners, Refusal>;
+using Resolved = std::expected<Owners, Refusal>;
 
-tl::unexpected<Refusal> conflict(std::string_view code, std::string detail) {
-  return tl::unexpected(Refusal{409, code, std::move(detail)});
+std::unexpected<Refusal> conflict(std::string_view code, std::string detail) {
+  return std::unexpected(Refusal{409, code, std::move(detail)});
 }
 
-tl::unexpected<Refusal> unavailable(std::string detail) {
-  return tl::unexpected(Refusal{503, "E_MANAGEMENT_UNAVAILABLE", std::move(detail)});
+std::unexpected<Refusal> unavailable(std::string detail) {
+  return std::unexpected(Refusal{503, "E_MANAGEMENT_UNAVAILABLE", std::move(detail)});
 }
 
 bool takes_topics(const SeenBroker& broker) { return broker.trouble.empty() && broker.has_room; }
@@ -155,13 +155,13 @@ Impact impact_of(const Target& target, const Seen& seen) {
 
 }  // namespace
 
-tl::expected<Preview, Refusal> look_ahead(const ChangeRequest& request, const Records& records, const Seen& seen,
-                                          const std::vector<std::string>& promised) {
+std::expected<Preview, Refusal> look_ahead(const ChangeRequest& request, const Records& records, const Seen& seen,
+                                           const std::vector<std::string>& promised) {
   if (std::string why = declared_obstacle(request, seen); !why.empty()) return conflict("E_DECLARED", std::move(why));
   const Row row = records.find(request.target);
   auto owners = request.target.is_channel() ? resolve_channel(request, row, records, seen)
                                             : resolve_topic(request, row, records, seen, promised);
-  if (!owners) return tl::unexpected(std::move(owners.error()));
+  if (!owners) return std::unexpected(std::move(owners.error()));
   // Without any owner, a retry or a delete only has its object to bring to an end.
   if (owners->empty() && !request.again && request.act != Act::remove)
     return unavailable(fmt::format("no Broker has {} at the moment", request.target.text()));
@@ -189,7 +189,7 @@ tl::expected<Preview, Refusal> look_ahead(const ChangeRequest& request, const Re
   return out;
 }
 
-tl::expected<void, Refusal> look_again(const Offer& offer, const Records& records, const Seen& seen) {
+std::expected<void, Refusal> look_again(const Offer& offer, const Records& records, const Seen& seen) {
   const auto changed = [](std::string why) {
     return conflict("E_RESOURCE_CHANGED", "it changed since the preview: " + std::move(why));
   };
@@ -198,7 +198,7 @@ tl::expected<void, Refusal> look_again(const Offer& offer, const Records& record
     Refusal& why = now.error();
     for (const std::string_view code : {"E_ALREADY_EXISTS", "E_NOT_FOUND"})
       if (why.code == code) return changed(std::move(why.detail));
-    return tl::unexpected(std::move(why));
+    return std::unexpected(std::move(why));
   }
   if (now->offer.owners != offer.owners) return changed("other Brokers have it");
   if (now->offer != offer) return changed("somebody else wrote to it");

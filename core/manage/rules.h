@@ -2,9 +2,9 @@
 #pragma once
 
 #include <cstdint>
+#include <expected>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 #include <vector>
 
 #include "core/manage/change_request.h"
@@ -33,10 +33,10 @@ struct Preview {
 };
 
 // `seen` is complete. `promised`: Brokers that a preview named before.
-tl::expected<Preview, Refusal> look_ahead(const ChangeRequest& request, const Records& records, const Seen& seen,
-                                          const std::vector<std::string>& promised = {});
+std::expected<Preview, Refusal> look_ahead(const ChangeRequest& request, const Records& records, const Seen& seen,
+                                           const std::vector<std::string>& promised = {});
 // Right before the change: everything is still as the preview said.
-tl::expected<void, Refusal> look_again(const Offer& offer, const Records& records, const Seen& seen);
+std::expected<void, Refusal> look_again(const Offer& offer, const Records& records, const Seen& seen);
 
 // Whether the request is an empty, or the retry of one.
 bool empties(const ChangeRequest& request, const Records& records);

@@ -36,7 +36,7 @@ storage::Decoded<ImportRecord> decode_import_record(ConstBuf content) {
   document.add("fingerprint", record.fingerprint);
   document.add("newest_timestamp_ns", record.newest_timestamp_ns);
   document.add("names", record.names);
-  if (JsonDefect defect = read_json(content, document)) return tl::unexpected(*defect);
+  if (JsonDefect defect = read_json(content, document)) return std::unexpected(*defect);
   std::ranges::sort(record.names);
   return record;
 }

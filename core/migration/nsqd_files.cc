@@ -44,13 +44,13 @@ std::optional<std::uint64_t> parse_file_number(std::string_view digits) {
 
 }  // namespace
 
-tl::expected<std::vector<NsqdTopic>, std::string> decode_names(ConstBuf content) {
+std::expected<std::vector<NsqdTopic>, std::string> decode_names(ConstBuf content) {
   const auto text = utf8_text(text_of(content));
-  if (!text) return tl::unexpected(std::string("it ") + text.error());
+  if (!text) return std::unexpected(std::string("it ") + text.error());
   std::optional<std::vector<TopicDocument>> listed;
   JsonObject document;
   document.add("topics", listed, JsonObject::Need::optional);
-  if (JsonDefect defect = read_json(bytes_of(*text), document)) return tl::unexpected(*defect);
+  if (JsonDefect defect = read_json(bytes_of(*text), document)) return std::unexpected(*defect);
   std::vector<NsqdTopic> topics;
   if (!listed) return topics;
   for (const TopicDocument& topic : *listed) {
@@ -92,22 +92,22 @@ std::optional<QueueFileName> parse_queue_file_name(std::string_view name) {
   return out;
 }
 
-tl::expected<QueueMetadata, std::size_t> decode_queue_metadata(std::string_view content) {
+std::expected<QueueMetadata, std::size_t> decode_queue_metadata(std::string_view content) {
   constexpr std::string_view kFieldEnds = "\n,\n,\n";
   std::array<std::uint64_t, kFieldEnds.size()> fields{};
   std::size_t at = 0, write_line = 0;
   for (std::size_t i = 0; i < fields.size(); ++i) {
     if (i == 3) write_line = at;
     const std::size_t end = content.find(kFieldEnds[i], at);
-    if (end == std::string_view::npos) return tl::unexpected(at);
+    if (end == std::string_view::npos) return std::unexpected(at);
     std::string_view digits = trimmed(content.substr(at, end - at), "\r ");
     if (i == 0 && digits.starts_with('-')) digits.remove_prefix(1);
     const auto number = parse_decimal(digits);
-    if (!number) return tl::unexpected(at);
+    if (!number) return std::unexpected(at);
     fields[i] = *number;
     at = end + 1;
   }
-  if (fields[3] < fields[1]) return tl::unexpected(write_line);
+  if (fields[3] < fields[1]) return std::unexpected(write_line);
   return QueueMetadata{fields[1], fields[2], fields[3], fields[4]};
 }
 

@@ -8,10 +8,10 @@
 #pragma once
 
 #include <cstdint>
+#include <expected>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 #include <vector>
 
 #include "core/base/bytes.h"
@@ -33,7 +33,7 @@ struct NsqdTopic {
   bool operator==(const NsqdTopic&) const = default;
 };
 // Any key may be missing or null. Names are not checked.
-tl::expected<std::vector<NsqdTopic>, std::string> decode_names(ConstBuf content);
+std::expected<std::vector<NsqdTopic>, std::string> decode_names(ConstBuf content);
 
 struct QueueFileName {
   enum class Kind : std::uint8_t { records, metadata, bad };
@@ -51,7 +51,7 @@ struct QueueMetadata {
   bool operator==(const QueueMetadata&) const = default;
 };
 // The error is the offset of the field that is wrong. The depth is not used, because it is often wrong after a kill.
-tl::expected<QueueMetadata, std::size_t> decode_queue_metadata(std::string_view content);
+std::expected<QueueMetadata, std::size_t> decode_queue_metadata(std::string_view content);
 
 inline constexpr std::uint32_t kNsqdHeaderBytes = 30;
 struct NsqdRecord {

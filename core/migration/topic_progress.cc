@@ -57,7 +57,7 @@ storage::Decoded<TopicProgress> decode_progress(ConstBuf content) {
   document.add("begun_ns", progress.begun_ns);
   document.add("names", progress.names);
   document.add("marks", progress.marks);
-  if (JsonDefect defect = read_json(content, document)) return tl::unexpected(*defect);
+  if (JsonDefect defect = read_json(content, document)) return std::unexpected(*defect);
   return progress;
 }
 

@@ -41,10 +41,11 @@ namespace {
 bool within(std::int64_t value, std::int64_t low, std::int64_t high) { return value >= low && value <= high; }
 }  // namespace
 
-tl::expected<Negotiated, IdentifyError> negotiate(const Identify& wish, const Negotiated& current, const IdentifyLimits& limits) {
+std::expected<Negotiated, IdentifyError> negotiate(const Identify& wish, const Negotiated& current,
+                                                   const IdentifyLimits& limits) {
   using Limit = IdentifyError::Limit;
   const auto invalid = [](std::string_view what, std::int64_t value, Limit limit) {
-    return tl::unexpected(IdentifyError{fmt::format("E_BAD_BODY IDENTIFY {} ({}) is invalid", what, value), limit});
+    return std::unexpected(IdentifyError{fmt::format("E_BAD_BODY IDENTIFY {} ({}) is invalid", what, value), limit});
   };
   Negotiated n = current;
   n.tls = n.snappy = n.deflate = n.followed = false;  // only what follows this IDENTIFY
@@ -80,7 +81,7 @@ tl::expected<Negotiated, IdentifyError> negotiate(const Identify& wish, const Ne
   const bool deflate = wish.deflate && limits.deflate_enabled;
   const bool snappy = wish.snappy && limits.snappy_enabled;
   if (deflate && snappy) {
-    return tl::unexpected(IdentifyError{"E_IDENTIFY_FAILED cannot enable both deflate and snappy compression"});
+    return std::unexpected(IdentifyError{"E_IDENTIFY_FAILED cannot enable both deflate and snappy compression"});
   }
   // A proxy has no certificate to show, and could not pass its client's on.
   n.followed = wish.follows_tls ? limits.tls_available && !limits.asks_for_certificates : wish.follows_auth;

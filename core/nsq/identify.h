@@ -2,9 +2,9 @@
 #pragma once
 
 #include <cstdint>
+#include <expected>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 
 namespace rq::nsq {
 
@@ -77,7 +77,7 @@ struct IdentifyError {
 
 Negotiated defaults(const IdentifyLimits& limits);
 // `current` are the settings before this IDENTIFY: fields that it leaves out keep them.
-tl::expected<Negotiated, IdentifyError> negotiate(const Identify& wish, const Negotiated& current, const IdentifyLimits& limits);
+std::expected<Negotiated, IdentifyError> negotiate(const Identify& wish, const Negotiated& current, const IdentifyLimits& limits);
 // The JSON object that answers it.
 std::string identify_reply(const Negotiated& granted, const IdentifyLimits& limits, std::string_view start_id = {});
 // The NSQ version that clients see: nsqd's, so that those which gate features on it find them, and this program's behind it.

@@ -54,14 +54,14 @@ Reading read(const BrokerResult& from, std::uint64_t node_id) {
 
 }  // namespace
 
-tl::expected<CancelPlan, http::Response> plan_cancel(const http::Target& target, const Inventory& inventory) {
+std::expected<CancelPlan, http::Response> plan_cancel(const http::Target& target, const Inventory& inventory) {
   const auto query = http::Query::parse(target.query);
-  if (!query) return tl::unexpected(http::error_response(400, "INVALID_REQUEST"));
+  if (!query) return std::unexpected(http::error_response(400, "INVALID_REQUEST"));
   const std::string* list = query->find("id");
   auto ids = list != nullptr && !list->empty() ? wire::parse_ids(*list)
-                                               : tl::unexpected<std::string>("id must name the message to cancel");
-  if (!ids) return tl::unexpected(http::error_response(400, "E_BAD_ARGUMENT", ids.error()));
-  if (auto refusal = refusal_of_shared_node_id(inventory)) return tl::unexpected(std::move(*refusal));
+                                               : std::unexpected<std::string>("id must name the message to cancel");
+  if (!ids) return std::unexpected(http::error_response(400, "E_BAD_ARGUMENT", ids.error()));
+  if (auto refusal = refusal_of_shared_node_id(inventory)) return std::unexpected(std::move(*refusal));
   CancelPlan plan{std::move(*ids), {}, {}};
   std::map<std::uint64_t, std::vector<std::uint64_t>> by_node;
   for (const std::uint64_t id : plan.ids) {

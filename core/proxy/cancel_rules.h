@@ -6,9 +6,9 @@
 #pragma once
 
 #include <cstdint>
+#include <expected>
 #include <span>
 #include <string>
-#include <tl/expected.hpp>
 #include <vector>
 
 #include "core/proxy/brokers/inventory.h"
@@ -27,7 +27,7 @@ struct CancelPlan {
   std::vector<Part> parts;
 };
 
-tl::expected<CancelPlan, http::Response> plan_cancel(const http::Target& target, const Inventory& inventory);
+std::expected<CancelPlan, http::Response> plan_cancel(const http::Target& target, const Inventory& inventory);
 http::Response merge_cancel(CancelPlan plan, std::span<const BrokerResult> results);  // one for each Part
 
 }  // namespace rq::proxy

@@ -190,12 +190,12 @@ std::string Request::target() const {
   return out;
 }
 
-tl::expected<Request, http::Response> parse(Verb verb, std::string_view query_text, std::string_view body) {
+std::expected<Request, http::Response> parse(Verb verb, std::string_view query_text, std::string_view body) {
   const std::optional<http::Query> query = http::Query::parse(query_text);
-  if (!query) return tl::unexpected(http::error_response(400, "INVALID_REQUEST", "the query has a bad escape or a ';'"));
+  if (!query) return std::unexpected(http::error_response(400, "INVALID_REQUEST", "the query has a bad escape or a ';'"));
   body = trimmed(body, kBlanks);
   if (!has_error_text(verb) && !body.empty() && body != "{}" && body != "null")
-    return tl::unexpected(bad_argument("this route takes its arguments in the query, and no body"));
+    return std::unexpected(bad_argument("this route takes its arguments in the query, and no body"));
   Request request{.verb = verb};
   Refusal refusal = refuse_unknown(verb, *query);
   if (!refusal) refusal = read_name(query->find("topic"), "MISSING_ARG_TOPIC", "INVALID_TOPIC", request.topic);
@@ -203,7 +203,7 @@ tl::expected<Request, http::Response> parse(Verb verb, std::string_view query_te
   if (!refusal) refusal = read_times(*query, request);
   if (!refusal) refusal = read_options(*query, request);
   if (!refusal && !waits(verb)) refusal = read_receipts(*query, request);
-  if (refusal) return tl::unexpected(std::move(*refusal));
+  if (refusal) return std::unexpected(std::move(*refusal));
   return request;
 }
 

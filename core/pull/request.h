@@ -3,10 +3,10 @@
 
 #include <compare>
 #include <cstdint>
+#include <expected>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 #include <vector>
 
 #include "core/http/response.h"
@@ -80,6 +80,6 @@ struct Request {
 };
 
 // The error is the response. A body is refused unless it is an error text, because `curl -d wait=0` would be ignored.
-tl::expected<Request, http::Response> parse(Verb verb, std::string_view query, std::string_view body);
+std::expected<Request, http::Response> parse(Verb verb, std::string_view query, std::string_view body);
 
 }  // namespace rq::pull

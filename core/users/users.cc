@@ -61,8 +61,8 @@ bool User::may_subscribe(std::string_view topic, std::string_view channel, std::
   });
 }
 
-tl::expected<Digest, std::string_view> parse_hash(std::string_view text) {
-  using Defect = tl::unexpected<std::string_view>;
+std::expected<Digest, std::string_view> parse_hash(std::string_view text) {
+  using Defect = std::unexpected<std::string_view>;
   const std::string hash = lower(trimmed(text, " \t"));  // PowerShell prints capitals.
   const auto bytes = hash.starts_with(kHashPrefix) ? from_hex(hash.substr(kHashPrefix.size())) : std::nullopt;
   Digest digest;

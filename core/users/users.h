@@ -7,9 +7,9 @@
 
 #include <array>
 #include <cstdint>
+#include <expected>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 #include <vector>
 
 namespace rq::users {
@@ -35,12 +35,12 @@ struct User {
 };
 
 // Each error, and each defect that is not empty, is a whole clause.
-tl::expected<Digest, std::string_view> parse_hash(std::string_view text);
+std::expected<Digest, std::string_view> parse_hash(std::string_view text);
 std::string_view defect_of_name(std::string_view name);
 std::string_view defect_of_publish(std::string_view grant);
 std::string_view defect_of_subscribe(std::string_view grant);
 
-using Parsed = tl::expected<std::vector<User>, std::string>;
+using Parsed = std::expected<std::vector<User>, std::string>;
 using FileParser = Parsed (*)(std::string_view text);  // The reader of TOML is outside core/.
 std::string file_text(const std::vector<User>& users);
 

@@ -8,8 +8,8 @@
 #pragma once
 
 #include <algorithm>
+#include <expected>
 #include <span>
-#include <tl/expected.hpp>
 #include <utility>
 
 #include "core/base/delivery_policy.h"
@@ -200,11 +200,11 @@ std::string json_of(const Row& row) {
 
 // The failure says what is wrong with the document.
 template <class Row>
-tl::expected<Row, std::string> read_object(ConstBuf json, Presence needed = kRequired) {
+std::expected<Row, std::string> read_object(ConstBuf json, Presence needed = kRequired) {
   Row row{};
   JsonObject reader;
   add_members(reader, row, needed);
-  if (JsonDefect defect = read_json(json, reader)) return tl::unexpected(std::move(*defect));
+  if (JsonDefect defect = read_json(json, reader)) return std::unexpected(std::move(*defect));
   return row;
 }
 

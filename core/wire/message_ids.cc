@@ -8,16 +8,17 @@
 
 namespace rq::wire {
 
-tl::expected<std::vector<std::uint64_t>, std::string> parse_ids(std::string_view list) {
+std::expected<std::vector<std::uint64_t>, std::string> parse_ids(std::string_view list) {
   const auto count = static_cast<std::size_t>(std::ranges::count(list, ',')) + 1;
-  if (count > kIdsMax) return tl::unexpected(fmt::format("id names {} messages, and a request takes at most {}", count, kIdsMax));
+  if (count > kIdsMax)
+    return std::unexpected(fmt::format("id names {} messages, and a request takes at most {}", count, kIdsMax));
   std::vector<std::uint64_t> ids;
   for (std::size_t number = 1; number <= count; ++number) {
     const std::string_view text = list.substr(0, list.find(','));
     const std::optional<std::uint64_t> id = parse_hex16(text);
     if (!id)
-      return tl::unexpected(count == 1 ? std::string("id must be 16 lowercase hexadecimal digits")
-                                       : fmt::format("id {} of {} is not 16 lowercase hexadecimal digits", number, count));
+      return std::unexpected(count == 1 ? std::string("id must be 16 lowercase hexadecimal digits")
+                                        : fmt::format("id {} of {} is not 16 lowercase hexadecimal digits", number, count));
     if (std::ranges::find(ids, *id) == ids.end()) ids.push_back(*id);
     list.remove_prefix(std::min(list.size(), text.size() + 1));
   }

@@ -116,6 +116,6 @@ constexpr Field<NsqStats> kNsqStatsFields[] = {
 };
 Fields<NsqStats> fields_of(const NsqStats&) { return kNsqStatsFields; }
 
-tl::expected<NsqStats, std::string> read_nsq_stats(ConstBuf json) { return read_object<NsqStats>(json); }
+std::expected<NsqStats, std::string> read_nsq_stats(ConstBuf json) { return read_object<NsqStats>(json); }
 
 }  // namespace rq::wire

@@ -2,10 +2,10 @@
 #pragma once
 
 #include <cstdint>
+#include <expected>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 #include <vector>
 
 #include "core/base/bytes.h"
@@ -69,6 +69,6 @@ struct NsqStats {
 };
 
 // The error says what is wrong with the document.
-tl::expected<NsqStats, std::string> read_nsq_stats(ConstBuf json);
+std::expected<NsqStats, std::string> read_nsq_stats(ConstBuf json);
 
 }  // namespace rq::wire

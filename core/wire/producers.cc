@@ -46,17 +46,17 @@ std::string open_producer_json(const Producer& producer) {
   return out;
 }
 
-tl::expected<std::uint64_t, std::string> read_producers_head(ConstBuf json) {
-  if (json.size() > kProducersHeadBytesMax) return tl::unexpected<std::string>("longer than 64 KiB");
+std::expected<std::uint64_t, std::string> read_producers_head(ConstBuf json) {
+  if (json.size() > kProducersHeadBytesMax) return std::unexpected<std::string>("longer than 64 KiB");
   std::uint64_t revision = 0;
   JsonObject document;
   document.add("revision", revision);
-  if (const JsonDefect defect = read_json(json, document)) return tl::unexpected(*defect);
+  if (const JsonDefect defect = read_json(json, document)) return std::unexpected(*defect);
   return revision;
 }
 
-tl::expected<Producers, std::string> read_producers(ConstBuf json) {
-  if (json.size() > kProducersBytesMax) return tl::unexpected<std::string>("longer than 4 MiB");
+std::expected<Producers, std::string> read_producers(ConstBuf json) {
+  if (json.size() > kProducersBytesMax) return std::unexpected<std::string>("longer than 4 MiB");
   Producers producers;
   std::vector<Listed> listed;
   std::vector<std::string> unreachable;
@@ -65,7 +65,7 @@ tl::expected<Producers, std::string> read_producers(ConstBuf json) {
   document.add("producers", listed);
   document.add("expected", producers.expected, kOptional);
   document.add("unreachable", unreachable, kOptional);
-  if (const JsonDefect defect = read_json(json, document)) return tl::unexpected(*defect);
+  if (const JsonDefect defect = read_json(json, document)) return std::unexpected(*defect);
   producers.unanswered = !unreachable.empty();
   auto& all = producers.list;
   for (const Listed& one : listed) {

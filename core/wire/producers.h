@@ -2,9 +2,9 @@
 #pragma once
 
 #include <cstdint>
+#include <expected>
 #include <map>
 #include <string>
-#include <tl/expected.hpp>
 #include <vector>
 
 #include "core/base/bytes.h"
@@ -37,8 +37,8 @@ struct Producers {
 };
 
 // GET /v1/publishers/head says the revision alone. The failure says what is wrong with the document.
-tl::expected<std::uint64_t, std::string> read_producers_head(ConstBuf json);
+std::expected<std::uint64_t, std::string> read_producers_head(ConstBuf json);
 // GET /v1/publishers or /v1/brokers. A Broker with an unusable address is left out, so that it does not hide the others.
-tl::expected<Producers, std::string> read_producers(ConstBuf json);
+std::expected<Producers, std::string> read_producers(ConstBuf json);
 
 }  // namespace rq::wire

@@ -35,7 +35,7 @@ std::string proxy_status_json(const ProxyStatus& status) {
   return out;
 }
 
-tl::expected<ProxyStatus, std::string> read_proxy_status(ConstBuf json) {
+std::expected<ProxyStatus, std::string> read_proxy_status(ConstBuf json) {
   ProxyStatus status;
   JsonObject document, access;
   document.add("brokers", status.brokers);
@@ -47,7 +47,7 @@ tl::expected<ProxyStatus, std::string> read_proxy_status(ConstBuf json) {
   add_members(access, status.access);
   document.add("access", access, JsonObject::Need::optional);
   document.add("refused_receives", status.refused_receives, JsonObject::Need::optional);
-  if (const JsonDefect defect = read_json(json, document)) return tl::unexpected(*defect);
+  if (const JsonDefect defect = read_json(json, document)) return std::unexpected(*defect);
   return status;
 }
 

@@ -2,9 +2,9 @@
 #pragma once
 
 #include <cstdint>
+#include <expected>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 #include <vector>
 
 #include "core/base/bytes.h"
@@ -41,6 +41,6 @@ struct ProxyStatus {
 };
 
 std::string proxy_status_json(const ProxyStatus& status);
-tl::expected<ProxyStatus, std::string> read_proxy_status(ConstBuf json);
+std::expected<ProxyStatus, std::string> read_proxy_status(ConstBuf json);
 
 }  // namespace rq::wire

@@ -38,26 +38,26 @@ bool sort_topics(std::vector<RegistryTopic>& topics) {
 
 }  // namespace
 
-tl::expected<RegistryHead, std::string> read_registry_head(ConstBuf json) {
-  if (json.size() > kRegistryHeadBytesMax) return tl::unexpected<std::string>("longer than 64 KiB");
+std::expected<RegistryHead, std::string> read_registry_head(ConstBuf json) {
+  if (json.size() > kRegistryHeadBytesMax) return std::unexpected<std::string>("longer than 64 KiB");
   return read_object<RegistryHead>(json, kStandard);
 }
 
-tl::expected<Registry, std::string> read_registry(ConstBuf json) {
-  if (json.size() > kRegistryBytesMax) return tl::unexpected<std::string>("longer than 16 MiB");
+std::expected<Registry, std::string> read_registry(ConstBuf json) {
+  if (json.size() > kRegistryBytesMax) return std::unexpected<std::string>("longer than 16 MiB");
   auto registry = read_object<Registry>(json);
   if (!registry) return registry;
-  if (!sort_topics(registry->topics)) return tl::unexpected<std::string>(kBadName);
+  if (!sort_topics(registry->topics)) return std::unexpected<std::string>(kBadName);
   if (registry->tail && !parse_hex16(*registry->tail)) registry->tail.reset();
   return registry;
 }
 
-tl::expected<Owners, std::string> read_owners(ConstBuf json) {
+std::expected<Owners, std::string> read_owners(ConstBuf json) {
   constexpr std::uint64_t kAgeMsMax = 86'400'000;
-  if (json.size() > kRegistryBytesMax) return tl::unexpected<std::string>("longer than 16 MiB");
+  if (json.size() > kRegistryBytesMax) return std::unexpected<std::string>("longer than 16 MiB");
   auto owners = read_object<Owners>(json);
-  if (owners && owners->age_ms > kAgeMsMax) return tl::unexpected<std::string>("age_ms: number out of range");
-  if (owners && owners->topics && !sort_topics(*owners->topics)) return tl::unexpected<std::string>(kBadName);
+  if (owners && owners->age_ms > kAgeMsMax) return std::unexpected<std::string>("age_ms: number out of range");
+  if (owners && owners->topics && !sort_topics(*owners->topics)) return std::unexpected<std::string>(kBadName);
   return owners;
 }
 

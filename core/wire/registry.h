@@ -4,10 +4,10 @@
 #pragma once
 
 #include <cstdint>
+#include <expected>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 #include <vector>
 
 #include "core/base/bytes.h"
@@ -72,8 +72,8 @@ struct Owners {
 };
 
 // The failure says what is wrong with the document.
-tl::expected<RegistryHead, std::string> read_registry_head(ConstBuf json);
-tl::expected<Registry, std::string> read_registry(ConstBuf json);
-tl::expected<Owners, std::string> read_owners(ConstBuf json);
+std::expected<RegistryHead, std::string> read_registry_head(ConstBuf json);
+std::expected<Registry, std::string> read_registry(ConstBuf json);
+std::expected<Owners, std::string> read_owners(ConstBuf json);
 
 }  // namespace rq::wire

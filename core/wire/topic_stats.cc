@@ -54,9 +54,9 @@ std::uint64_t TopicCounts::unrouted() const {
   return routes ? 0 : unrouted_depth;
 }
 
-tl::expected<std::vector<TopicCounts>, std::string> read_topic_stats(ConstBuf json) {
+std::expected<std::vector<TopicCounts>, std::string> read_topic_stats(ConstBuf json) {
   auto statistics = read_object<Statistics>(json);
-  if (!statistics) return tl::unexpected(statistics.error());
+  if (!statistics) return std::unexpected(statistics.error());
   sort_by_name(statistics->topics);
   return std::move(statistics->topics);
 }

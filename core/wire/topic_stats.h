@@ -6,10 +6,10 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <expected>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 #include <vector>
 
 #include "core/base/bytes.h"
@@ -191,7 +191,7 @@ struct Rewound {
 };
 
 // The error says what is wrong with the document.
-tl::expected<std::vector<TopicCounts>, std::string> read_topic_stats(ConstBuf json);
+std::expected<std::vector<TopicCounts>, std::string> read_topic_stats(ConstBuf json);
 
 void sort_by_name(std::vector<TopicCounts>& topics);  // establishes I1
 

@@ -51,16 +51,16 @@ Certificates::Certificates(Loop& loop, Pool& pool, RealNet& net, io::LogSink& lo
     : loop_(loop), pool_(pool), net_(net), log_(log), period_ns_(period_ns), timer_(std::make_unique<Timer>(loop.context())) {}
 Certificates::~Certificates() = default;
 
-tl::expected<void, std::string> Certificates::serve(TlsOptions options) { return begin(server_, std::move(options)); }
-tl::expected<void, std::string> Certificates::trust(TlsOptions options) { return begin(client_, std::move(options)); }
+std::expected<void, std::string> Certificates::serve(TlsOptions options) { return begin(server_, std::move(options)); }
+std::expected<void, std::string> Certificates::trust(TlsOptions options) { return begin(client_, std::move(options)); }
 
-tl::expected<void, std::string> Certificates::begin(Side& side, TlsOptions options) {
+std::expected<void, std::string> Certificates::begin(Side& side, TlsOptions options) {
   RQ_CHECK(!side.watched);
   side.configured = std::move(options);
   side.latest = side.configured;
   read_files(side.latest);
   Made made = side.make(side.latest);
-  if (!made) return tl::unexpected(std::move(made.error()));
+  if (!made) return std::unexpected(std::move(made.error()));
   (net_.*side.use)(std::move(*made));
   if (!server_.watched && !client_.watched) wait();
   side.watched = true;

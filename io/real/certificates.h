@@ -6,9 +6,9 @@
 //  I2 Workers read, each side's files at most once at a time.
 #pragma once
 
+#include <expected>
 #include <memory>
 #include <string>
-#include <tl/expected.hpp>
 
 #include "core/io/ports.h"
 #include "io/real/loop.h"
@@ -26,11 +26,11 @@ class Certificates {
   ~Certificates();
 
   // Before the loop runs; both read at once, and an error names the file and says what is wrong with it.
-  tl::expected<void, std::string> serve(TlsOptions options);  // what start_tls() shows, and whom it lets in
-  tl::expected<void, std::string> trust(TlsOptions options);  // whom start_tls_client() believes
+  std::expected<void, std::string> serve(TlsOptions options);  // what start_tls() shows, and whom it lets in
+  std::expected<void, std::string> trust(TlsOptions options);  // whom start_tls_client() believes
 
  private:
-  using Made = tl::expected<TlsContext, std::string>;
+  using Made = std::expected<TlsContext, std::string>;
   struct Side {
     const char* name;  // in the log
     Made (*make)(const TlsOptions&);
@@ -43,7 +43,7 @@ class Certificates {
   struct Reading;
   struct Timer;
 
-  tl::expected<void, std::string> begin(Side& side, TlsOptions options);
+  std::expected<void, std::string> begin(Side& side, TlsOptions options);
   void wait();
   void read_again();
   void finish(Reading& reading);

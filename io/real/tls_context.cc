@@ -31,10 +31,10 @@ std::string openssl_error() {
   return reason == nullptr ? "not usable" : reason;
 }
 
-tl::unexpected<std::string> failure(const io::Pem& pem, const std::string& why) {
-  return tl::unexpected((pem.file.empty() ? "PEM text" : pem.file) + ": " + why);
+std::unexpected<std::string> failure(const io::Pem& pem, const std::string& why) {
+  return std::unexpected((pem.file.empty() ? "PEM text" : pem.file) + ": " + why);
 }
-tl::unexpected<std::string> failure(const io::Pem& pem) { return failure(pem, openssl_error()); }
+std::unexpected<std::string> failure(const io::Pem& pem) { return failure(pem, openssl_error()); }
 
 // A key with a passphrase is an error, not a question on the terminal.
 int no_passphrase(char*, int, int, void*) { return 0; }
@@ -111,13 +111,13 @@ TlsContext common_context(const SSL_METHOD* method) {
 }
 
 // What this side shows, once it was read.
-tl::expected<void, std::string> show(SSL_CTX& context, const io::Pem& certificate, const io::Pem& private_key) {
+std::expected<void, std::string> show(SSL_CTX& context, const io::Pem& certificate, const io::Pem& private_key) {
   if (!use_chain(context, certificate)) return failure(certificate);
   if (!use_key(context, private_key)) return failure(private_key);
   return {};
 }
 
-tl::expected<void, std::string> read_all(std::initializer_list<io::Pem*> all) {
+std::expected<void, std::string> read_all(std::initializer_list<io::Pem*> all) {
   for (io::Pem* pem : all) {
     if (const io::Error error = read_pem(*pem)) return failure(*pem, std::strerror(error.os));
   }
@@ -155,43 +155,44 @@ io::Error read_pem(io::Pem& pem) {
   return {};
 }
 
-tl::expected<TlsContext, std::string> tls_server_context(TlsOptions options) {
+std::expected<TlsContext, std::string> tls_server_context(TlsOptions options) {
   ERR_clear_error();
-  if (auto read = read_all({&options.certificate, &options.private_key, &options.ca}); !read) return tl::unexpected(read.error());
+  if (auto read = read_all({&options.certificate, &options.private_key, &options.ca}); !read)
+    return std::unexpected(read.error());
   TlsContext context = common_context(TLS_server_method());
-  if (context == nullptr) return tl::unexpected("OpenSSL: " + openssl_error());
+  if (context == nullptr) return std::unexpected("OpenSSL: " + openssl_error());
   if (options.tls1_3_only) SSL_CTX_set_min_proto_version(context.get(), TLS1_3_VERSION);
-  if (auto shown = show(*context, options.certificate, options.private_key); !shown) return tl::unexpected(shown.error());
+  if (auto shown = show(*context, options.certificate, options.private_key); !shown) return std::unexpected(shown.error());
   ask_for_certificates(*context, options.client_certificates);
   const bool verifies = options.client_certificates == ClientCertificates::require_verify;
   if (verifies && !trust(*context, options.ca, true)) return failure(options.ca);
   return context;
 }
 
-tl::expected<TlsContext, std::string> tls_client_context(TlsOptions options) {
+std::expected<TlsContext, std::string> tls_client_context(TlsOptions options) {
   ERR_clear_error();
-  if (auto read = read_all({&options.ca}); !read) return tl::unexpected(read.error());
+  if (auto read = read_all({&options.ca}); !read) return std::unexpected(read.error());
   TlsContext context = common_context(TLS_client_method());
   if (context == nullptr || SSL_CTX_set_default_verify_paths(context.get()) != 1)
-    return tl::unexpected("OpenSSL: " + openssl_error());
+    return std::unexpected("OpenSSL: " + openssl_error());
   if (options.tls1_3_only) SSL_CTX_set_min_proto_version(context.get(), TLS1_3_VERSION);
   SSL_CTX_set_verify(context.get(), SSL_VERIFY_PEER, nullptr);
   if (!options.ca.empty() && !trust(*context, options.ca, false)) return failure(options.ca);
   return context;
 }
 
-tl::expected<TlsContext, std::string> tls_client_context(io::TlsClientOptions options, SSL_CTX& common) {
+std::expected<TlsContext, std::string> tls_client_context(io::TlsClientOptions options, SSL_CTX& common) {
   ERR_clear_error();
   if (auto read = read_all({&options.roots, &options.certificate, &options.private_key}); !read)
-    return tl::unexpected(read.error());
+    return std::unexpected(read.error());
   TlsContext context = common_context(TLS_client_method());
-  if (context == nullptr) return tl::unexpected("OpenSSL: " + openssl_error());
+  if (context == nullptr) return std::unexpected("OpenSSL: " + openssl_error());
   SSL_CTX_set_min_proto_version(context.get(), static_cast<int>(SSL_CTX_get_min_proto_version(&common)));
   SSL_CTX_set_verify(context.get(), options.verify ? SSL_VERIFY_PEER : SSL_VERIFY_NONE, nullptr);
   if (options.roots.empty()) SSL_CTX_set1_cert_store(context.get(), SSL_CTX_get_cert_store(&common));
   if (!options.roots.empty() && !trust(*context, options.roots, false)) return failure(options.roots);
   if (options.certificate.empty()) return context;
-  if (auto shown = show(*context, options.certificate, options.private_key); !shown) return tl::unexpected(shown.error());
+  if (auto shown = show(*context, options.certificate, options.private_key); !shown) return std::unexpected(shown.error());
   return context;
 }
 

@@ -7,10 +7,10 @@
 #include <openssl/ssl.h>
 
 #include <cstdint>
+#include <expected>
 #include <memory>
 #include <optional>
 #include <string>
-#include <tl/expected.hpp>
 
 #include "core/io/ports.h"
 
@@ -40,10 +40,10 @@ TlsContext share(SSL_CTX& context);  // one more owner of the same
 io::Error read_pem(io::Pem& pem);
 
 // Both read what was not read. The error names the file and says what is wrong with it.
-tl::expected<TlsContext, std::string> tls_server_context(TlsOptions options);
-tl::expected<TlsContext, std::string> tls_client_context(TlsOptions options = {});
+std::expected<TlsContext, std::string> tls_server_context(TlsOptions options);
+std::expected<TlsContext, std::string> tls_client_context(TlsOptions options = {});
 // For one connection. Whom to trust, where the options do not say it, and the versions are as in `common`, a client's context.
-tl::expected<TlsContext, std::string> tls_client_context(io::TlsClientOptions options, SSL_CTX& common);
+std::expected<TlsContext, std::string> tls_client_context(io::TlsClientOptions options, SSL_CTX& common);
 
 // Of the first to expire among the certificates that it shows; nothing when it shows none.
 std::optional<io::Validity> certificate_validity(SSL_CTX& context);

@@ -1,5 +1,5 @@
 # Chooses where the compiler and the libraries come from, as RQ_TOOLCHAIN. Sourced by lib.sh.
-#   apt      the packages of Debian 12, Ubuntu 24.04 or anything newer
+#   apt      the libraries of Debian 12, Ubuntu 24.04 or anything newer, with the compilers of languages.sh
 #   conda    the environment of packaging/conda.txt, which needs no root
 #   system   whatever the user has installed
 # shellcheck shell=bash
@@ -42,19 +42,17 @@ case $RQ_TOOLCHAIN in
 esac
 
 create_conda_environment() (
-  local program glibc log=build/setup.log
+  local glibc
   mkdir -p build "${CONDA_ENVIRONMENT%/*}"
   exec 8>"$CONDA_ENVIRONMENT.lock"
   flock 8
   if [ ! -e "$CONDA_ENVIRONMENT/complete" ]; then
-    program=$(conda_program) || die "RQ_TOOLCHAIN=conda needs micromamba, mamba or conda on PATH"
+    conda_program >/dev/null || die "RQ_TOOLCHAIN=conda needs micromamba, mamba or conda on PATH"
     glibc=$(getconf GNU_LIBC_VERSION 2>/dev/null) || glibc='another C library'
     [[ $glibc =~ ^glibc\ 2\.([0-9]+) && ${BASH_REMATCH[1]} -ge 28 ]] ||
       die "the conda toolchain needs glibc 2.28 or newer, and this machine has $glibc. Use a container: \`docker compose up -d\` starts a Broker."
-    say "installing with ${program##*/} from conda-forge into $CONDA_ENVIRONMENT (2 GB): $(sed '/^#/d' packaging/conda.txt | paste -sd' ')"
-    rm -rf "$CONDA_ENVIRONMENT"
-    CONDA_OVERRIDE_GLIBC=2.28 "$program" create --yes --prefix "$CONDA_ENVIRONMENT" --override-channels --channel conda-forge --file packaging/conda.txt \
-      >"$log" 2>&1 </dev/null || { tail -n 20 "$log" >&2; die "${program##*/} failed (whole output in $log)"; }
+    say "installing from conda-forge into $CONDA_ENVIRONMENT (2 GB): $(sed '/^#/d' packaging/conda.txt | paste -sd' ')"
+    CONDA_OVERRIDE_GLIBC=2.28 conda_create "$CONDA_ENVIRONMENT" --file packaging/conda.txt
     touch "$CONDA_ENVIRONMENT/complete"
   fi
   [ "$(readlink build/conda)" = "$CONDA_ENVIRONMENT" ] || ln -sfn "$CONDA_ENVIRONMENT" build/conda
@@ -65,7 +63,7 @@ without_toolchain() {
   die "$1, and nothing can be installed here: that needs root on Debian 12, Ubuntu 24.04 or newer, or conda. Choose one way:
   1. Put micromamba, mamba or conda on PATH, and run this again. That needs no root.
   2. Use a container: \`docker compose up -d\` starts a Broker, and \`make test CONTAINER=1\` runs the tests.
-  3. Install g++ 12, CMake 3.25, Ninja, Python 3.11 and the development files of these libraries, or newer ones, and run this again:
+  3. Install g++ 16, CMake 4.4, Ninja, Python 3.15 and the development files of these libraries, or newer ones, and run this again:
 $(sed -n 's/^ *rq_require(\([^ )]*\)\( [0-9.]*\).*/       \1\2/p' cmake/libraries.cmake)
      Only the tests need Python, GTest and rapidcheck."
 }

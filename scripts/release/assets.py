@@ -59,8 +59,8 @@ def program(path: pathlib.Path, version: str, processor: str) -> bytes:
     return content
 
 
-def page(ui: pathlib.Path) -> dict[str, bytes]:
-    return {path.relative_to(ui).as_posix(): path.read_bytes() for path in sorted(ui.rglob("*")) if path.is_file()}
+def files_in(folder: pathlib.Path) -> dict[str, bytes]:
+    return {path.relative_to(folder).as_posix(): path.read_bytes() for path in sorted(folder.rglob("*")) if path.is_file()}
 
 
 def binaries(version: str, processor: str, programs: pathlib.Path, ui: pathlib.Path) -> bytes:
@@ -73,7 +73,7 @@ def binaries(version: str, processor: str, programs: pathlib.Path, ui: pathlib.P
             layer.add(top + name, tarfile.REGTYPE, 0o644, content)
     else:
         print("warning: this archive has no libraries, since %s does not exist" % libraries.root_for(processor), file=sys.stderr)
-    for name, content in page(ui).items():
+    for name, content in files_in(ui).items():
         layer.add(top + "console-ui/" + name, tarfile.REGTYPE, 0o644, content)
     for source, name in (("README.md", "README.md"), ("rustqueued.example.toml", "rustqueue.example.toml"),
                          (CHART + "dashboards/rustqueue.json", "grafana-dashboard.json")):
@@ -83,7 +83,8 @@ def binaries(version: str, processor: str, programs: pathlib.Path, ui: pathlib.P
 
 def deb(version: str, processor: str, programs: pathlib.Path, ui: pathlib.Path) -> bytes:
     contents = {name: program(programs / name, version, processor) for name in PROGRAMS}
-    return debian.package(version, PROCESSORS[processor], contents, page(ui), git("log", "-1", "--format=%ct").decode().strip())
+    return debian.package(version, PROCESSORS[processor], contents, files_in(libraries.own_folder(programs)), files_in(ui),
+                          git("log", "-1", "--format=%ct").decode().strip())
 
 
 def images(version: str, processor: str, programs: pathlib.Path) -> dict[str, bytes]:

@@ -1,4 +1,4 @@
-"""Builds the Debian package. It uses the distribution's libraries, so that they get its security updates."""
+"""Builds the Debian package. It uses Debian's libraries, which get security updates, and brings only a newer libstdc++."""
 import os, pathlib, re, subprocess, tempfile
 
 import libraries
@@ -7,11 +7,13 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 SCRIPTS = ("postinst", "prerm", "postrm")
 
 
-def package(version: str, architecture: str, programs: dict[str, bytes], ui: dict[str, bytes], commit_time: str) -> bytes:
+def package(version: str, architecture: str, programs: dict[str, bytes], own_libraries: dict[str, bytes], ui: dict[str, bytes],
+            commit_time: str) -> bytes:
     config, changed = re.subn(r'^data_path = "[^"]*"', 'data_path = "/var/lib/rustqueue"', (ROOT / "rustqueued.example.toml").read_text(), flags=re.M)
     assert changed == 1, "the example configuration has no data_path"
     unit = (ROOT / "docs/operations/rustqueued.service").read_text().replace("/usr/local/bin/", "/usr/bin/")
     files = {"usr/bin/" + name: content for name, content in programs.items()}
+    files |= {"usr/lib/rustqueue/" + name: content for name, content in own_libraries.items()}
     files |= {"usr/share/rustqueue-console/" + name: content for name, content in ui.items()}
     files["usr/share/doc/rustqueue/README.md"] = (ROOT / "README.md").read_bytes()
     files["usr/share/rustqueue/grafana-dashboard.json"] = (ROOT / "helm/rustqueue/dashboards/rustqueue.json").read_bytes()

@@ -1,6 +1,5 @@
 """The shared libraries that an archive carries, so that its programs need only the host's C library."""
 import pathlib, platform, re, subprocess, sys
-from collections.abc import Iterable
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 PACKAGES = (ROOT / "packaging" / "libraries.txt").read_text().split()
@@ -17,10 +16,15 @@ def needed(path: pathlib.Path) -> list[str]:
     return [name for name in re.findall(r"\(NEEDED\).*\[(.*)\]", dynamic.stdout) if not C_LIBRARY.fullmatch(name)]
 
 
-def bundle(programs: Iterable[pathlib.Path], processor: str) -> dict[str, bytes]:
+def own_folder(programs: pathlib.Path) -> pathlib.Path:
+    """Where cmake/runtime.cmake has put the compiler's libstdc++ for the programs of this folder."""
+    return programs.resolve().parent / "lib/rustqueue"
+
+
+def bundle(programs: list[pathlib.Path], processor: str) -> dict[str, bytes]:
     """The libraries that the programs load, directly or not, and their licences, by their path in the archive."""
     root = root_for(processor)
-    folders = [root / folder / (processor + "-linux-gnu") for folder in ("usr/lib", "lib")]
+    folders = [own_folder(programs[0].parent), *(root / folder / (processor + "-linux-gnu") for folder in ("usr/lib", "lib"))]
     found: dict[str, pathlib.Path] = {}
     unread = list(programs)
     while unread:

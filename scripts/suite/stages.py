@@ -205,10 +205,10 @@ GATE = (
     # It judges how long producers are blocked, and their rates.
     Stage("sick-broker", Load.ALONE, pytest(f"tests/cluster/sick_broker_test.py {RELEASE} --full"), prepare="build release",
           needs="clients"),
-    Stage("containers", Load.ALONE, ("python3 -m tests.image.build",), needs="chroots builder"),
+    Stage("containers", Load.ALONE, ("python3 -m tests.image.build",), needs="chroots builder micromamba"),
     # Each of these runs the README's commands in a bare system, and uses the whole machine for them.
-    *(Stage(name, Load.ALONE, (f"python3 -m tests.install.newcomer {name}",), prepare="build dev rustqueue-sim", needs=needs)
-      for name, needs in (("debian-12", "chroots"), ("debian-13", "chroots"), ("conda", "chroots micromamba"))),
+    *(Stage(name, Load.ALONE, (f"python3 -m tests.install.newcomer {name}",), prepare="build dev rustqueue-sim",
+            needs="chroots micromamba") for name in ("debian-12", "debian-13", "conda")),
 )
 
 # The acceptances mostly wait, so they run on two clusters side by side. Each names all earlier users of its cluster, because a

@@ -213,15 +213,15 @@ bool lacks_kube_config(const KubeSources& sources) {
   }
 }
 
-tl::expected<kube::Config, std::string> find_kube_config(const KubeSources& sources) {
+std::expected<kube::Config, std::string> find_kube_config(const KubeSources& sources) {
   try {
     return search(sources);
   } catch (const Refusal& refusal) {
-    return tl::unexpected(std::string(refusal.what()));
+    return std::unexpected(std::string(refusal.what()));
   } catch (const YAML::Exception& error) {
-    return tl::unexpected(std::string("kubeconfig: ") + error.what());
+    return std::unexpected(std::string("kubeconfig: ") + error.what());
   } catch (const fs::filesystem_error& error) {
-    return tl::unexpected(std::string(error.what()));
+    return std::unexpected(std::string(error.what()));
   }
 }
 

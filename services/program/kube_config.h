@@ -5,8 +5,8 @@
 // context counts. A user's exec plugin runs before this returns, and again whenever its credential is about to expire.
 #pragma once
 
+#include <expected>
 #include <string>
-#include <tl/expected.hpp>
 
 #include "core/kube/config.h"
 #include "services/program/kube_proxy.h"
@@ -28,7 +28,7 @@ struct KubeSources {
 };
 
 // An error is one line that names the file, where in it, and what to do where that is not plain.
-tl::expected<kube::Config, std::string> find_kube_config(const KubeSources& sources);
+std::expected<kube::Config, std::string> find_kube_config(const KubeSources& sources);
 bool lacks_kube_config(const KubeSources& sources);  // There is none at all, not even a broken one.
 
 }  // namespace rq::service

@@ -84,23 +84,23 @@ std::string read_plugin_output(int from) {
 }
 
 // The plugin's standard output. Its standard error goes to the user, since it may hold a login prompt.
-tl::expected<std::string, std::string> plugin_output(const ExecPlugin::Spec& spec, bool interactive) {
+std::expected<std::string, std::string> plugin_output(const ExecPlugin::Spec& spec, bool interactive) {
   std::array<int, 2> ends{};
-  if (::pipe2(ends.data(), O_CLOEXEC) != 0) return tl::unexpected(fmt::format("cannot be started: {}", std::strerror(errno)));
+  if (::pipe2(ends.data(), O_CLOEXEC) != 0) return std::unexpected(fmt::format("cannot be started: {}", std::strerror(errno)));
   pid_t child = 0;
   const int error = spawn_plugin(child, spec, interactive, ends[1]);
   ::close(ends[1]);
   std::string output = read_plugin_output(ends[0]);
   ::close(ends[0]);
   if (error == ENOENT)
-    return tl::unexpected("was not found" +
-                          (spec.install_hint.empty() ? "; install it, or add it to PATH" : "\n" + spec.install_hint));
-  if (error != 0) return tl::unexpected(fmt::format("cannot be started: {}", std::strerror(error)));
+    return std::unexpected("was not found" +
+                           (spec.install_hint.empty() ? "; install it, or add it to PATH" : "\n" + spec.install_hint));
+  if (error != 0) return std::unexpected(fmt::format("cannot be started: {}", std::strerror(error)));
   int status = 0;
   while (::waitpid(child, &status, 0) < 0 && errno == EINTR) continue;
-  if (output.size() > kPluginOutputBytesMax) return tl::unexpected<std::string>("printed more than 1 MiB");
-  if (WIFSIGNALED(status)) return tl::unexpected(fmt::format("was killed by signal {}", WTERMSIG(status)));
-  if (WEXITSTATUS(status) != 0) return tl::unexpected(fmt::format("failed with exit status {}", WEXITSTATUS(status)));
+  if (output.size() > kPluginOutputBytesMax) return std::unexpected<std::string>("printed more than 1 MiB");
+  if (WIFSIGNALED(status)) return std::unexpected(fmt::format("was killed by signal {}", WTERMSIG(status)));
+  if (WEXITSTATUS(status) != 0) return std::unexpected(fmt::format("failed with exit status {}", WEXITSTATUS(status)));
   return output;
 }
 
@@ -116,9 +116,9 @@ std::optional<std::int64_t> expiry_seconds(std::string_view text) {
 
 }  // namespace
 
-tl::expected<ExecPlugin::Issued, std::string> ExecPlugin::run(const Spec& spec, bool interactive) {
+std::expected<ExecPlugin::Issued, std::string> ExecPlugin::run(const Spec& spec, bool interactive) {
   const auto wrong = [&](std::string_view why) {
-    return tl::unexpected(fmt::format("the exec plugin \"{}\" {}", spec.command, why));
+    return std::unexpected(fmt::format("the exec plugin \"{}\" {}", spec.command, why));
   };
   const auto output = plugin_output(spec, interactive);
   if (!output) return wrong(output.error());
@@ -142,13 +142,13 @@ tl::expected<ExecPlugin::Issued, std::string> ExecPlugin::run(const Spec& spec, 
   return out;
 }
 
-tl::expected<ExecPlugin*, std::string> ExecPlugin::start(Spec spec) {
+std::expected<ExecPlugin*, std::string> ExecPlugin::start(Spec spec) {
   const bool interactive = spec.may_prompt && ::isatty(STDIN_FILENO) == 1;
   if (spec.must_prompt && !interactive)
-    return tl::unexpected(
+    return std::unexpected(
         fmt::format("the exec plugin \"{}\" has interactiveMode Always, but standard input is not a terminal", spec.command));
   auto first = run(spec, interactive);
-  if (!first) return tl::unexpected(first.error());
+  if (!first) return std::unexpected(first.error());
   auto* plugin = new ExecPlugin(std::move(spec), std::move(*first));
   std::thread(&ExecPlugin::keep_fresh, plugin).detach();
   return plugin;

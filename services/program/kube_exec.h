@@ -7,10 +7,10 @@
 
 #include <chrono>
 #include <condition_variable>
+#include <expected>
 #include <mutex>
 #include <optional>
 #include <string>
-#include <tl/expected.hpp>
 #include <utility>
 #include <vector>
 
@@ -30,7 +30,7 @@ class ExecPlugin final : public kube::CredentialSource {
   };
 
   // Runs the plugin once and waits for it. The result lives as long as the process.
-  static tl::expected<ExecPlugin*, std::string> start(Spec spec);
+  static std::expected<ExecPlugin*, std::string> start(Spec spec);
 
   Credential current() override;
   void rejected() override;
@@ -43,7 +43,7 @@ class ExecPlugin final : public kube::CredentialSource {
   };
 
   ExecPlugin(Spec spec, Issued first) : spec_(std::move(spec)), issued_(std::move(first)) {}
-  static tl::expected<Issued, std::string> run(const Spec& spec, bool interactive);
+  static std::expected<Issued, std::string> run(const Spec& spec, bool interactive);
   [[noreturn]] void keep_fresh();
 
   const Spec spec_;

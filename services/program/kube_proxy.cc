@@ -58,13 +58,13 @@ bool is_exempt(const http::Url& server, std::string_view rules) {
 std::string percent_decoded(std::string_view text) { return http::percent_decode(text, false).value_or(std::string(text)); }
 
 // [scheme://][user[:password]@]host[:port][/]
-tl::expected<http::ForwardProxy, std::string> read_proxy(std::string_view source, std::string_view text) {
+std::expected<http::ForwardProxy, std::string> read_proxy(std::string_view source, std::string_view text) {
   const std::size_t scheme_end = text.find("://");
   const std::string scheme = scheme_end == text.npos ? "http" : lower(text.substr(0, scheme_end));
   if (scheme_end != text.npos) text.remove_prefix(scheme_end + 3);
   const bool socks = scheme == "socks5" || scheme == "socks5h";
   if (!socks && scheme != "http")
-    return tl::unexpected(
+    return std::unexpected(
         fmt::format("{}: only http:// and socks5:// proxies are supported; run `kubectl proxy` and connect to that", source));
   http::ForwardProxy out{.kind = socks ? http::ForwardProxy::Kind::socks5 : http::ForwardProxy::Kind::http};
   if (const std::size_t at = text.rfind('@'); at != text.npos) {
@@ -75,7 +75,7 @@ tl::expected<http::ForwardProxy, std::string> read_proxy(std::string_view source
     text.remove_prefix(at + 1);
   }
   const auto url = http::parse_url("http://" + std::string(text));
-  if (!url) return tl::unexpected(fmt::format("{}: {}", source, url.error()));
+  if (!url) return std::unexpected(fmt::format("{}: {}", source, url.error()));
   out.address = socks && !split_host_port(url->authority) ? join_host_port(url->host, 1080) : url->address();
   return out;
 }
@@ -86,8 +86,8 @@ bool is_loopback(std::string_view host) {
   return lower(host) == "localhost" || in_range(host, "127.0.0.0", "8") || in_range(host, "::1", "128");
 }
 
-tl::expected<http::ForwardProxy, std::string> choose_proxy(const http::Url& server, std::string_view proxy_url,
-                                                           const ProxyVariables& variables) {
+std::expected<http::ForwardProxy, std::string> choose_proxy(const http::Url& server, std::string_view proxy_url,
+                                                            const ProxyVariables& variables) {
   if (!proxy_url.empty()) return read_proxy("proxy-url", proxy_url);
   const std::string_view chosen = trimmed(server.https ? variables.https : variables.http, " \t\r\n");
   if (chosen.empty() || is_exempt(server, variables.except)) return http::ForwardProxy{};

@@ -1,9 +1,9 @@
 // Chooses the forward proxy for an API server as kubectl does: the cluster's proxy-url, or else the environment.
 #pragma once
 
+#include <expected>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 
 #include "core/http/forward_proxy.h"
 #include "core/http/url.h"
@@ -16,8 +16,8 @@ struct ProxyVariables {
 };
 
 // The environment never applies to a loopback server. An error does not repeat the URL, which may hold a password.
-tl::expected<http::ForwardProxy, std::string> choose_proxy(const http::Url& server, std::string_view proxy_url,
-                                                           const ProxyVariables& variables);
+std::expected<http::ForwardProxy, std::string> choose_proxy(const http::Url& server, std::string_view proxy_url,
+                                                            const ProxyVariables& variables);
 
 bool is_loopback(std::string_view host);
 

@@ -42,12 +42,12 @@ std::string syntax_error(std::string_view text, const toml::parse_error& error) 
 
 declared::Parsed parse_topics_text(std::string_view text, const declared::Reading& reading) {
   const auto decoded = utf8_text(text);
-  if (!decoded) return tl::unexpected(fmt::format("it {}", decoded.error()));
+  if (!decoded) return std::unexpected(fmt::format("it {}", decoded.error()));
   text = *decoded;
   try {
     return declared::read_file_root(json_of_toml(parse_toml_text(text)), reading);
   } catch (const toml::parse_error& error) {
-    return tl::unexpected(syntax_error(text, error));
+    return std::unexpected(syntax_error(text, error));
   }
 }
 

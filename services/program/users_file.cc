@@ -15,7 +15,7 @@ namespace {
 class UsersReader {
  public:
   users::Parsed read(const toml::table& root) {
-    if (root.empty()) return tl::unexpected(std::string("it is empty; write users = [] to deny every user"));
+    if (root.empty()) return std::unexpected(std::string("it is empty; write users = [] to deny every user"));
     std::vector<users::User> out;
     for (const auto& [key, node] : root) {
       if (key != "users" || !node.is_array()) {
@@ -25,7 +25,7 @@ class UsersReader {
       for (const toml::node& entry : *node.as_array())
         if (error_.empty()) out.push_back(read_user(entry));
     }
-    if (!error_.empty()) return tl::unexpected(std::move(error_));
+    if (!error_.empty()) return std::unexpected(std::move(error_));
     return out;
   }
 
@@ -123,15 +123,15 @@ std::string_view users_syntax_advice(std::string_view text, const toml::parse_er
 
 users::Parsed parse_users_file(std::string_view text) {
   if (text.size() > users::kFileBytesMax)
-    return tl::unexpected(fmt::format("it is larger than the limit of {} MiB", users::kFileBytesMax >> 20));
+    return std::unexpected(fmt::format("it is larger than the limit of {} MiB", users::kFileBytesMax >> 20));
   const auto decoded = utf8_text(text);
-  if (!decoded) return tl::unexpected(fmt::format("it {}", decoded.error()));
+  if (!decoded) return std::unexpected(fmt::format("it {}", decoded.error()));
   text = *decoded;
   try {
     return UsersReader().read(parse_toml_text(text));
   } catch (const toml::parse_error& error) {
     const toml::source_position at = error.source().begin;
-    return tl::unexpected(fmt::format("line {}, column {}: {}", at.line, at.column, users_syntax_advice(text, error)));
+    return std::unexpected(fmt::format("line {}, column {}: {}", at.line, at.column, users_syntax_advice(text, error)));
   }
 }
 

@@ -1,8 +1,8 @@
 // Flags and environment of rustqueue-console.
 #pragma once
 
+#include <expected>
 #include <string>
-#include <tl/expected.hpp>
 #include <variant>
 
 #include "core/console/console.h"
@@ -30,6 +30,6 @@ struct ConsoleLine {
 // The options, or the exit status of a process that has said all it was asked to.
 std::variant<ConsoleLine, int> parse_console_line(int argc, char** argv);
 // `api` replaces the search for a kubeconfig or a service account.
-tl::expected<console::Options, std::string> console_options(const ConsoleLine& line, const kube::Config* api = nullptr);
+std::expected<console::Options, std::string> console_options(const ConsoleLine& line, const kube::Config* api = nullptr);
 
 }  // namespace rq::service

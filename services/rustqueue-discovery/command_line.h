@@ -2,8 +2,8 @@
 #pragma once
 
 #include <cstdint>
+#include <expected>
 #include <string>
-#include <tl/expected.hpp>
 #include <variant>
 
 #include "core/discovery/discovery.h"
@@ -30,6 +30,6 @@ struct DiscoveryLine {
 std::variant<DiscoveryLine, int> parse_discovery_line(int argc, char** argv);
 // The failure names the flag and what is wrong with it.
 // `api` replaces the search for a kubeconfig or a service account.
-tl::expected<discovery::Options, std::string> discovery_options(const DiscoveryLine& line, const kube::Config* api = nullptr);
+std::expected<discovery::Options, std::string> discovery_options(const DiscoveryLine& line, const kube::Config* api = nullptr);
 
 }  // namespace rq::service

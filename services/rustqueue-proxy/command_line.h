@@ -2,9 +2,9 @@
 #pragma once
 
 #include <cstdint>
+#include <expected>
 #include <optional>
 #include <string>
-#include <tl/expected.hpp>
 #include <variant>
 
 #include "core/proxy/proxy.h"
@@ -33,6 +33,6 @@ struct ProxyLine {
 // What was asked for, or the exit status of a process that has said all it was to say.
 std::variant<ProxyLine, int> parse_proxy_line(int argc, char** argv);
 // The failure names the flag and what is wrong with it.
-tl::expected<proxy::Options, std::string> proxy_options(const ProxyLine& line);
+std::expected<proxy::Options, std::string> proxy_options(const ProxyLine& line);
 
 }  // namespace rq::service

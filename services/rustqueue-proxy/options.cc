@@ -66,16 +66,16 @@ std::string complaint(const ProxyLine& line) {
 
 }  // namespace
 
-tl::expected<proxy::Options, std::string> proxy_options(const ProxyLine& line) {
-  if (std::string wrong = gateway_complaint(line); !wrong.empty()) return tl::unexpected(std::move(wrong));
-  if (std::string wrong = complaint(line); !wrong.empty()) return tl::unexpected(std::move(wrong));
+std::expected<proxy::Options, std::string> proxy_options(const ProxyLine& line) {
+  if (std::string wrong = gateway_complaint(line); !wrong.empty()) return std::unexpected(std::move(wrong));
+  if (std::string wrong = complaint(line); !wrong.empty()) return std::unexpected(std::move(wrong));
   proxy::Options options = line.kodo ? gateway::default_options() : proxy::Options{};
   for (const std::string& item : items_of(line.discovery_urls)) {
     auto url = http::parse_url(is_host_port(item) ? "http://" + item : item);
-    if (!url) return tl::unexpected(fmt::format("--discovery-urls: \"{}\": {}", item, url.error()));
+    if (!url) return std::unexpected(fmt::format("--discovery-urls: \"{}\": {}", item, url.error()));
     options.discoveries.push_back(std::move(*url));
   }
-  if (options.discoveries.empty()) return tl::unexpected<std::string>("--discovery-urls contains no URL");
+  if (options.discoveries.empty()) return std::unexpected<std::string>("--discovery-urls contains no URL");
   options.tcp_address = line.tcp_address;
   options.http_address = line.http_address;
   options.https_address = line.https_address;
@@ -94,7 +94,7 @@ tl::expected<proxy::Options, std::string> proxy_options(const ProxyLine& line) {
   options.forwards.origins = items_of(line.http_origins);
   for (const std::string& item : options.forwards.origins)
     if (!http::is_origin(item))
-      return tl::unexpected(fmt::format("--http-origins: \"{}\" is not an origin such as https://app.example", item));
+      return std::unexpected(fmt::format("--http-origins: \"{}\" is not an origin such as https://app.example", item));
   options.linger_ns = line.shutdown_delay_seconds * kSecond;
   options.grace_ns = static_cast<std::int64_t>(line.shutdown_grace_seconds) * kSecond;
   return options;

@@ -17,15 +17,15 @@
 namespace rq::service {
 namespace {
 
-using Text = tl::expected<std::string, std::string>;
+using Text = std::expected<std::string, std::string>;
 
 Text content_of(const std::string& path) {
   constexpr std::size_t kBytesMax = 64 << 10;
   std::ifstream file(path, std::ios::binary);
   std::string text(kBytesMax + 1, '\0');
   if (file) text.resize(static_cast<std::size_t>(file.read(text.data(), std::ssize(text)).gcount()));
-  if (!file.is_open() || file.bad()) return tl::unexpected(fmt::format("{}: {}", path, std::strerror(errno)));
-  if (text.size() > kBytesMax) return tl::unexpected(path + " is larger than 64 KiB");
+  if (!file.is_open() || file.bad()) return std::unexpected(fmt::format("{}: {}", path, std::strerror(errno)));
+  if (text.size() > kBytesMax) return std::unexpected(path + " is larger than 64 KiB");
   return text;
 }
 
@@ -34,7 +34,7 @@ Text token_in(const std::string& path) {
   const Text text = content_of(path);
   if (!text) return text;
   const auto token = io::parse_token(*text);
-  if (!token) return tl::unexpected("token file " + path + " " + token.error());
+  if (!token) return std::unexpected("token file " + path + " " + token.error());
   return std::string(*token);
 }
 

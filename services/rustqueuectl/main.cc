@@ -39,7 +39,7 @@ service::KubeSources kube_sources(const service::CtlLine& line) {
   return sources;
 }
 
-tl::expected<kube::Config, std::string> find_cluster(const service::CtlLine& line) {
+std::expected<kube::Config, std::string> find_cluster(const service::CtlLine& line) {
   if (line.server) return kube::Config{.server = *line.server};
   return service::find_kube_config(kube_sources(line));
 }
@@ -75,23 +75,24 @@ std::string host_name() {
 }
 
 // The command, or why there is none.
-tl::expected<ctl::Ctl*, std::string> make(const service::CtlLine& line) {
+std::expected<ctl::Ctl*, std::string> make(const service::CtlLine& line) {
   ctl::Command command = line.command;
-  if (std::string wrong = service::read_credentials(line.files, command); !wrong.empty()) return tl::unexpected(std::move(wrong));
+  if (std::string wrong = service::read_credentials(line.files, command); !wrong.empty())
+    return std::unexpected(std::move(wrong));
   command.host_name = host_name();
   command.can_ask = service::can_ask();
   kube::Config config;
   if (ctl::on_kubernetes(command)) {
     auto found = find_cluster(line);
-    if (!found) return tl::unexpected(found.error() + (lacks_kubeconfig(line) ? advice_without_kubernetes(command) : ""));
+    if (!found) return std::unexpected(found.error() + (lacks_kubeconfig(line) ? advice_without_kubernetes(command) : ""));
     config = std::move(*found);
     if (!line.name_space_given) command.name_space = config.name_space;
-    if (const std::string wrong = ctl::check(command); !wrong.empty()) return tl::unexpected("the kubeconfig's " + wrong);
+    if (const std::string wrong = ctl::check(command); !wrong.empty()) return std::unexpected("the kubeconfig's " + wrong);
     command.in_pod = config.token_file.starts_with(service::KubeSources{}.pod_account);
   }
   if (line.ids_from_input)
     if (std::string wrong = service::add_ids_of_standard_input(*command.ids); !wrong.empty())
-      return tl::unexpected(std::move(wrong));
+      return std::unexpected(std::move(wrong));
   config.user_agent = "rustqueuectl/" RQ_VERSION;
   g_ports = &service::real_ports({.log = {.program = "rustqueuectl", .fd = STDERR_FILENO}});
   return new ctl::Ctl(g_ports->host(), std::move(config), std::move(command));
@@ -123,7 +124,7 @@ std::set<std::string> names_from(const std::vector<std::string>& arguments) {
   constexpr int kSecondsMax = 3;
   const auto line = parse("rustqueuectl", arguments, false);
   const auto program =
-      std::holds_alternative<int>(line) ? tl::unexpected<std::string>("") : make(std::get<service::CtlLine>(line));
+      std::holds_alternative<int>(line) ? std::unexpected<std::string>("") : make(std::get<service::CtlLine>(line));
   if (!program) return {};
   int seconds = 0;
   service::run(*g_ports, **program, {.server = false, .each_second = [&] {

@@ -14,32 +14,32 @@ namespace rq::service {
 namespace {
 
 // The file has no line end, so a program that does not trim it still sends the right secret.
-tl::expected<users::Digest, std::string> write_random_secret(const std::string& path) {
+std::expected<users::Digest, std::string> write_random_secret(const std::string& path) {
   std::string secret;
   for (int i = 0; i < 4; ++i) secret += hex16(real::entropy());
   const int fd = ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-  if (fd < 0) return tl::unexpected(fmt::format("cannot create {}: {}", path, std::strerror(errno)));
+  if (fd < 0) return std::unexpected(fmt::format("cannot create {}: {}", path, std::strerror(errno)));
   const bool written = ::write(fd, secret.data(), secret.size()) == std::ssize(secret);
   if (::close(fd) == 0 && written) return users::digest_of(secret);
   std::string failure = fmt::format("cannot write {}: {}", path, std::strerror(errno));
   ::unlink(path.c_str());
-  return tl::unexpected(std::move(failure));
+  return std::unexpected(std::move(failure));
 }
 
 }  // namespace
 
-tl::expected<std::string, std::string> new_user(users::User user, const std::string& directory) {
+std::expected<std::string, std::string> new_user(users::User user, const std::string& directory) {
   const bool uses_nsq = !user.publish.empty() || !user.subscribe.empty();
-  if (!uses_nsq && !user.admin) return tl::unexpected(std::string("a user needs --publish, --subscribe or --admin"));
+  if (!uses_nsq && !user.admin) return std::unexpected(std::string("a user needs --publish, --subscribe or --admin"));
   const std::string stem = directory + "/" + user.name, token_path = stem + ".token", secret_path = stem + ".secret";
   const auto token = write_random_secret(token_path);
-  if (!token) return tl::unexpected(token.error());
+  if (!token) return std::unexpected(token.error());
   user.tokens = {*token};
   if (uses_nsq) {
     const auto secret = write_random_secret(secret_path);
     if (!secret) {
       ::unlink(token_path.c_str());
-      return tl::unexpected(secret.error());
+      return std::unexpected(secret.error());
     }
     user.secrets = {*secret};
     fmt::print(stderr, "The secret for NSQ clients is in {}\n", secret_path);
@@ -48,8 +48,8 @@ tl::expected<std::string, std::string> new_user(users::User user, const std::str
   return users::file_text({user});
 }
 
-tl::expected<std::string, std::string> new_secret(const std::string& path) {
-  return write_random_secret(path).map([](const users::Digest& digest) { return users::hash_text(digest) + "\n"; });
+std::expected<std::string, std::string> new_secret(const std::string& path) {
+  return write_random_secret(path).transform([](const users::Digest& digest) { return users::hash_text(digest) + "\n"; });
 }
 
 }  // namespace rq::service

@@ -2,15 +2,15 @@
 // output can be appended to the users file.
 #pragma once
 
+#include <expected>
 #include <string>
-#include <tl/expected.hpp>
 
 #include "core/users/users.h"
 
 namespace rq::service {
 
 // Each returns what to print. After an error it leaves no file behind, and it never replaces one.
-tl::expected<std::string, std::string> new_user(users::User user, const std::string& directory);
-tl::expected<std::string, std::string> new_secret(const std::string& path);
+std::expected<std::string, std::string> new_user(users::User user, const std::string& directory);
+std::expected<std::string, std::string> new_secret(const std::string& path);
 
 }  // namespace rq::service

@@ -7,7 +7,7 @@
 #include <filesystem>
 #include <string>
 
-// With AddressSanitizer, GCC 12 warns about std::regex's own code, and the release gate fails on any warning.
+// With AddressSanitizer, GCC warns about std::regex's own code, and the release gate fails on any warning.
 #pragma GCC diagnostic push
 #ifndef __clang__
 #pragma GCC diagnostic ignored "-Wmaybe-uninitialized"

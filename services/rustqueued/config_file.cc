@@ -20,8 +20,10 @@
 
 namespace rq::service {
 
-tl::expected<std::string, std::string> read_text(const std::string& path, const char* what, std::size_t bytes_max) {
-  const auto fail = [&](const std::string& why) { return tl::unexpected(fmt::format("cannot read {} {}: {}", what, path, why)); };
+std::expected<std::string, std::string> read_text(const std::string& path, const char* what, std::size_t bytes_max) {
+  const auto fail = [&](const std::string& why) {
+    return std::unexpected(fmt::format("cannot read {} {}: {}", what, path, why));
+  };
   const int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
   if (fd < 0) return fail(std::strerror(errno));
   std::string text;
@@ -37,11 +39,11 @@ tl::expected<std::string, std::string> read_text(const std::string& path, const 
   return text;
 }
 
-tl::expected<Loaded, std::string> load(const std::string& path, const broker::Environment& environment) {
+std::expected<Loaded, std::string> load(const std::string& path, const broker::Environment& environment) {
   const auto text = path.empty() ? std::string() : read_text(path);
-  if (!text) return tl::unexpected(text.error());
+  if (!text) return std::unexpected(text.error());
   const auto config = path.empty() ? broker::load_config({}, environment) : load_text(path, *text, environment);
-  if (!config) return tl::unexpected(config.error());
+  if (!config) return std::unexpected(config.error());
   Loaded out{*config,
              broker::overrides(load_text(path, *text, {}).value(), *config, environment),
              {},
@@ -61,30 +63,30 @@ std::vector<std::string> Loaded::doubts() const {
   return out;
 }
 
-tl::expected<std::vector<std::string>, std::string> check_topics_file(const broker::Config& config) {
+std::expected<std::vector<std::string>, std::string> check_topics_file(const broker::Config& config) {
   const std::string path = config.queue.topics_file.value_or("");
   if (path.empty()) return {};
   if (!FileProbe().exists(path)) {
-    if (!config.in_pod) return tl::unexpected(fmt::format("topics file {}: {}", path, broker::kTopicsFileMissing));
+    if (!config.in_pod) return std::unexpected(fmt::format("topics file {}: {}", path, broker::kTopicsFileMissing));
     return std::vector{fmt::format("topics file {} does not exist, and counts as empty", path)};
   }
   const auto text = read_text(path, "topics file", declared::kFileBytesMax);
-  if (!text) return tl::unexpected(text.error());
+  if (!text) return std::unexpected(text.error());
   declared::Parsed parsed = parse_topics_text(*text, {.dev = config.throwaway});
-  if (!parsed) return tl::unexpected(fmt::format("topics file {}: {}", path, parsed.error()));
+  if (!parsed) return std::unexpected(fmt::format("topics file {}: {}", path, parsed.error()));
   broker::warn_of_excess(*parsed, config.queue.max_topics);
   declared::warn_of_delays(*parsed, config.storage.feature_level);
   for (std::string& warning : parsed->warnings) warning = fmt::format("topics file {}: {}", path, warning);
   return std::move(parsed->warnings);
 }
 
-tl::expected<void, std::string> check_users_file(const broker::Config& config) {
+std::expected<void, std::string> check_users_file(const broker::Config& config) {
   if (!config.security.users_file) return {};
   const std::string& path = *config.security.users_file;
   const auto text = read_text(path, "users file", users::kFileBytesMax);
-  if (!text) return tl::unexpected(text.error());
+  if (!text) return std::unexpected(text.error());
   if (const users::Parsed parsed = parse_users_file(*text); !parsed)
-    return tl::unexpected(fmt::format("users file {}: {}", path, parsed.error()));
+    return std::unexpected(fmt::format("users file {}: {}", path, parsed.error()));
   return {};
 }
 

@@ -1,10 +1,10 @@
 // From the TOML file and the environment to a Config. Every error says where it comes from: the file, or the variable.
 #pragma once
 
+#include <expected>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 #include <vector>
 
 #include "core/config/config.h"
@@ -24,11 +24,11 @@ struct Loaded {
 };
 
 // The content of a file. An error calls it `what`.
-tl::expected<std::string, std::string> read_text(const std::string& path, const char* what = "configuration",
-                                                 std::size_t bytes_max = 1 << 20);
+std::expected<std::string, std::string> read_text(const std::string& path, const char* what = "configuration",
+                                                  std::size_t bytes_max = 1 << 20);
 
 // Defaults, then the file (none when the path is empty), then the environment. An unset feature level follows the data.
-tl::expected<Loaded, std::string> load(const std::string& path, const broker::Environment& environment);
+std::expected<Loaded, std::string> load(const std::string& path, const broker::Environment& environment);
 
 // The variables that configuration may read.
 broker::Environment config_environment();
@@ -40,7 +40,7 @@ struct FileProbe final : broker::PathProbe {
 };
 
 // Returns the warnings about the topics file of a configuration, or the error for which a start would be refused.
-tl::expected<std::vector<std::string>, std::string> check_topics_file(const broker::Config& config);
-tl::expected<void, std::string> check_users_file(const broker::Config& config);
+std::expected<std::vector<std::string>, std::string> check_topics_file(const broker::Config& config);
+std::expected<void, std::string> check_users_file(const broker::Config& config);
 
 }  // namespace rq::service

@@ -28,14 +28,14 @@ std::optional<std::string> number_text(const toml::node& node) {
   return std::nullopt;
 }
 
-tl::expected<toml::table, std::string> parse_toml(const std::string& path, std::string_view content) {
+std::expected<toml::table, std::string> parse_toml(const std::string& path, std::string_view content) {
   const auto text = utf8_text(content);
-  if (!text) return tl::unexpected(fmt::format("{} {}", path, text.error()));
+  if (!text) return std::unexpected(fmt::format("{} {}", path, text.error()));
   try {
     return parse_toml_text(*text);
   } catch (const toml::parse_error& error) {
     const toml::source_position at = error.source().begin;
-    return tl::unexpected(fmt::format("{}: line {}, column {}: {}", path, at.line, at.column, explain_toml_error(*text, error)));
+    return std::unexpected(fmt::format("{}: line {}, column {}: {}", path, at.line, at.column, explain_toml_error(*text, error)));
   }
 }
 
@@ -89,20 +89,20 @@ std::optional<std::string> flatten(const toml::table& table, const std::string& 
 
 }  // namespace
 
-tl::expected<broker::Config, std::string> load_text(const std::string& path, std::string_view text,
-                                                    const broker::Environment& environment) {
+std::expected<broker::Config, std::string> load_text(const std::string& path, std::string_view text,
+                                                     const broker::Environment& environment) {
   const auto table = parse_toml(path, text);
-  if (!table) return tl::unexpected(table.error());
+  if (!table) return std::unexpected(table.error());
   for (const auto& [key, node] : *table)
-    if (const auto hint = flags::hint_for_key(key.str())) return tl::unexpected(fmt::format("{}: {}", path, *hint));
+    if (const auto hint = flags::hint_for_key(key.str())) return std::unexpected(fmt::format("{}: {}", path, *hint));
   if (table->contains("users"))
-    return tl::unexpected(path + ": [[users]] belongs in a file of its own, which security.users_file names");
+    return std::unexpected(path + ": [[users]] belongs in a file of its own, which security.users_file names");
   if (table->contains("topics"))
-    return tl::unexpected(path + ": [[topics]] belongs in a file of its own, which queue.topics_file names");
+    return std::unexpected(path + ": [[topics]] belongs in a file of its own, which queue.topics_file names");
   broker::ConfigFile file;
-  if (auto error = flatten(*table, "", file)) return tl::unexpected(fmt::format("{}: {}", path, *error));
+  if (auto error = flatten(*table, "", file)) return std::unexpected(fmt::format("{}: {}", path, *error));
   // By itself first, so that what is wrong with the file is reported as the file's.
-  if (auto alone = broker::load_config(file, {}); !alone) return tl::unexpected(fmt::format("{}: {}", path, alone.error()));
+  if (auto alone = broker::load_config(file, {}); !alone) return std::unexpected(fmt::format("{}: {}", path, alone.error()));
   auto config = broker::load_config(file, environment);
   if (config) config->file_crc32c = crc32c(bytes_of(text));
   return config;

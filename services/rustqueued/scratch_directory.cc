@@ -53,7 +53,7 @@ void claim(const std::string& path) {
 
 }  // namespace
 
-tl::expected<std::string, std::string> make_scratch_directory() {
+std::expected<std::string, std::string> make_scratch_directory() {
   const std::string chosen = real::environment_value("TMPDIR");
   std::string failures;
   for (const std::string& parent : chosen.empty() ? std::vector<std::string>{"/tmp", "/dev/shm"} : std::vector{chosen}) {
@@ -65,7 +65,7 @@ tl::expected<std::string, std::string> make_scratch_directory() {
     }
     failures += fmt::format("{}: {}; ", parent, std::strerror(errno));
   }
-  return tl::unexpected(fmt::format("--dev cannot make its directory in {}set TMPDIR to a writable directory", failures));
+  return std::unexpected(fmt::format("--dev cannot make its directory in {}set TMPDIR to a writable directory", failures));
 }
 
 // A thread of the stopped Broker may still create a file meanwhile.

@@ -5,14 +5,14 @@
 //     with the directory's own name, and that no process has locked. A renamed or copied directory is therefore safe.
 #pragma once
 
+#include <expected>
 #include <string>
-#include <tl/expected.hpp>
 
 namespace rq::service {
 
 // In TMPDIR. Without that variable it is in /tmp, or in /dev/shm if /tmp is read-only, as in a container. The lock lasts as
 // long as the process.
-tl::expected<std::string, std::string> make_scratch_directory();
+std::expected<std::string, std::string> make_scratch_directory();
 
 // Returns whether it is gone.
 bool remove_scratch_directory(const std::string& path);

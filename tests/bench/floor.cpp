@@ -1,6 +1,6 @@
 // floor: the least that a single-loop durable NSQ server can do on a machine. No format, no recovery, no limits: not a product,
 // a ruler. What it reaches with qload, in the same run, bounds what a real Broker can reach there.
-//   g++ -O2 -std=c++20 floor.cpp -o floor -lisal -lpthread -lssl -lcrypto -lz -lsnappy
+//   g++ -O2 -std=c++23 floor.cpp -o floor -lisal -lpthread -lssl -lcrypto -lz -lsnappy
 //   floor PORT FILE durable|relaxed [HOLD_US [CERTIFICATE KEY]]   PUB and MPUB: append, one barrier for all that arrived, answer
 //                                                  (relaxed: answer after the append, a barrier every 10 ms beside it)
 //                                                  SUB and RDY: $BODY_BYTES (1,024) from memory, FINs counted, not stored

@@ -60,9 +60,8 @@ def build_loads() -> dict[str, list[str]]:
     subprocess.run(["tar", "-x", "-C", RELEASED], input=subprocess.check_output(["git", "archive", release + ":clients"], cwd=ROOT), check=True)
     (RELEASED / "go.mod").write_text((LOADS / "go/go.mod").read_text().replace("../../../../clients", str(RELEASED)))
     shutil.copy(LOADS / "go/go.sum", RELEASED)
-    go = str(ROOT / "k8s/cluster/go")
-    run.go("loads/go", "build", "-o", str(run.OUT / "go-load"), program=go)
-    run.go("loads/go", "build", "-o", str(run.OUT / "go-load-released"), "-tags=released", f"-modfile={RELEASED}/go.mod", program=go)
+    run.go("loads/go", "build", "-o", str(run.OUT / "go-load"))
+    run.go("loads/go", "build", "-o", str(run.OUT / "go-load-released"), "-tags=released", f"-modfile={RELEASED}/go.mod")
     return {"python": [str(modules.environment(run.OUT / "loads-venv", LOADS / "requirements.txt") / "python"), "-B", str(LOADS / "load.py")],
             "node": [*build.node_with(run.OUT / "loads-js", LOADS), str(LOADS / "load.cjs")], "go": [str(run.OUT / "go-load")]}
 

@@ -22,7 +22,7 @@ def build(chosen: list[Peer]) -> None:
     run.build({peer.name.split("-")[0] for peer in chosen})
     run.go_install("peers", ".")
     if any(peer.protocol == "nats" for peer in chosen):
-        run.go_install("nats-server", "tool", program=str(run.ROOT / "k8s" / "cluster" / "go"))      # Debian's Go is too old for it
+        run.go_install("nats-server", "tool")
 
 
 def load(peer: Peer, at: Place, work: str, *flags: str) -> Figures:

@@ -1,6 +1,6 @@
 // qload: one load generator for every NSQ V2 server, so that figures compare.
 // One thread, epoll, raw frames; it costs far less CPU than any server under test.
-//   g++ -O2 -std=c++20 qload.cpp -o qload
+//   g++ -O2 -std=c++23 qload.cpp -o qload
 //   qload pub  --port 4150 --topic t --conns 16 --size 1024 --count 50000 [--pid P]
 //   qload mpub --port 4150 --topic t --conns 8 --size 1024 --batch 64 --count 500000
 //   qload sub  --port 4150 --topic t --channel c --conns 4 --rdy 256 --count 500000

@@ -19,7 +19,7 @@ def versions() -> dict[str, str]:
 
 
 def build() -> None:
-    run.go_install("river", ".", program=str(run.ROOT / "k8s/cluster/go"))  # Debian's Go is too old for River.
+    run.go_install("river", ".")
 
 
 @contextlib.contextmanager

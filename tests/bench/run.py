@@ -95,7 +95,7 @@ def build_programs(programs):
         program, source = OUT / name, HERE / (name + ".cpp")
         newest = max(path.stat().st_mtime for path in [source, *HERE.glob(name + "_*.hpp")])
         if not program.exists() or program.stat().st_mtime < newest:
-            run(["g++", "-O2", "-std=c++20", str(source), "-o", str(program), *libraries])
+            run(["g++", "-O2", "-std=c++23", str(source), "-o", str(program), *libraries])
 
 
 def build(kinds):
@@ -104,15 +104,15 @@ def build(kinds):
         go_install("nsqd", "github.com/nsqio/nsq/apps/nsqd")
 
 
-def go(module, *arguments, program="go"):
+def go(module, *arguments):
     env = dict(os.environ, GOFLAGS="-mod=readonly -buildvcs=false", GOTOOLCHAIN="local", GOBIN=str(OUT))
     if "HOME" not in env and "GOCACHE" not in env:
         env.update(GOCACHE=str(OUT / "go-cache"), GOPATH=str(OUT / "go"))
-    run([program, *arguments], cwd=HERE / module, env=env)
+    run(["go", *arguments], cwd=HERE / module, env=env)
 
 
-def go_install(module, package, program="go"):
-    go(module, "install", package, program=program)
+def go_install(module, package):
+    go(module, "install", package)
 
 
 class Process:

@@ -6,7 +6,7 @@
 namespace rq::ctl {
 namespace {
 
-using IdsRead = tl::expected<std::vector<std::uint64_t>, std::string>;
+using IdsRead = std::expected<std::vector<std::uint64_t>, std::string>;
 
 IdsRead read_bytewise(std::string_view text) {
   IdList list("standard input");

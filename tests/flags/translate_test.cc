@@ -11,7 +11,7 @@ using Line = std::vector<std::string>;
 
 class Translate : public testing::Test {
  protected:
-  tl::expected<Translation, std::string> attempt(const Line& words) {
+  std::expected<Translation, std::string> attempt(const Line& words) {
     EXPECT_EQ(fuzz::broken_rule(words, "", machine), std::nullopt);
     return translate(read_command_line(words).value(), environment, machine);
   }

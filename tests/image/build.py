@@ -5,7 +5,7 @@
 No registry is asked: Debian 12's minimal system stands in for the base images. The services of compose.yaml run in a chroot of the
 image, as its user, on a read-only root.
 """
-import argparse, contextlib, json, os, pathlib, re, subprocess, sys, tarfile, tempfile, time, urllib.request
+import argparse, contextlib, json, os, pathlib, re, shutil, subprocess, sys, tarfile, tempfile, time, urllib.request
 
 from tests.image import verify
 from tests.install import chroot
@@ -31,6 +31,8 @@ class Builder:
         chroot.use_host_mirrors(root)
         self("config", *("--env=%s=%s" % each for each in (chroot.Chroot.environment() | {"CCACHE_DIR": "/var/cache/ccache"}).items()), base)
         self("commit", "--quiet", base, "base")
+        shutil.copy(shutil.which("micromamba"), root / "usr/bin")
+        self("commit", "--quiet", base, "mambaorg/micromamba:2")
 
     def __call__(self, *arguments):
         return run(["buildah", "--root", self.folder / "store", "--runroot", self.folder / "run", "--storage-driver", "overlay",

@@ -4,7 +4,7 @@
 
 The linter and a YAML reader come from PyPI into build/image/venv. One line per check, a last line `N passed, N failed`.
 """
-import argparse, json, pathlib, re, shutil, subprocess, sys, tomllib
+import argparse, json, os, pathlib, platform, re, shutil, subprocess, sys, tomllib
 
 from tests.image import dockerfile
 from tests.support import ROOT, modules
@@ -27,11 +27,15 @@ def lint(_):
 def runtime_packages(args):
     """Every shared library that a program of the last stage is linked with comes from a package that it names, or that is always there."""
     copied = [word for name, argument in dockerfile.stages()[-1][2] if name == "COPY" for word in argument.split()]
-    beside = [pathlib.Path(args.program).parent / pathlib.Path(word).name for word in copied if word.startswith("/src/build/release/")]
+    beside = [pathlib.Path(args.program).parent / pathlib.Path(word).name for word in copied if word.startswith("/src/build/release/bin/")]
     need(pathlib.Path(args.program) in beside, "%s is not in the image" % args.program)
-    linked = subprocess.run(["ldd", *(str(path) for path in beside if path.exists())], stdout=subprocess.PIPE, text=True, check=True).stdout
+    linked = subprocess.run(["ldd", *(str(path) for path in beside if path.exists())], stdout=subprocess.PIPE, text=True, check=True,
+                            env={**os.environ, "LD_LIBRARY_PATH": f"/lib/{platform.machine()}-linux-gnu"}).stdout
     named, always = set(dockerfile.packages(dockerfile.stages()[-1][2])), {"libc6"}
     for library in re.findall(r"=> (/\S+)", linked):
+        if "/lib/rustqueue/" in library:
+            need("/src/build/release/lib" in copied, f"{library} is not in the image")
+            continue
         owner = None
         for path in (library, "/usr" + library, str(pathlib.Path(library).resolve())):
             found = subprocess.run(["dpkg", "-S", path], stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True).stdout

@@ -1,10 +1,10 @@
 """Follows the README as an ordinary user of a bare system, in a clone of the last commit.
 
-The caches are empty, except that debian-12 has the host's compiler and so gets a copy of its cache.
+The caches are empty, and micromamba is on PATH.
 
     python3 -m tests.install.newcomer debian-12|debian-13|conda [--simulator build/dev/bin/rustqueue-sim] [--home FOLDER]
 
-On Debian the user's sudo asks for a password. With `conda` there is no sudo, compiler or Python, only micromamba. The times are
+On Debian the user's sudo asks for a password. With `conda` there is no sudo. The times are
 printed and not judged. --home keeps the user's files, and with them the caches of a second run. The test itself needs root.
 """
 import argparse, contextlib, os, pathlib, pty, re, select, shutil, signal, sys, tempfile, time
@@ -62,10 +62,7 @@ def prepare(system, args, home):
     system.share(home, HOME)
     system.paste("apt-get update && apt-get install --yes --no-install-recommends git %s" % ("" if args.system == "conda" else "sudo"))
     system.paste("useradd --home-dir %s --groups sudo %s && echo '%s:%s' | chpasswd" % (HOME, USER, USER, PASSWORD))
-    if args.system == "conda":
-        shutil.copy(shutil.which("micromamba"), system.root / "usr/local/bin")
-    if args.system == "debian-12" and os.path.isdir(cache := os.environ.get("CCACHE_DIR", "")):
-        shutil.copytree(cache, home / ".cache/ccache", dirs_exist_ok=True)
+    shutil.copy(shutil.which("micromamba"), system.root / "usr/local/bin")
     chroot.run(["git", "clone", "--quiet", "--bare", "--depth=1", ROOT.as_uri(), system.root / "srv/rustqueue.git"])
     system.paste("chown -R %s: %s && chown -R %s: /srv/rustqueue.git" % (USER, HOME, USER))
     Terminal(system, "rm -rf rustqueue && git clone file:///srv/rustqueue.git", HOME).finish()

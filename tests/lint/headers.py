@@ -12,7 +12,7 @@ from tests.support.report import Report
 out = pathlib.Path(sys.argv[1]) / "headers"
 out.mkdir(parents=True, exist_ok=True)
 ccache = [shutil.which("ccache")] if shutil.which("ccache") else []
-FLAGS = ["-std=c++20", "-O0", "-I" + str(ROOT), "-Wall", "-Wextra", "-Wpedantic", "-Wshadow", "-Werror", "-DASIO_STANDALONE", "-DASIO_NO_DEPRECATED",
+FLAGS = ["-std=c++23", "-O0", "-I" + str(ROOT), "-Wall", "-Wextra", "-Wpedantic", "-Wshadow", "-Werror", "-DASIO_STANDALONE", "-DASIO_NO_DEPRECATED",
          "-DRQ_EXPENSIVE_CHECKS", "-DRQ_FAULT_INJECTION", '-DRQ_VERSION="0"', '-DRQ_PROGRAM="."', "-I" + str(out.parent / "generated")]
 NOT_IN_THE_FUZZ_BUILD = ("core/ctl/", "sim/console/", "sim/kube/nodes/", "sim/operator/", "sim/worker/")
 

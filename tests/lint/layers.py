@@ -29,10 +29,10 @@ MAY_INCLUDE, MAP_FAULTS = layers()
 
 # Third-party headers that core/ may include; everything else in <> must be on the list of standard headers.
 LIBRARIES = re.compile(r"fmt/(format|ranges|compile)\.h|boost/(json|beast/http|beast/core|intrusive|container|unordered|system|utility|asio/buffer)[/.].*"
-                       r"|tl/expected\.hpp|isa-l(/crc)?\.h|immintrin\.h|arpa/inet\.h|re2/re2\.h|snappy\.h|zlib\.h|openssl/(evp|sha|crypto|rand)\.h")
+                       r"|isa-l(/crc)?\.h|immintrin\.h|arpa/inet\.h|re2/re2\.h|snappy\.h|zlib\.h|openssl/(evp|sha|crypto|rand)\.h")
 STANDARD = set("""algorithm array bit cassert charconv cinttypes climits cmath compare concepts cstddef cstdint cstdio cstdlib cstring deque
     functional initializer_list iterator limits list map memory new numeric optional queue ratio set span stack stdexcept string
-    string_view tuple type_traits unordered_map unordered_set utility variant vector version exception cerrno system_error chrono""".split())
+    string_view tuple type_traits unordered_map unordered_set utility variant vector version exception expected ranges cerrno system_error chrono""".split())
 # What core/ must not say, as tokens of code.
 FORBIDDEN = [
     (r"std::(function|regex|shared_ptr|weak_ptr|thread|jthread|mutex|atomic\w*|condition_variable|future|promise|async|random_device|mt19937\w*)\b", "not in core/"),
@@ -42,9 +42,6 @@ FORBIDDEN = [
     (r"\b(co_await|co_return|co_yield|thread_local)\b", "not in core/"),
     (r"(?<![\w:.>])(getenv|rand|srand|clock_gettime|gettimeofday|fopen|printf|fprintf|usleep)\s*\(", "a call into the outside"),
     (r"\busing\s+namespace\s+std\b", "using namespace std"),
-    # The fuzzers need clang 14. This names the cause without a compiler.
-    (r"std::(views::\w+|ranges::(subrange|unique|remove|remove_if|equal_range|partition|stable_partition|rotate|search|find_end))\b",
-     "clang 14 cannot compile a view or a subrange"),
     (r"reinterpret_cast<\s*(std::)?uintptr_t", "a pointer as a number"),
 ]
 KIT = {"base", "io", "codec", "nsq", "http", "ws"}     # what sim/kit may include of core/

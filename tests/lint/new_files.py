@@ -14,7 +14,6 @@ from tests.support.report import Report
 
 HERE = pathlib.Path(__file__).resolve().parent
 RELEASED = set(text("tests/lint/released_files.txt").split())
-NEED_A_NEW_GO = (ROOT / "tests/bench/river", ROOT / "tests/bench/loads/go")  # Debian's is too old for River.
 
 
 def new_files():
@@ -56,8 +55,7 @@ def vet(new):
     """go vet on each package with a new file, in its module. Those of k8s/cluster start programs of Kubernetes: to look at them takes as long as to build all of it.
     Those of tests/kodo/replay compile only inside a copy of Kodo's module."""
     for folder in sorted({(ROOT / n).parent for n in new if n.endswith(".go") and not n.startswith(("k8s/cluster/", "tests/kodo/replay/"))}):
-        go = str(ROOT / "k8s/cluster/go") if folder in NEED_A_NEW_GO else "go"
-        yield from ("%s: %s" % (folder.relative_to(ROOT), f) for f in findings([go, "vet", "."], folder))
+        yield from ("%s: %s" % (folder.relative_to(ROOT), f) for f in findings(["go", "vet", "."], folder))
 
 
 new = new_files()

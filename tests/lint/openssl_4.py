@@ -45,7 +45,7 @@ def main() -> None:
     out.mkdir(exist_ok=True)
     commands = json.loads((build / "compile_commands.json").read_text())
     compiler, *words = shlex.split(next(each["command"] for each in commands if "/rq_real_" in each["file"]))
-    flags = ["-std=c++20", "-Werror", f"-I{ROOT}", f"-I{build}/generated", "-isystem", f"{prefix}/include", '-DRQ_PROGRAM=""',
+    flags = ["-std=c++23", "-Werror", f"-I{ROOT}", f"-I{build}/generated", "-isystem", f"{prefix}/include", '-DRQ_PROGRAM=""',
              *(word for word in words if word.startswith(("-D", "-W")) and word != "-Winvalid-pch")]
 
     def object_of(source: str) -> Path:

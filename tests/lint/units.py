@@ -1,5 +1,5 @@
 """What the checks with clang share: few and large translation units, the build's flags, and a cache of the units that have passed."""
-import hashlib, json, os, pathlib, re, shlex, time
+import hashlib, json, os, pathlib, re, shlex, subprocess, time
 
 from tests.lint.common import text
 from tests.support import ROOT
@@ -33,7 +33,8 @@ def write_unit(folder, name, members):
 def flags_of(build):
     """Every folder, definition and standard of the build. The other flags are g++'s own, above all its precompiled headers."""
     words = (word for entry in json.loads((build / "compile_commands.json").read_text()) for word in shlex.split(entry["command"]))
-    return sorted({word for word in words if word.startswith(("-I", "-D", "-std="))})
+    gcc = subprocess.check_output(["g++", "-print-file-name="], text=True).strip()  # The system's libstdc++ is too old.
+    return [f"--gcc-install-dir={gcc}", *sorted({word for word in words if word.startswith(("-I", "-D", "-std="))})]
 
 
 class Passed:

@@ -28,7 +28,7 @@ int main() {
 
 def test_a_freed_small_block_is_overwritten_and_its_neighbours_are_not(workspace):
     program = workspace.folder / "a"
-    subprocess.run([os.environ.get("CXX", "c++"), "-std=c++20", "-O2", ROOT / "services/rustqueue-sim/allocator.cc", "-xc++", "-",
+    subprocess.run([os.environ.get("CXX", "c++"), "-std=c++23", "-O2", ROOT / "services/rustqueue-sim/allocator.cc", "-xc++", "-",
                     "-o", program], input=SOURCE, text=True, check=True)
     # The link of the free list overwrites the first eight bytes.
     assert subprocess.check_output(program, text=True).splitlines() == [f"{size} {size - 8} {size}" for size in range(8, 2049)]

@@ -23,7 +23,7 @@ def test_a_change_acts_only_while_its_bug_is_on_and_moves_no_line(tmp_path):
     source, complaints = catalogue.patched("a.cc", SOURCE, [bug("less", "1 + 2;", "1 + (PLANTED ? 0 : 2);"),
                                                             bug("more", "count =", "count = PLANTED +")])
     assert not complaints
-    subprocess.run([os.environ.get("CXX", "c++"), "-std=c++20", "-include", ROOT / "sim/plants/planted.h", "-xc++", "-", "-o", tmp_path / "a"],
+    subprocess.run([os.environ.get("CXX", "c++"), "-std=c++23", "-include", ROOT / "sim/plants/planted.h", "-xc++", "-", "-o", tmp_path / "a"],
                    input=source, text=True, check=True)
     assert [subprocess.run([tmp_path / "a", name]).returncode for name in ("none", "less", "more")] == [53, 51, 54]
 

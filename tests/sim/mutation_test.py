@@ -23,7 +23,7 @@ def test_mutations(workspace, indices):
     found, program = list(sites.sites_of("a.cc", SOURCE)), workspace.folder / "a"
     assert len(found) == len(EXPECTED)
     assert found[4].overlaps(found[5]) and not found[0].overlaps(found[1])
-    subprocess.run([os.environ.get("CXX", "c++"), "-std=c++20", "-I", ROOT, "-xc++", "-", "-o", program],
+    subprocess.run([os.environ.get("CXX", "c++"), "-std=c++23", "-I", ROOT, "-xc++", "-", "-o", program],
                    input=sites.with_switches(SOURCE, [(index, found[index]) for index in indices]), text=True, check=True)
     assert subprocess.check_output(program, env={"RQ_MUTANT": "9"}, text=True) == "2"
     assert sorted(subprocess.check_output(program, env={}, text=True).splitlines()) == ["2", *(f"reached {index}" for index in indices)]

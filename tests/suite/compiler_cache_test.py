@@ -27,7 +27,7 @@ def project(tmp_path):
     shutil.copytree(ROOT / "scripts", tree / "scripts")
     shutil.copy(ROOT / "CMakePresets.json", tree)
     (tree / "main.cc").write_text("int main() { int unused; }\n")
-    (tree / "CMakeLists.txt").write_text("cmake_minimum_required(VERSION 3.25)\nproject(small CXX)\nadd_compile_options(-Wall)\n"
+    (tree / "CMakeLists.txt").write_text("cmake_minimum_required(VERSION 4.4)\nproject(small CXX)\nadd_compile_options(-Wall)\n"
                                          "set(CMAKE_CXX_COMPILER_LAUNCHER ccache)\nset(CMAKE_UNITY_BUILD OFF)\n"
                                          "set(CMAKE_RUNTIME_OUTPUT_DIRECTORY bin)\nadd_executable(small main.cc)\n")
     subprocess.run("git init -q && git add -A && git -c user.name=test -c user.email=test@example commit -qm first && git tag v1 && "

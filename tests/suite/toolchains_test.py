@@ -3,7 +3,7 @@ import pathlib, shutil, subprocess, tempfile, unittest
 
 from tests.support import ROOT
 
-BASIC = "bash sh env awk sed grep dirname uname nproc id rm mkdir cut sha256sum flock".split()
+BASIC = "bash sh env awk sed grep dirname uname nproc id rm mkdir cut sort sha256sum flock".split()
 
 
 class BareMachine(unittest.TestCase):
@@ -37,6 +37,12 @@ class BareMachine(unittest.TestCase):
         self.assertIn("docker compose up -d", self.refusal("scripts/run"))
         if make := shutil.which("make"):
             self.assertIn("no container engine", self.refusal(make, "-f", ROOT / "Makefile", "test"))
+
+    def test_an_old_compiler_is_named_with_the_ways_forward(self):
+        (self.tree / "bin/g++").write_text("#!/bin/sh\necho 12.2.0\n")
+        (self.tree / "bin/g++").chmod(0o755)
+        said = self.refusal("bash", "-c", ". scripts/lib.sh; install_languages g++", RQ_TOOLCHAIN="system")
+        self.assertRegex(said, r"g\+\+ 16 or newer.*micromamba")
 
     def test_conda_refuses_an_old_glibc_before_it_downloads(self):
         for name, text in (("getconf", "echo glibc 2.17"), ("micromamba", "exit 1")):

@@ -33,7 +33,7 @@ def build(directory):
     program, source = directory / "device", HERE / "device.cpp"
     directory.mkdir(parents=True, exist_ok=True)
     if not program.exists() or program.stat().st_mtime < source.stat().st_mtime:
-        run("g++", "-O2", "-std=c++20", source, "-o", program)
+        run("g++", "-O2", "-std=c++23", source, "-o", program)
     return program
 
 

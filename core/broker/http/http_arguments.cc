@@ -50,7 +50,7 @@ class Arguments {
 
   std::vector<storage::MessageId> ids(std::string_view missing) {
     const std::string* text = query_.find("id");
-    auto list = text != nullptr && !text->empty() ? wire::parse_ids(*text) : tl::unexpected(std::string(missing));
+    auto list = text != nullptr && !text->empty() ? wire::parse_ids(*text) : std::unexpected(std::string(missing));
     if (!list) refuse("E_BAD_ARGUMENT", list.error());
     return std::move(list).value_or(std::vector<storage::MessageId>());
   }
@@ -80,8 +80,8 @@ class Arguments {
     if (!refusal_) refusal_ = http::error_response(400, code, detail);
   }
   template <class Request>
-  tl::expected<Request, http::Response> result(Request request) {
-    if (refusal_) return tl::unexpected(std::move(*refusal_));
+  std::expected<Request, http::Response> result(Request request) {
+    if (refusal_) return std::unexpected(std::move(*refusal_));
     return request;
   }
 
@@ -114,7 +114,7 @@ std::optional<http::Response> refuse_arguments_in_body(std::string_view body) {
   return http::error_response(400, "E_BAD_ARGUMENT", "this route takes its arguments in the query, and no body");
 }
 
-tl::expected<FindArguments, http::Response> parse_find(std::string_view query) {
+std::expected<FindArguments, http::Response> parse_find(std::string_view query) {
   Arguments arguments(query);
   std::string channel = arguments.optional_channel("channel");
   // Naming a Channel can stand in for a token, which must not open the other Topics.
@@ -126,7 +126,7 @@ tl::expected<FindArguments, http::Response> parse_find(std::string_view query) {
   return arguments.result(FindArguments{std::move(topic), std::move(channel), id.value_or(0)});
 }
 
-tl::expected<queue::PeekRequest, http::Response> parse_peek(Route route, std::string_view query) {
+std::expected<queue::PeekRequest, http::Response> parse_peek(Route route, std::string_view query) {
   using Scope = queue::PeekRequest::Scope;
   using State = queue::MessageState;
   Arguments arguments(query);
@@ -152,7 +152,7 @@ tl::expected<queue::PeekRequest, http::Response> parse_peek(Route route, std::st
   return arguments.result(std::move(request));
 }
 
-tl::expected<queue::TransferRequest, http::Response> parse_transfer(Route route, std::string_view query) {
+std::expected<queue::TransferRequest, http::Response> parse_transfer(Route route, std::string_view query) {
   using Kind = queue::TransferRequest::Kind;
   Arguments arguments(query);
   queue::TransferRequest request;
@@ -181,7 +181,7 @@ tl::expected<queue::TransferRequest, http::Response> parse_transfer(Route route,
 
 // The Console merges the lists of all Brokers by millisecond, node id and position. The three arguments `after_*` name the last
 // row that it has shown, which may be another Broker's.
-tl::expected<queue::PeekRequest, http::Response> parse_console_list(std::string_view query, std::uint64_t node_id) {
+std::expected<queue::PeekRequest, http::Response> parse_console_list(std::string_view query, std::uint64_t node_id) {
   constexpr std::uint64_t kMostMs = INT64_MAX / kMillisecond - 1;
   Arguments arguments(query);
   queue::PeekRequest request{.scope = queue::PeekRequest::Scope::dead_letters, .strict = true};
@@ -199,13 +199,13 @@ tl::expected<queue::PeekRequest, http::Response> parse_console_list(std::string_
   return arguments.result(std::move(request));
 }
 
-tl::expected<queue::TransferRequest, http::Response> parse_console_transfer(Route route, std::string_view query) {
-  tl::expected<queue::TransferRequest, http::Response> request = parse_transfer(route, query);
+std::expected<queue::TransferRequest, http::Response> parse_console_transfer(Route route, std::string_view query) {
+  std::expected<queue::TransferRequest, http::Response> request = parse_transfer(route, query);
   if (request) request->strict = true;
   return request;
 }
 
-tl::expected<queue::CancelRequest, http::Response> parse_cancel(std::string_view query) {
+std::expected<queue::CancelRequest, http::Response> parse_cancel(std::string_view query) {
   Arguments arguments(query);
   queue::CancelRequest request;
   request.topic = arguments.topic();
@@ -214,7 +214,7 @@ tl::expected<queue::CancelRequest, http::Response> parse_cancel(std::string_view
   return arguments.result(std::move(request));
 }
 
-tl::expected<RewindArguments, http::Response> parse_rewind(std::string_view query) {
+std::expected<RewindArguments, http::Response> parse_rewind(std::string_view query) {
   // Every time in seconds lies below the least time in milliseconds, and would rewind to the oldest message without a word.
   constexpr std::uint64_t kLeastMs = 100'000'000'000, kMostMs = INT64_MAX / kMillisecond;
   Arguments arguments(query);
@@ -230,7 +230,7 @@ tl::expected<RewindArguments, http::Response> parse_rewind(std::string_view quer
   return arguments.result(std::move(parsed));
 }
 
-tl::expected<PolicyRequest, http::Response> parse_policy(std::string_view query) {
+std::expected<PolicyRequest, http::Response> parse_policy(std::string_view query) {
   Arguments arguments(query);
   PolicyRequest request;
   request.topic = arguments.topic();

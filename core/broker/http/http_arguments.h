@@ -1,11 +1,11 @@
 // The queries of the routes for peek, dead letters, cancels and a Topic's policy, checked before the engine is asked.
 #pragma once
 
+#include <expected>
 #include <initializer_list>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 
 #include "core/broker/http/http_routes.h"
 
@@ -36,14 +36,14 @@ std::optional<std::string_view> narrowing_argument(const http::Query& query, std
 std::optional<http::Response> refuse_arguments_in_body(std::string_view body);
 
 // The error is the refusal.
-tl::expected<FindArguments, http::Response> parse_find(std::string_view query);
-tl::expected<queue::PeekRequest, http::Response> parse_peek(Route route, std::string_view query);
-tl::expected<queue::TransferRequest, http::Response> parse_transfer(Route route, std::string_view query);
+std::expected<FindArguments, http::Response> parse_find(std::string_view query);
+std::expected<queue::PeekRequest, http::Response> parse_peek(Route route, std::string_view query);
+std::expected<queue::TransferRequest, http::Response> parse_transfer(Route route, std::string_view query);
 // The Console's forms of the routes for dead letters. `node_id` is this Broker's.
-tl::expected<queue::PeekRequest, http::Response> parse_console_list(std::string_view query, std::uint64_t node_id);
-tl::expected<queue::TransferRequest, http::Response> parse_console_transfer(Route route, std::string_view query);
-tl::expected<queue::CancelRequest, http::Response> parse_cancel(std::string_view query);
-tl::expected<RewindArguments, http::Response> parse_rewind(std::string_view query);
-tl::expected<PolicyRequest, http::Response> parse_policy(std::string_view query);
+std::expected<queue::PeekRequest, http::Response> parse_console_list(std::string_view query, std::uint64_t node_id);
+std::expected<queue::TransferRequest, http::Response> parse_console_transfer(Route route, std::string_view query);
+std::expected<queue::CancelRequest, http::Response> parse_cancel(std::string_view query);
+std::expected<RewindArguments, http::Response> parse_rewind(std::string_view query);
+std::expected<PolicyRequest, http::Response> parse_policy(std::string_view query);
 
 }  // namespace rq::broker

@@ -223,7 +223,7 @@ struct Handler {
 
 }  // namespace
 
-tl::expected<AuthDocument, std::string> decode_auth_document(std::string_view text) {
+std::expected<AuthDocument, std::string> decode_auth_document(std::string_view text) {
   json::parse_options options;
   options.max_depth = nsq::kJsonDepthMax;
   options.allow_invalid_utf8 = true;  // replaced where it is kept
@@ -233,10 +233,10 @@ tl::expected<AuthDocument, std::string> decode_auth_document(std::string_view te
   text = nsq::whole_pairs(text, storage);
   const std::size_t used = parser.write_some(false, text.data(), text.size(), error);
   if (error || text.find_first_not_of(" \t\r\n", used) != std::string_view::npos) {
-    return tl::unexpected(std::string("no JSON"));
+    return std::unexpected(std::string("no JSON"));
   }
   Handler& handler = parser.handler();
-  if (!handler.wrong.empty()) return tl::unexpected(std::move(handler.wrong));
+  if (!handler.wrong.empty()) return std::unexpected(std::move(handler.wrong));
   return std::move(handler.out);
 }
 

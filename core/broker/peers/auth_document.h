@@ -5,9 +5,9 @@
 #pragma once
 
 #include <cstdint>
+#include <expected>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 #include <vector>
 
 namespace rq::broker {
@@ -27,6 +27,6 @@ struct AuthDocument {
 };
 
 // The error says what is wrong, for the log. The values of the fields are not looked at.
-tl::expected<AuthDocument, std::string> decode_auth_document(std::string_view json);
+std::expected<AuthDocument, std::string> decode_auth_document(std::string_view json);
 
 }  // namespace rq::broker

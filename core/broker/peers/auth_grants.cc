@@ -82,12 +82,12 @@ struct AuthGrants::Compiler {
   }
 };
 
-tl::expected<AuthGrants::Ref, std::string> AuthGrants::parse(std::string_view text) {
+std::expected<AuthGrants::Ref, std::string> AuthGrants::parse(std::string_view text) {
   auto document = decode_auth_document(text);
-  if (!document) return tl::unexpected(std::move(document.error()));
+  if (!document) return std::unexpected(std::move(document.error()));
   Ref grants(new AuthGrants);
   Compiler compiler{*grants.grants_, 0, {}};
-  if (!compiler.document(std::move(*document))) return tl::unexpected(std::move(compiler.wrong));
+  if (!compiler.document(std::move(*document))) return std::unexpected(std::move(compiler.wrong));
   return grants;
 }
 

@@ -7,11 +7,11 @@
 #pragma once
 
 #include <cstdint>
+#include <expected>
 #include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 #include <utility>
 #include <vector>
 
@@ -56,7 +56,7 @@ class AuthGrants {
   };
 
   // The error says what is wrong with the document, for the log.
-  static tl::expected<Ref, std::string> parse(std::string_view json);
+  static std::expected<Ref, std::string> parse(std::string_view json);
   static Ref of_user(users::User user, std::string dead_letter_suffix);
   ~AuthGrants();
 

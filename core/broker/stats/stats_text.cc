@@ -45,7 +45,7 @@ class StatsText final : public StatsWalk {
 
  private:
   void begin() override {
-    fmt::format_to(out_, "nsqd v{} (built w/c++20)\nstart_time {}\nuptime {}\n\nHealth: {}\n", view_.version,
+    fmt::format_to(out_, "nsqd v{} (built w/c++23)\nstart_time {}\nuptime {}\n\nHealth: {}\n", view_.version,
                    rfc3339_seconds(view_.start_time_unix), duration_text(view_.now.wall.ns - view_.start_time_unix * kSecond),
                    view_.health);
     if (view_.query.include_mem) {

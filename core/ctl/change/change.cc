@@ -31,13 +31,13 @@ std::string nonce(const Json& queue, std::string_view member, WallTime now) {
   return out;
 }
 
-tl::expected<Change, std::string> approval(const Json& queue) {
+std::expected<Change, std::string> approval(const Json& queue) {
   const std::string_view phase = kube::text_at(queue, {"status", "currentOperation", "phase"});
   const std::string_view revision = kube::text_at(queue, {"status", "currentOperation", "revision"});
   if (api::operation_phase_of(queue) != api::OperationPhase::awaiting_canary_approval || revision.empty()) {
     const std::string_view kind = kube::text_at(queue, {"status", "currentOperation", "kind"});
-    return tl::unexpected("no rollout is waiting for approval" +
-                          (phase.empty() ? std::string() : fmt::format("; the latest operation is {}: {}", kind, phase)));
+    return std::unexpected("no rollout is waiting for approval" +
+                           (phase.empty() ? std::string() : fmt::format("; the latest operation is {}: {}", kind, phase)));
   }
   return Change{in_rollout({{"approvedRevision", std::string(revision)}}),
                 fmt::format("revision {} is approved for all Brokers", revision)};
@@ -69,13 +69,13 @@ Change restart(const Json& queue, WallTime now) {
   return out;
 }
 
-tl::expected<Change, std::string> maintenance(const Command& command, const Json& queue, bool begin) {
+std::expected<Change, std::string> maintenance(const Command& command, const Json& queue, bool begin) {
   std::string_view held = kube::text_at(queue, {"spec", "maintenance", "broker"});
   if (!kube::flag_at(queue, {"spec", "maintenance", "enabled"}, true)) held = {};
   if (!begin && !held.empty() && held != command.argument)
-    return tl::unexpected(fmt::format("{} is not in maintenance, but {} is", command.argument, held));
+    return std::unexpected(fmt::format("{} is not in maintenance, but {} is", command.argument, held));
   if (command.argument == api::leaving_broker_of(queue) && held != command.argument)
-    return tl::unexpected(fmt::format(
+    return std::unexpected(fmt::format(
         "{} is being emptied by a scale-down, not by a maintenance; to keep it, label its Node again or raise maxBrokers "
         "or queue.replicas",
         command.argument));
@@ -84,7 +84,7 @@ tl::expected<Change, std::string> maintenance(const Command& command, const Json
                            ? parse_decimal(command.argument.substr(command.name.size() + 1))
                            : std::nullopt;
   if (brokers > 0 && (begin || held != command.argument) && ordinal.value_or(brokers) >= brokers)
-    return tl::unexpected(
+    return std::unexpected(
         fmt::format("there is no Broker {0}; the Brokers are {1}-0 to {1}-{2}", command.argument, command.name, brokers - 1));
   Change out{in_spec("maintenance", {{"broker", command.argument}, {"enabled", begin}}),
              begin ? fmt::format("requested maintenance of {}: it will refuse publishes and deliver its remaining messages",
@@ -97,7 +97,7 @@ tl::expected<Change, std::string> maintenance(const Command& command, const Json
 
 }  // namespace
 
-tl::expected<Change, std::string> change_of(const Command& command, const Json& queue, WallTime now) {
+std::expected<Change, std::string> change_of(const Command& command, const Json& queue, WallTime now) {
   switch (command.action) {
     case Action::maintenance_begin:
     case Action::maintenance_end:
@@ -121,7 +121,7 @@ tl::expected<Change, std::string> change_of(const Command& command, const Json& 
     case Action::storage:
       return growth(command.argument, queue);
     default:
-      return tl::unexpected<std::string>("nothing to change");
+      return std::unexpected<std::string>("nothing to change");
   }
 }
 

@@ -2,8 +2,8 @@
 // not name stays as it is.
 #pragma once
 
+#include <expected>
 #include <string>
-#include <tl/expected.hpp>
 #include <vector>
 
 #include "core/base/time.h"
@@ -19,6 +19,6 @@ struct Change {
 };
 
 // The failure says why this cannot be asked of the queue as it is now.
-tl::expected<Change, std::string> change_of(const Command& command, const kube::Json& queue, WallTime now);
+std::expected<Change, std::string> change_of(const Command& command, const kube::Json& queue, WallTime now);
 
 }  // namespace rq::ctl

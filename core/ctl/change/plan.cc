@@ -232,9 +232,7 @@ std::vector<Question> limited_redrive(const Command& command, const Holding& hol
 
 std::span<const std::uint64_t> ids_of(const Command& command, const Holding& holding) {
   if (!command.ids || holding.node_id == 0) return {};
-  // std::ranges::equal_range returns a subrange, which clang 14 cannot compile with this standard library.
-  return {std::ranges::lower_bound(*command.ids, holding.node_id, {}, &wire::node_of),
-          std::ranges::upper_bound(*command.ids, holding.node_id, {}, &wire::node_of)};
+  return std::ranges::equal_range(*command.ids, holding.node_id, {}, &wire::node_of);
 }
 
 std::optional<Question> count_request(const Command& command, std::int64_t since_ms, const Holding& holding) {
@@ -249,15 +247,15 @@ std::optional<Question> count_request(const Command& command, std::int64_t since
                                                                               {"body_bytes", "0"}})};
 }
 
-tl::expected<Plan, std::string> plan_of(const Command& command, std::int64_t since_ms, std::span<const Holding> holdings) {
+std::expected<Plan, std::string> plan_of(const Command& command, std::int64_t since_ms, std::span<const Holding> holdings) {
   const Owners owners(command, holdings);
   RQ_CHECK(owners.silent < holdings.size());
   // Tails under other names would bound nothing, and the command would reach newer messages.
   const auto has_tail = [&](const Holding& each) { return command.up_to.contains(each.broker); };
   if (!command.up_to.empty() && std::ranges::none_of(holdings, has_tail))
-    return tl::unexpected<std::string>("--up-to names none of these Brokers; resume with the flags of the interrupted command");
-  if (std::string why = objection(command, owners); !why.empty()) return tl::unexpected(std::move(why));
-  if (std::string why = rewind_objection(command, holdings); !why.empty()) return tl::unexpected(std::move(why));
+    return std::unexpected<std::string>("--up-to names none of these Brokers; resume with the flags of the interrupted command");
+  if (std::string why = objection(command, owners); !why.empty()) return std::unexpected(std::move(why));
+  if (std::string why = rewind_objection(command, holdings); !why.empty()) return std::unexpected(std::move(why));
   Plan plan{.parts = {}, .impact = command.since ? rewind_impact(command, since_ms, holdings) : impact_of(command, owners)};
   plan.caution = caution_of(command, owners);
   std::uint64_t letters_left = command.limit;

@@ -6,10 +6,10 @@
 //  I3 A Topic that a plan creates on a further Broker gets the policy and the pause of its present owners.
 #pragma once
 
+#include <expected>
 #include <optional>
 #include <span>
 #include <string>
-#include <tl/expected.hpp>
 #include <vector>
 
 #include "core/ctl/common/broker_calls.h"
@@ -33,7 +33,7 @@ struct Plan {
 std::optional<Question> count_request(const Command& command, std::int64_t since_ms, const Holding& holding);
 
 // The failure says why the command cannot be carried out at all.
-tl::expected<Plan, std::string> plan_of(const Command& command, std::int64_t since_ms, std::span<const Holding> holdings);
+std::expected<Plan, std::string> plan_of(const Command& command, std::int64_t since_ms, std::span<const Holding> holdings);
 
 // Every Broker is asked whether it has a single message. Several go to the Brokers whose node id they have.
 inline bool takes_one_message(const Command& command) { return !command.id.empty(); }

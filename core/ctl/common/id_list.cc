@@ -51,9 +51,9 @@ void IdList::end_word() {
   }
 }
 
-tl::expected<std::vector<std::uint64_t>, std::string> IdList::finish() && {
+std::expected<std::vector<std::uint64_t>, std::string> IdList::finish() && {
   end_word();
-  if (!error_.empty()) return tl::unexpected(error_ + "; nothing was changed");
+  if (!error_.empty()) return std::unexpected(error_ + "; nothing was changed");
   std::ranges::sort(ids_);
   ids_.erase(std::unique(ids_.begin(), ids_.end()), ids_.end());
   return std::move(ids_);

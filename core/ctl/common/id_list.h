@@ -6,9 +6,9 @@
 #pragma once
 
 #include <cstdint>
+#include <expected>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 #include <utility>
 #include <vector>
 
@@ -24,7 +24,7 @@ class IdList {
   explicit IdList(std::string source) : source_(std::move(source)) {}  // such as "standard input", for errors
 
   bool add(std::string_view bytes);  // False: there is an error, and the rest of the input does not matter.
-  tl::expected<std::vector<std::uint64_t>, std::string> finish() &&;  // ascending, each once
+  std::expected<std::vector<std::uint64_t>, std::string> finish() &&;  // ascending, each once
 
  private:
   void end_word();

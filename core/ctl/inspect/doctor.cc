@@ -70,7 +70,7 @@ void Doctor::read_proxies(Now now) {
   for (const bool ready : {false, true}) {  // Those that are not ready have the most to tell.
     for (const Broker& pod : session_.proxies) {
       if (pod.ready != ready) continue;
-      if (cannot_start(pod)) examination_.add_proxy({pod.name, tl::unexpected(pod.state)});
+      if (cannot_start(pod)) examination_.add_proxy({pod.name, std::unexpected(pod.state)});
       if (pod.state != "Running") continue;
       if (proxies.size() < kProxiesMax) {
         proxies.push_back(pod);
@@ -93,7 +93,7 @@ void Doctor::on_proxy(const Answer& answer) {
     exposure_.add_proxy(answer.broker, *status);
     examination_.add_proxy({answer.broker, std::move(status)});
   } else if (answer.status == 0 && std::ranges::none_of(session_.proxies, is_ready_pod)) {
-    examination_.add_proxy({answer.broker, tl::unexpected(answer.failure)});
+    examination_.add_proxy({answer.broker, std::unexpected(answer.failure)});
   } else {
     ++unread_proxies_;
   }

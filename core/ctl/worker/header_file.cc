@@ -41,11 +41,11 @@ std::optional<http::Headers> HeaderFile::take_change(Now now) {
 
 HeaderFile::Reading HeaderFile::parse() {
   using enum io::FileRead::Result;
-  if (file_.result() == ok && file_.content().empty()) return tl::unexpected<std::string>("it is empty");
+  if (file_.result() == ok && file_.content().empty()) return std::unexpected<std::string>("it is empty");
   if (file_.result() == ok) return http::read_header_file(file_.content());
-  return tl::unexpected<std::string>(file_.result() == missing     ? "it is missing"
-                                     : file_.result() == too_large ? "it is larger than 64 KiB"
-                                                                   : "it cannot be read");
+  return std::unexpected<std::string>(file_.result() == missing     ? "it is missing"
+                                      : file_.result() == too_large ? "it is larger than 64 KiB"
+                                                                    : "it cannot be read");
 }
 
 }  // namespace rq::ctl

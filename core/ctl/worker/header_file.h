@@ -4,9 +4,9 @@
 //  I2 While the file is missing, empty or invalid, the last valid headers stay in use, and the user is told once.
 #pragma once
 
+#include <expected>
 #include <optional>
 #include <string>
-#include <tl/expected.hpp>
 
 #include "core/ctl/common/command.h"
 #include "core/ctl/common/terminal.h"
@@ -23,7 +23,7 @@ class HeaderFile {
   Instant next_deadline() const { return read_at_; }
 
  private:
-  using Reading = tl::expected<http::Headers, std::string>;
+  using Reading = std::expected<http::Headers, std::string>;
 
   Reading parse();
 

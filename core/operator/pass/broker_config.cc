@@ -58,7 +58,7 @@ std::string variable_of(const broker::ConfigKey& key) {
 }
 
 // The variables of spec.podTemplate.broker and of spec.brokerConfig, as they are written.
-tl::expected<broker::Environment, std::string> written_variables(const Spec& spec, const broker::ConfigFile& own) {
+std::expected<broker::Environment, std::string> written_variables(const Spec& spec, const broker::ConfigFile& own) {
   constexpr std::size_t kValueBytesMax = 32'768;
   broker::Environment out;
   for (const Json& item : spec.broker.env) {
@@ -67,17 +67,17 @@ tl::expected<broker::Environment, std::string> written_variables(const Spec& spe
   }
   for (const auto& member : spec.broker_config) {
     const broker::ConfigKey* key = broker::find_config_key(from_json(member.key()));
-    if (key == nullptr) return tl::unexpected(unknown_key_text(from_json(member.key())));
+    if (key == nullptr) return std::unexpected(unknown_key_text(from_json(member.key())));
     if (is_reserved(*key, own))
-      return tl::unexpected(
+      return std::unexpected(
           fmt::format("{} belongs to the operator: `kubectl explain rustqueue.spec` lists its fields", key->name));
     if (const auto* other = key->variable_in(out))
-      return tl::unexpected(
+      return std::unexpected(
           fmt::format("{} is also set by {} in spec.podTemplate.broker.env: remove one", key->name, other->first));
     const Json& value = member.value();
     const std::string text = value.is_string() ? std::string(kube::text_at(value, {})) : boost::json::serialize(value);
     if (text.size() > kValueBytesMax || text.find_first_of(std::string_view("$\0", 2)) != std::string::npos)
-      return tl::unexpected(fmt::format("{} must have no $, no NUL and at most {} bytes", key->name, kValueBytesMax));
+      return std::unexpected(fmt::format("{} must have no $, no NUL and at most {} bytes", key->name, kValueBytesMax));
     out[variable_of(*key)] = text;
   }
   // Only the kubelet knows what these expand to.

@@ -9,8 +9,8 @@
 //  I5 A pass that fails still removes external access that is turned off, and narrows its ranges. It opens nothing.
 #pragma once
 
+#include <expected>
 #include <string>
-#include <tl/expected.hpp>
 
 #include "core/operator/objects/names.h"
 #include "core/operator/objects/observation.h"
@@ -27,6 +27,6 @@ Plan after_failure(const Observation& seen, const std::string& why);
 struct Tokens {
   std::string admin, registry;
 };
-tl::expected<Tokens, std::string> read_tokens(const kube::Json& secret);
+std::expected<Tokens, std::string> read_tokens(const kube::Json& secret);
 
 }  // namespace rq::op

@@ -124,10 +124,10 @@ Condition secrets_observed(const Observation& seen) {
   return {api::kSecretsObserved, true, "Versions", api::versions_text(versions)};
 }
 
-tl::expected<Tokens, std::string> read_tokens(const Json& secret) {
+std::expected<Tokens, std::string> read_tokens(const Json& secret) {
   const std::string name(kube::name_of(secret));
   if (std::string defect = defect_of_tokens(secret, name, kTokensAlways); !defect.empty())
-    return tl::unexpected(std::move(defect));
+    return std::unexpected(std::move(defect));
   return Tokens{token_of(secret, kTokens[0]), token_of(secret, kTokens[1])};
 }
 
@@ -164,17 +164,17 @@ bool discovery_lacks_token(const Observation& seen, const Blueprint& blueprint) 
          discovery_lacks_secret(seen, blueprint);
 }
 
-tl::expected<Secrets, std::string> look_at_secrets(const Observation& seen, const Spec& spec) {
+std::expected<Secrets, std::string> look_at_secrets(const Observation& seen, const Spec& spec) {
   const std::string name = secret_name(seen.queue);
   const Json* secret = seen.object(kSecrets, name);
   const bool generated = spec.secret.empty();
   if (secret == nullptr) {
-    if (!generated) return tl::unexpected(fmt::format("Secret {} of spec.registrySecretName does not exist", name));
+    if (!generated) return std::unexpected(fmt::format("Secret {} of spec.registrySecretName does not exist", name));
     return Secrets{{}, make_secret(seen, name)};
   }
   // One that was restored or created by hand has the tokens. Another application's is never written.
   if (generated && !is_own(*secret, kube::name_of(seen.queue)) && token_of(*secret, kTokens[1]).empty())
-    return tl::unexpected(fmt::format(
+    return std::unexpected(fmt::format(
         "Secret {} has no {} and was not created for this RustQueue: rename it, or name another in spec.registrySecretName", name,
         kTokens[1]));
   if (generated && spec.requires_credentials && kube::find(*secret, {"data", "publish-token"}) == nullptr)
@@ -183,19 +183,20 @@ tl::expected<Secrets, std::string> look_at_secrets(const Observation& seen, cons
   out.uses_publish_token = uses_publish_token(spec, *secret);
   const auto tokens = std::span(kTokens).first(out.uses_publish_token ? kTokens.size() : kTokensAlways);
   if (std::string defect = defect_of_tokens(*secret, name, tokens.size()); !defect.empty())
-    return tl::unexpected(std::move(defect));
+    return std::unexpected(std::move(defect));
   out.revision = revision_of(*secret, spec, tokens);
   if (spec.tls_secret.empty()) return out;
   const Json* tls = seen.object(kSecrets, spec.tls_secret);
-  if (tls == nullptr) return tl::unexpected(fmt::format("Secret {} of spec.clientTlsSecretName does not exist", spec.tls_secret));
+  if (tls == nullptr)
+    return std::unexpected(fmt::format("Secret {} of spec.clientTlsSecretName does not exist", spec.tls_secret));
   constexpr std::array<std::string_view, 3> kTlsKeys{"tls.crt", "tls.key", "ca.crt"};
   for (const std::string_view key : kTlsKeys) {
     const bool needed = key != "ca.crt" || spec.tls_client_auth != "none";
     if (needed && trimmed(decoded(*tls, key), " \t\r\n").empty())
-      return tl::unexpected(fmt::format("Secret {} of spec.clientTlsSecretName has no {}", spec.tls_secret, key));
+      return std::unexpected(fmt::format("Secret {} of spec.clientTlsSecretName has no {}", spec.tls_secret, key));
   }
   if (std::string defect = defect_of_proxy_secret(seen, spec.proxy_tls_secret, *tls); !defect.empty())
-    return tl::unexpected(std::move(defect));
+    return std::unexpected(std::move(defect));
   out.revision += ":" + revision_of(*tls, spec, kTlsKeys);
   if (const Json* of_proxy = seen.object(kSecrets, spec.proxy_tls_secret))
     out.proxy_has_ca = !token_of(*of_proxy, "ca.crt").empty();

@@ -1,10 +1,10 @@
 // The Secrets that Brokers mount: whether they are usable, and what of them counts as new.
 #pragma once
 
+#include <expected>
 #include <optional>
 #include <set>
 #include <string>
-#include <tl/expected.hpp>
 #include <vector>
 
 #include "core/operator/objects/blueprint.h"
@@ -23,7 +23,7 @@ struct Secrets {
 std::vector<std::string> named_secrets(const Json& queue);  // A name is empty if its field is not set.
 Condition secrets_observed(const Observation& seen);
 // The failure says which Secret has what wrong.
-tl::expected<Secrets, std::string> look_at_secrets(const Observation& seen, const Spec& spec);
+std::expected<Secrets, std::string> look_at_secrets(const Observation& seen, const Spec& spec);
 
 // The Secrets other than `current` that Brokers mount, after a change of spec.registrySecretName.
 std::set<std::string> older_secrets(const Observation& seen, const std::string& current);

@@ -130,7 +130,7 @@ bool Finds::answer_in(const std::string& topic_name, MessageId id, FindDone& don
 
   const Tracer::Subject subject{id, stored ? message : nullptr, stored || out.status == "gone"};
   for (const std::string& name : names) {
-    const tl::expected<Backlog, Outcome> backlog = Backlog::find(shared_, topics_, topic_name, name, now);
+    const std::expected<Backlog, Outcome> backlog = Backlog::find(shared_, topics_, topic_name, name, now);
     if (!backlog && backlog.error().code == Code::channel_tombstoned) continue;
     if (!backlog) {
       done.outcome = backlog.error();

@@ -82,12 +82,13 @@ void Peeks::begin(Queued queued) {
   if (request.id && !task.lookup) task.lookup.emplace(std::vector{*request.id});
 }
 
-tl::expected<Backlog, Outcome> Peeks::backlog(Now now) {
+std::expected<Backlog, Outcome> Peeks::backlog(Now now) {
   Task& task = *task_;
   const auto find = task.request.scope == PeekRequest::Scope::dead_letters ? &Backlog::find_letters : &Backlog::find;
-  tl::expected<Backlog, Outcome> found = find(shared_, topics_, task.done.topic, task.done.channel, now);
+  std::expected<Backlog, Outcome> found = find(shared_, topics_, task.done.topic, task.done.channel, now);
   if (!found) return found;
-  if (task.topic != TopicId::none && task.topic != found->topic().id()) return tl::unexpected(Outcome{Code::topic_not_found, {}});
+  if (task.topic != TopicId::none && task.topic != found->topic().id())
+    return std::unexpected(Outcome{Code::topic_not_found, {}});
   task.topic = found->topic().id();
   return task.request.scope == PeekRequest::Scope::log ? Backlog::whole_log(found->topic()) : *found;
 }
@@ -101,7 +102,7 @@ bool Peeks::step(Now now) {
       task.done.messages.clear();
       return true;
     }
-    const tl::expected<Backlog, Outcome> found = backlog(now);
+    const std::expected<Backlog, Outcome> found = backlog(now);
     if (!found) {
       const bool no_letters =
           task.request.scope == PeekRequest::Scope::dead_letters && found.error().code == Code::topic_not_found;

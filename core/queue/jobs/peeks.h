@@ -60,7 +60,7 @@ class Peeks final : public Job {
   bool ready() const { return !task_ && !queue_.empty(); }  // a request waits for the next turn
   void begin(Queued queued);
   bool step(Now now);  // true when the answer is complete
-  tl::expected<Backlog, Outcome> backlog(Now now);
+  std::expected<Backlog, Outcome> backlog(Now now);
   bool select(const Backlog& backlog, Now now);  // false while it waits for a page
   Position next_candidate(const Backlog& backlog, const std::vector<storage::Range>& delayed) const;
 

@@ -12,11 +12,11 @@ namespace rq::queue {
 ChannelLane* Transfers::refusing_lane(Now now) {
   const TransferRequest& request = task_->request;
   RefusedPass& pass = task_->refused;
-  const tl::expected<Backlog, Outcome> channel = Backlog::find(shared_, topics_, request.topic, request.channel, now);
+  const std::expected<Backlog, Outcome> channel = Backlog::find(shared_, topics_, request.topic, request.channel, now);
   ChannelLane* lane = channel ? channel->lane() : nullptr;
   if (lane == nullptr) return nullptr;
   if (pass.lane != 0) return lane->serial() == pass.lane ? lane : nullptr;
-  const tl::expected<Backlog, Outcome> letters = source(now);
+  const std::expected<Backlog, Outcome> letters = source(now);
   const Code code = letters ? Code::ok : letters.error().code;
   if (code == Code::via_required || code == Code::channel_not_found) return nullptr;
   if (is(TransferRequest::Kind::purge) && code != Code::topic_not_found && (!letters || !ambiguity().ok())) return nullptr;

@@ -3,17 +3,17 @@
 
 namespace rq::queue {
 
-tl::expected<Backlog, Outcome> Transfers::source(Now now) {
+std::expected<Backlog, Outcome> Transfers::source(Now now) {
   Task& task = *task_;
   const TransferRequest& request = task.request;
-  tl::expected<Backlog, Outcome> found =
+  std::expected<Backlog, Outcome> found =
       is(TransferRequest::Kind::move) ? Backlog::find(shared_, topics_, request.topic, request.channel, now)
                                       : Backlog::find_letters(shared_, topics_, task.done.dead_letter_topic, request.via, now);
   if (!found) return found;
   // Positions mean nothing in a Topic that was deleted and created again.
   if (task.source != TopicId::none && task.source != found->topic().id())
-    return tl::unexpected(Outcome{Code::topic_not_found, {}});
-  if (task.step != Step::selecting && found->provisional()) return tl::unexpected(Outcome{Code::channel_not_found, {}});
+    return std::unexpected(Outcome{Code::topic_not_found, {}});
+  if (task.step != Step::selecting && found->provisional()) return std::unexpected(Outcome{Code::channel_not_found, {}});
   task.source = found->topic().id();
   return found;
 }
@@ -22,7 +22,7 @@ Outcome Transfers::refusal(Now now) const {
   const TransferRequest& request = task_->request;
   if (is(TransferRequest::Kind::purge))
     return request.strict ? Backlog::check_letter_owner(shared_, topics_, request.topic, request.channel, now) : ambiguity();
-  const tl::expected<Backlog, Outcome> channel = Backlog::find(shared_, topics_, request.topic, request.channel, now);
+  const std::expected<Backlog, Outcome> channel = Backlog::find(shared_, topics_, request.topic, request.channel, now);
   if (!channel) return channel.error();
   if (channel->provisional()) return {Code::channel_not_found, "the Channel was deleted meanwhile"};
   if (channel->topic().policy().ttl_discard) return {Code::ttl_topic, policy_message("a {discard} Topic has no dead letters")};

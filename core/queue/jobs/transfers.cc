@@ -100,7 +100,7 @@ bool Transfers::end(Outcome outcome) {
 bool Transfers::select(Now now) {
   Task& task = *task_;
   const bool move = is(TransferRequest::Kind::move);
-  const tl::expected<Backlog, Outcome> from = source(now);
+  const std::expected<Backlog, Outcome> from = source(now);
   if (!from) return !move && from.error().code == Code::topic_not_found ? end_without_any() : end(from.error());
   if (move && task.request.disk_pressure && !keeps_mostly_finished(*from))
     return end({Code::busy, "disk pressure", Limit::disk_pressure});
@@ -259,7 +259,7 @@ bool Transfers::sync(Now now) {
   finish_in_other_channels(now);
   if (!task.copies->addressed) return false;
   if (task.awaited > 0) return true;
-  const tl::expected<Backlog, Outcome> from = source(now);
+  const std::expected<Backlog, Outcome> from = source(now);
   Outcome refused = refusal(now);
   if (refused.ok() && !from) refused = from.error();
   RQ_SOMETIMES(refused.code == Code::busy, "transfer: a copied batch waits for a rewind");

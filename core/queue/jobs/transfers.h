@@ -137,7 +137,7 @@ class Transfers final : public Job, private Requester {
   void remember_revival();
 
   // transfer_rules.cc
-  tl::expected<Backlog, Outcome> source(Now now);
+  std::expected<Backlog, Outcome> source(Now now);
   Outcome refusal(Now now) const;
   std::optional<std::uint64_t> room() const;
   Outcome ambiguity() const;

@@ -6,30 +6,31 @@
 
 namespace rq::queue {
 
-tl::expected<Backlog, Outcome> Backlog::find(const Shared& shared, const TopicTable& topics, std::string_view topic,
-                                             std::string_view channel, Now now) {
-  if (const Code code = shared.access.check(topic, channel, now.wall); code != Code::ok) return tl::unexpected(Outcome{code, {}});
+std::expected<Backlog, Outcome> Backlog::find(const Shared& shared, const TopicTable& topics, std::string_view topic,
+                                              std::string_view channel, Now now) {
+  if (const Code code = shared.access.check(topic, channel, now.wall); code != Code::ok)
+    return std::unexpected(Outcome{code, {}});
   Topic* found = topics.live(topic);
-  if (found == nullptr) return tl::unexpected(Outcome{Code::topic_not_found, {}});
+  if (found == nullptr) return std::unexpected(Outcome{Code::topic_not_found, {}});
   Topic& owner = *found;
   if (channel.empty()) return Backlog(owner, nullptr, owner.manifest->unrouted_from.value_or(owner.log()->next_position()) - 1);
   if (const std::optional<Position> start = owner.provisional.start_of(channel)) return of_provisional(owner, *start, channel);
   ChannelLane* lane = owner.lane(channel);
-  if (lane != nullptr && lane->rewinding) return tl::unexpected(Outcome{Code::busy, "the Channel is being rewound"});
-  if (lane == nullptr || lane->removing) return tl::unexpected(Outcome{Code::channel_not_found, {}});
+  if (lane != nullptr && lane->rewinding) return std::unexpected(Outcome{Code::busy, "the Channel is being rewound"});
+  if (lane == nullptr || lane->removing) return std::unexpected(Outcome{Code::channel_not_found, {}});
   return of_lane(*lane);
 }
 
-tl::expected<Backlog, Outcome> Backlog::find_letters(const Shared& shared, const TopicTable& topics, std::string_view topic,
-                                                     std::string_view via, Now now) {
-  tl::expected<Backlog, Outcome> letters = find(shared, topics, topic, via, now);
+std::expected<Backlog, Outcome> Backlog::find_letters(const Shared& shared, const TopicTable& topics, std::string_view topic,
+                                                      std::string_view via, Now now) {
+  std::expected<Backlog, Outcome> letters = find(shared, topics, topic, via, now);
   if (!letters) return letters;
   const Topic& owner = letters->topic();
   if (!via.empty() || owner.manifest->unrouted_from) return letters;
   std::string names;
   for (const auto& [name, lane] : owner.lanes())
     if (!lane->ephemeral()) names.append(names.empty() ? "" : ", ").append(name);
-  return tl::unexpected(Outcome{Code::via_required, "the letters of " + owner.name() + " are held by its Channels: " + names});
+  return std::unexpected(Outcome{Code::via_required, "the letters of " + owner.name() + " are held by its Channels: " + names});
 }
 
 // "a.b" with "c" and "a" with "b.c" share one dead-letter Topic, and a letter does not say where it came from.
@@ -53,7 +54,7 @@ Outcome Backlog::letter_ambiguity(const Shared& shared, const TopicTable& topics
 
 Outcome Backlog::check_letter_owner(const Shared& shared, const TopicTable& topics, std::string_view topic,
                                     std::string_view channel, Now now) {
-  const tl::expected<Backlog, Outcome> owner = find(shared, topics, topic, channel, now);
+  const std::expected<Backlog, Outcome> owner = find(shared, topics, topic, channel, now);
   return owner ? letter_ambiguity(shared, topics, topic, channel) : owner.error();
 }
 

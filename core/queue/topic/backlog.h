@@ -2,9 +2,9 @@
 // turn: whoever waits looks it up again, because the Topic or the Channel may be gone by then.
 #pragma once
 
+#include <expected>
 #include <string>
 #include <string_view>
-#include <tl/expected.hpp>
 
 #include "core/queue/topic/topic_table.h"
 #include "core/queue/topic/withheld.h"
@@ -14,11 +14,11 @@ namespace rq::queue {
 class Backlog {
  public:
   // Without a Channel it is the unrouted backlog. Fails for a name that is missing or fenced.
-  static tl::expected<Backlog, Outcome> find(const Shared& shared, const TopicTable& topics, std::string_view topic,
-                                             std::string_view channel, Now now);
+  static std::expected<Backlog, Outcome> find(const Shared& shared, const TopicTable& topics, std::string_view topic,
+                                              std::string_view channel, Now now);
   // The letters in a dead-letter Topic. As find(), but it refuses to ignore the durable Channels that hold them.
-  static tl::expected<Backlog, Outcome> find_letters(const Shared& shared, const TopicTable& topics, std::string_view topic,
-                                                     std::string_view via, Now now);
+  static std::expected<Backlog, Outcome> find_letters(const Shared& shared, const TopicTable& topics, std::string_view topic,
+                                                      std::string_view via, Now now);
   // Fails if another Channel has the same dead-letter Topic as this one.
   static Outcome letter_ambiguity(const Shared& shared, const TopicTable& topics, std::string_view topic,
                                   std::string_view channel);

@@ -13,13 +13,13 @@ namespace {
 constexpr std::string_view kCheckpointMagic = "RCC7";
 
 Decoded<ConstBuf> frame_body(ConstBuf file) {
-  if (file.size() < kFrameHeaderBytes) return tl::unexpected(std::string("shorter than its 12-byte frame header"));
+  if (file.size() < kFrameHeaderBytes) return std::unexpected(std::string("shorter than its 12-byte frame header"));
   const FrameHeader header = read_frame_header(file);
-  if (header.magic != kCheckpointMagic) return tl::unexpected(std::string("wrong magic"));
-  if (header.body_bytes > kCheckpointBodyBytesMax) return tl::unexpected(std::string("body above 64 MiB"));
-  if (header.body_bytes != file.size() - kFrameHeaderBytes) return tl::unexpected(std::string("length differs from the file's"));
+  if (header.magic != kCheckpointMagic) return std::unexpected(std::string("wrong magic"));
+  if (header.body_bytes > kCheckpointBodyBytesMax) return std::unexpected(std::string("body above 64 MiB"));
+  if (header.body_bytes != file.size() - kFrameHeaderBytes) return std::unexpected(std::string("length differs from the file's"));
   const ConstBuf body = file.subspan(kFrameHeaderBytes);
-  if (crc32c(body) != header.body_crc) return tl::unexpected(std::string("checksum mismatch"));
+  if (crc32c(body) != header.body_crc) return std::unexpected(std::string("checksum mismatch"));
   return body;
 }
 
@@ -74,11 +74,11 @@ void sort_unless_sorted(Vector& values) {
 
 // Both fields may be in any order and may overlap.
 Decoded<PositionSet> join_acknowledged(const std::vector<Position>& listed, const std::vector<Position>& bounds) {
-  if (bounds.size() % 2 != 0) return tl::unexpected(std::string("acknowledged_ranges has an odd number of positions"));
+  if (bounds.size() % 2 != 0) return std::unexpected(std::string("acknowledged_ranges has an odd number of positions"));
   PositionSet acknowledged;
   for (std::size_t at = 0; at < bounds.size(); at += 2) {
     if (bounds[at] == 0 || bounds[at] > bounds[at + 1])
-      return tl::unexpected(std::string("acknowledged_ranges has a range that begins at 0 or ends before it begins"));
+      return std::unexpected(std::string("acknowledged_ranges has a range that begins at 0 or ends before it begins"));
     acknowledged.insert(Range{bounds[at], bounds[at + 1]});
   }
   for (const Position position : listed) acknowledged.insert(position);
@@ -109,7 +109,7 @@ void encode_checkpoint(ChannelSnapshot& snapshot, std::string& file) {
 Decoded<Checkpoint> decode_checkpoint(ConstBuf file) {
   using Need = JsonObject::Need;
   const Decoded<ConstBuf> body = frame_body(file);
-  if (!body) return tl::unexpected(body.error());
+  if (!body) return std::unexpected(body.error());
   Checkpoint out;
   ChannelImage& channel = out.channel;
   std::uint8_t format = 0;
@@ -129,15 +129,15 @@ Decoded<Checkpoint> decode_checkpoint(ConstBuf file) {
   document.add("timeout_count", channel.timeout_count, Need::optional);
   document.add("paused", channel.paused);
   document.add("ephemeral", out.ephemeral);
-  if (JsonDefect defect = read_json(*body, document)) return tl::unexpected(*defect);
-  if (format != kDataFormat) return tl::unexpected("format " + std::to_string(format) + ", this program reads 7");
-  if (!nsq::valid_name(channel.name)) return tl::unexpected(std::string("invalid Channel name"));
-  if (channel.ack_floor < channel.barrier) return tl::unexpected(std::string("ack_floor_position is below barrier_position"));
+  if (JsonDefect defect = read_json(*body, document)) return std::unexpected(*defect);
+  if (format != kDataFormat) return std::unexpected("format " + std::to_string(format) + ", this program reads 7");
+  if (!nsq::valid_name(channel.name)) return std::unexpected(std::string("invalid Channel name"));
+  if (channel.ack_floor < channel.barrier) return std::unexpected(std::string("ack_floor_position is below barrier_position"));
   channel.message_count_origin = origin.value_or(channel.barrier);
   if (channel.message_count_origin > channel.barrier)
-    return tl::unexpected(std::string("message_count_origin_position is above barrier_position"));
+    return std::unexpected(std::string("message_count_origin_position is above barrier_position"));
   Decoded<PositionSet> acknowledged = join_acknowledged(listed, bounds);
-  if (!acknowledged) return tl::unexpected(acknowledged.error());
+  if (!acknowledged) return std::unexpected(acknowledged.error());
   channel.acknowledged = std::move(*acknowledged);
   return out;
 }

@@ -44,8 +44,8 @@ Decoded<Compatibility> decode_compatibility(ConstBuf content) {
   document.add("active_writer_feature_level", active);
   document.add("minimum_reader_feature_level", minimum);
   document.add("generation", generation);
-  if (JsonDefect defect = read_json(content, document)) return tl::unexpected(*defect);
-  if (format != kDataFormat) return tl::unexpected(wrong_version("data_format", format));
+  if (JsonDefect defect = read_json(content, document)) return std::unexpected(*defect);
+  if (format != kDataFormat) return std::unexpected(wrong_version("data_format", format));
   return Compatibility{active, minimum, generation};
 }
 
@@ -57,11 +57,11 @@ std::optional<std::string> check_reader_level(const Compatibility& stored) {
 
 Decoded<Compatibility> raise_level(const Compatibility& stored, std::uint32_t configured) {
   if (configured < kFeatureLevelMin || configured > feature_level_max())
-    return tl::unexpected("configured feature level " + std::to_string(configured) + " is not supported (1 to " +
-                          std::to_string(feature_level_max()) + ")");
+    return std::unexpected("configured feature level " + std::to_string(configured) + " is not supported (1 to " +
+                           std::to_string(feature_level_max()) + ")");
   if (configured < stored.active_writer_level)
-    return tl::unexpected("active writer feature level " + std::to_string(stored.active_writer_level) +
-                          " cannot be lowered to the configured " + std::to_string(configured));
+    return std::unexpected("active writer feature level " + std::to_string(stored.active_writer_level) +
+                           " cannot be lowered to the configured " + std::to_string(configured));
   Compatibility out = stored;
   if (configured == stored.active_writer_level) return out;
   out.active_writer_level = configured;
@@ -92,9 +92,9 @@ Decoded<BrokerMeta> decode_broker_meta(ConstBuf content) {
   document.add("next_sequence", meta.next_sequence);
   document.add("registry_revision", meta.registry_revision, JsonObject::Need::optional);
   document.add("journal_epoch", meta.journal_epoch, JsonObject::Need::optional);
-  if (JsonDefect defect = read_json(content, document)) return tl::unexpected(*defect);
-  if (format != kDataFormat) return tl::unexpected(wrong_version("format", format));
-  if (meta.next_sequence > kSequenceEnd) return tl::unexpected(std::string("next_sequence is above 2^48"));
+  if (JsonDefect defect = read_json(content, document)) return std::unexpected(*defect);
+  if (format != kDataFormat) return std::unexpected(wrong_version("format", format));
+  if (meta.next_sequence > kSequenceEnd) return std::unexpected(std::string("next_sequence is above 2^48"));
   meta.next_sequence = std::max<std::uint64_t>(meta.next_sequence, 1);  // no id has the sequence 0
   return meta;
 }

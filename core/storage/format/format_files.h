@@ -2,9 +2,9 @@
 #pragma once
 
 #include <cstdint>
+#include <expected>
 #include <optional>
 #include <string>
-#include <tl/expected.hpp>
 
 #include "core/base/bytes.h"
 #include "core/storage/format/types.h"
@@ -13,7 +13,7 @@ namespace rq::storage {
 
 // What is wrong with the content of a small file; the caller knows which file.
 template <class T>
-using Decoded = tl::expected<T, std::string>;
+using Decoded = std::expected<T, std::string>;
 
 inline constexpr std::uint64_t kFormatBytesMax = 65'536;  // FORMAT and COMPATIBILITY, on read
 inline constexpr std::uint32_t kFeatureLevelMin = 1;

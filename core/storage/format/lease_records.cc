@@ -90,19 +90,19 @@ std::string encode_leases(const LeaseFile& file) {
   return out;
 }
 
-tl::expected<LeaseFile, std::string> decode_leases(ConstBuf file) {
+std::expected<LeaseFile, std::string> decode_leases(ConstBuf file) {
   if (file.size() < kLeaseMagic.size() + kLeaseChecksumBytes || !text_of(file).starts_with(kLeaseMagic))
-    return tl::unexpected(std::string("it is not a file of leases"));
+    return std::unexpected(std::string("it is not a file of leases"));
   const ConstBuf content = file.first(file.size() - kLeaseChecksumBytes);
-  if (load32(file.data() + content.size()) != crc32c(content)) return tl::unexpected(std::string("its checksum does not match"));
+  if (load32(file.data() + content.size()) != crc32c(content)) return std::unexpected(std::string("its checksum does not match"));
   LeaseReader in(content.subspan(kLeaseMagic.size()));
   LeaseFile out{.revision = in.number(8)};
   while (in.ok() && !in.at_end()) {
     const SavedLease& lease = out.leases.emplace_back(read_lease(in));
     if (std::ranges::adjacent_find(lease.jobs, std::greater_equal(), &SavedJob::id) != lease.jobs.end())
-      return tl::unexpected(std::string("the jobs of a lease are out of order"));
+      return std::unexpected(std::string("the jobs of a lease are out of order"));
   }
-  if (!in.ok()) return tl::unexpected(std::string("a lease is cut off or has an impossible time"));
+  if (!in.ok()) return std::unexpected(std::string("a lease is cut off or has an impossible time"));
   return out;
 }
 

@@ -7,8 +7,8 @@
 #pragma once
 
 #include <cstdint>
+#include <expected>
 #include <string>
-#include <tl/expected.hpp>
 #include <vector>
 
 #include "core/base/bytes.h"
@@ -45,6 +45,6 @@ struct LeaseFile {
 };
 
 std::string encode_leases(const LeaseFile& file);
-tl::expected<LeaseFile, std::string> decode_leases(ConstBuf file);  // The error says what is wrong.
+std::expected<LeaseFile, std::string> decode_leases(ConstBuf file);  // The error says what is wrong.
 
 }  // namespace rq::storage

@@ -96,8 +96,8 @@ Decoded<ManagementFences> decode_fences(ConstBuf content) {
   document.add("topics", fences.topics, Need::optional);
   document.add("channels", fences.channels, Need::optional);
   document.add("local_channels", fences.local_channels, Need::optional);
-  if (JsonDefect defect = read_json(content, document)) return tl::unexpected(*defect);
-  if (format != kFormat) return tl::unexpected(wrong_format(format));
+  if (JsonDefect defect = read_json(content, document)) return std::unexpected(*defect);
+  if (format != kFormat) return std::unexpected(wrong_format(format));
   return fences;
 }
 
@@ -110,15 +110,15 @@ Decoded<ManagementOperations> decode_operations(ConstBuf content) {
   document.add("format", format);
   document.add("records", records, Need::optional);
   document.add("completed_order", operations.completed_order, Need::optional);
-  if (JsonDefect defect = read_json(content, document)) return tl::unexpected(*defect);
+  if (JsonDefect defect = read_json(content, document)) return std::unexpected(*defect);
   for (auto& [id, record] : records) {
-    const auto defect = [](const char* what) { return tl::unexpected(std::string("records: operation ") + what); };
+    const auto defect = [](const char* what) { return std::unexpected(std::string("records: operation ") + what); };
     if (!valid_operation_id(id)) return defect("id that is not 16 to 128 of A-Z a-z 0-9 - _");
     if (record.topic.empty()) return defect("with an empty topic");
     if (record.state != "pending" && record.state != "completed") return defect("in an unknown state");
     operations.records[id] = {std::move(record.fingerprint), std::move(record.topic), record.state == "completed", record.result};
   }
-  if (format != kFormat) return tl::unexpected(wrong_format(format));
+  if (format != kFormat) return std::unexpected(wrong_format(format));
   return operations;
 }
 

@@ -73,19 +73,19 @@ Decoded<Manifest> decode_manifest(ConstBuf content) {
   document.add("lost_ranges", lost, Need::optional);
   document.add("last_timestamp_ns", manifest.last_timestamp_ns, Need::optional);
   document.add("handed_over_through_position", manifest.handed_over_through, Need::optional);
-  if (JsonDefect defect = read_json(content, document)) return tl::unexpected(*defect);
-  if (format != kDataFormat) return tl::unexpected("format " + std::to_string(format) + ", this program reads 7");
-  if (!nsq::valid_name(manifest.name)) return tl::unexpected(std::string("invalid Topic name"));
+  if (JsonDefect defect = read_json(content, document)) return std::unexpected(*defect);
+  if (format != kDataFormat) return std::unexpected("format " + std::to_string(format) + ", this program reads 7");
+  if (!nsq::valid_name(manifest.name)) return std::unexpected(std::string("invalid Topic name"));
   const std::optional<DeliveryPolicy> policy = DeliveryPolicy::parse(mode, ttl);
-  if (!policy) return tl::unexpected(std::string("unknown delivery_mode"));
+  if (!policy) return std::unexpected(std::string("unknown delivery_mode"));
   manifest.policy = *policy;
   for (std::size_t at = 0; at < lost.size(); at += 2) {
     if (at + 1 == lost.size() || lost[at] == 0 || lost[at] > lost[at + 1] || lost[at + 1] == UINT64_MAX)
-      return tl::unexpected(std::string("lost_ranges does not consist of first and last positions"));
+      return std::unexpected(std::string("lost_ranges does not consist of first and last positions"));
     manifest.lost.push_back({lost[at], lost[at + 1]});
   }
   if (manifest.deleted) return manifest;
-  if (std::optional<std::string> defect = defect_of(manifest)) return tl::unexpected(*defect);
+  if (std::optional<std::string> defect = defect_of(manifest)) return std::unexpected(*defect);
   return manifest;
 }
 

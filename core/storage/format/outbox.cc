@@ -56,14 +56,14 @@ std::string encode_outbox(const OutboxEntry& entry, std::string_view body) {
 }
 
 Decoded<OutboxEntry> decode_outbox(ConstBuf file) {
-  if (file.size() < kOutboxHeaderBytes || file.size() > kOutboxBytesMax) return tl::unexpected(std::string("impossible length"));
+  if (file.size() < kOutboxHeaderBytes || file.size() > kOutboxBytesMax) return std::unexpected(std::string("impossible length"));
   const std::byte* at = file.data();
-  if (text_of(file.first(4)) != kOutboxMagic) return tl::unexpected(std::string("wrong magic"));
+  if (text_of(file.first(4)) != kOutboxMagic) return std::unexpected(std::string("wrong magic"));
   const std::size_t topic = load16(at + 4), channel = load16(at + 6), target = load16(at + 8), body = load32(at + 20);
-  if (load16(at + 10) != 0) return tl::unexpected(std::string("reserved bytes are set"));
+  if (load16(at + 10) != 0) return std::unexpected(std::string("reserved bytes are set"));
   if (file.size() != kOutboxHeaderBytes + topic + channel + target + body)
-    return tl::unexpected(std::string("length differs from the file's"));
-  if (crc_of(file) != load32(at + kOutboxCrcOffset)) return tl::unexpected(std::string("checksum mismatch"));
+    return std::unexpected(std::string("length differs from the file's"));
+  if (crc_of(file) != load32(at + kOutboxCrcOffset)) return std::unexpected(std::string("checksum mismatch"));
   std::string_view text = text_of(file.subspan(kOutboxHeaderBytes));
   const auto take = [&text](std::size_t bytes) {
     const std::string part(text.substr(0, bytes));
@@ -77,7 +77,7 @@ Decoded<OutboxEntry> decode_outbox(ConstBuf file) {
   entry.body = take(body);
   entry.source_id = load64(at + 12);
   for (const std::string& name : {entry.source_topic, entry.source_channel, entry.target_topic})
-    if (!nsq::valid_name(name)) return tl::unexpected(std::string("invalid name"));
+    if (!nsq::valid_name(name)) return std::unexpected(std::string("invalid name"));
   return entry;
 }
 

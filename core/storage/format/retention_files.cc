@@ -47,7 +47,7 @@ Decoded<AppliedHistories> decode_histories(ConstBuf content) {
   AppliedHistories histories;
   JsonObject document;
   document.add("topics", histories);
-  if (JsonDefect defect = read_json(content, document)) return tl::unexpected(*defect);
+  if (JsonDefect defect = read_json(content, document)) return std::unexpected(*defect);
   return histories;
 }
 
@@ -69,12 +69,12 @@ Decoded<std::vector<RedrivenRun>> decode_redriven(ConstBuf content) {
   JsonObject document;
   document.add("crc32c", checksum);
   document.add("runs", runs);
-  if (JsonDefect defect = read_json(content, document)) return tl::unexpected(*defect);
-  if (checksum != checksum_of_runs(runs)) return tl::unexpected(std::string("checksum mismatch"));
+  if (JsonDefect defect = read_json(content, document)) return std::unexpected(*defect);
+  if (checksum != checksum_of_runs(runs)) return std::unexpected(std::string("checksum mismatch"));
   Position before = 0;
   for (const RedrivenRun& run : runs) {
     if (run.positions.first <= before || run.positions.first > run.positions.last)
-      return tl::unexpected(std::string("the runs do not ascend"));
+      return std::unexpected(std::string("the runs do not ascend"));
     before = run.positions.last;
   }
   return runs;

@@ -2,9 +2,9 @@
 #pragma once
 
 #include <cstdint>
+#include <expected>
 #include <optional>
 #include <string>
-#include <tl/expected.hpp>
 #include <vector>
 
 #include "core/io/ports.h"
@@ -59,7 +59,7 @@ struct Fault {
   std::string message() const;   // "<file> at offset <n>: <what>"
 };
 template <class T>
-using Result = tl::expected<T, Fault>;
+using Result = std::expected<T, Fault>;
 
 // A closed range of positions.
 struct Range {

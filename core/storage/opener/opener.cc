@@ -82,7 +82,7 @@ void Opener::Impl::end() {
     make_image(*result_);
   } else {
     if (options_.read_only) make_image(partial_);
-    result_ = tl::unexpected(faults_.front());
+    result_ = std::unexpected(faults_.front());
   }
   done_ = true;
 }

@@ -1,6 +1,6 @@
-"""clang 14 accepts the syntax of all that the fuzzers and scripts/hashes compile with it. Only the gate builds those.
+"""clang accepts the syntax of all that the fuzzers and scripts/hashes compile with it. Only the gate builds those.
 
-    python3 -m tests.lint.clang_14 BUILD_DIR     after a build of rq_base there
+    python3 -m tests.lint.clang_syntax BUILD_DIR     after a build of rq_base there
 """
 import collections, concurrent.futures, os, sys
 
@@ -9,7 +9,7 @@ from tests.lint.units import Passed, flags_of, unit_of, write_unit
 from tests.support import ROOT
 from tests.support.report import Report
 
-COMPILER = "clang++-14"
+COMPILER = "clang++-22"
 
 
 def sources():
@@ -22,8 +22,8 @@ def main():
     build, report, units = ROOT / sys.argv[1], Report(), collections.defaultdict(list)
     for name in sources():
         units[unit_of(name)].append(name)
-    flags, folder = flags_of(build), build / "clang-14"
-    passed = Passed(build, "clang-14", flags)
+    flags, folder = flags_of(build), build / "clang-syntax"
+    passed = Passed(build, "clang-syntax", flags)
 
     def look(unit):
         name, members = unit
@@ -31,7 +31,7 @@ def main():
                                                           str(write_unit(folder, name, members))]))
     with concurrent.futures.ThreadPoolExecutor(int(os.environ.get("JOBS", os.cpu_count() or 2))) as pool:
         found = pool.map(look, sorted(units.items(), key=lambda unit: -len(unit[1])))
-        report.check(f"clang 14: {sum(map(len, units.values()))} sources, in {len(units)} units", (line for each in found for line in each))
+        report.check(f"clang: {sum(map(len, units.values()))} sources, in {len(units)} units", (line for each in found for line in each))
     report.end()
 
 
