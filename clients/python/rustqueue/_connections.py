@@ -90,5 +90,5 @@ def _current_context(ca_file: str) -> ssl.SSLContext:
 @functools.lru_cache(maxsize=8)
 def _context(ca_file: str, _content: bytes) -> ssl.SSLContext:
     context = ssl.create_default_context(cafile=ca_file or None)
-    context.verify_flags |= ssl.VERIFY_X509_PARTIAL_CHAIN  # The CA in the file is often an intermediate one.
+    context.verify_flags &= ~ssl.VERIFY_X509_STRICT  # It refuses a CA from a plain `openssl req -x509`.
     return context

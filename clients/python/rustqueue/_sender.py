@@ -32,7 +32,6 @@ UNROUTED_SECONDS = 5.0
 ALONE = "alone"
 
 
-
 @dataclass(eq=False)
 class Call[T]:
     """One caller's wait for a response. With a `job`, it's a publish that may share its request."""
