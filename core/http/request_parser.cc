@@ -87,6 +87,8 @@ class Parser final : public beast::http::basic_parser<true> {
     const std::string connection = request.headers.joined("Connection");
     beast::http::token_list said{beast::string_view(connection)};
     request.keep_alive = !said.exists("close") && (request.version >= 11 || said.exists("keep-alive"));
+    // We refuse every CONNECT, and what follows it was meant for the tunnel.
+    if (request.method == "CONNECT") request.keep_alive = false;
     request.chunked = chunked();
     if (const auto length = content_length(); length && !request.chunked) request.content_length = *length;
   }
