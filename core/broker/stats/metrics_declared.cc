@@ -24,7 +24,7 @@ void put_channel_limits(MetricsText& out, const std::vector<queue::TopicStats>& 
       if (!channel.rate.empty() || channel.max_running > 0 || channel.max_running_per_key > 0)
         rows.push_back({&topic.name, &channel});
   std::ranges::stable_sort(rows, {}, [](const Row& row) { return row.channel->limited_by.empty(); });
-  rows.resize(std::min(rows.size(), kLimitSeriesChannelsMax));
+  if (rows.size() > kLimitSeriesChannelsMax) rows.erase(rows.begin() + kLimitSeriesChannelsMax, rows.end());
 
   out.family("rustqueue_channel_limited", "gauge", "1 while jobs wait behind a limit of `channel` in `topic`, and otherwise 0.");
   for (const Row& row : rows) out.sample("rustqueue_channel_limited", row.labels(), row.channel->limited_by.empty() ? "0" : "1");
