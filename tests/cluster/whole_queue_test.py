@@ -40,7 +40,8 @@ def test_an_nsq_consumer_is_sent_to_discovery(cluster):
         client.send(b"SUB unread c\n")
         kind, text = client.frame()
     assert kind == ERROR and b"the address of discovery" in text
-    assert "consumer_via_proxy" in cluster.proxy.output() and not any(broker.topic("unread") for broker in cluster.brokers)
+    until("the proxy logs it", lambda: "consumer_via_proxy" in cluster.proxy.output())
+    assert not any(broker.topic("unread") for broker in cluster.brokers)
 
 
 def test_a_worker_that_came_before_its_topic_misses_no_job(cluster):

@@ -3,7 +3,7 @@
 The Broker shortens the libraries' requeue delays. With OUTAGE_SECONDS=N it doesn't, and the outage lasts that long; add -s to see
 the counts.
 """
-import collections, json, os, threading, time
+import base64, collections, json, os, threading, time
 
 import pytest
 
@@ -41,8 +41,8 @@ def test_a_library_with_its_defaults_leaves_every_failing_job_in_the_dead_letter
                        "-nsqd-tcp-address=" + broker.tcp_address, "-consumer-opt=max_backoff_duration,0")
     worker.wait_until("has given up on every job", lambda: broker.channel("orders", "billing")["depth"] == 0)
     found = json.loads(broker.get("/v1/dead-letters?topic=orders&channel=billing")[1])["messages"]
-    assert sorted(letter["body"] for letter in found) == jobs
-    assert all(letter["cause"] == "rejected" and "MaxAttempts or max_tries" in letter["last_error"] for letter in found), found
+    assert sorted(base64.b64decode(letter["body_base64"]).decode() for letter in found) == jobs
+    assert all(letter["cause"] == "rejected" and "MaxAttempts or max_tries" in letter["error"] for letter in found), found
 
 
 @pytest.mark.parametrize("library", LIBRARIES)

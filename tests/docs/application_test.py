@@ -11,8 +11,8 @@ from tests.support.web import Site
 pytestmark = pytest.mark.namespaces(*sandbox.NAMESPACES)
 
 BROKER = {"RUSTQUEUE_BROKERS": "127.0.0.1:4151"}
-# These two pages print whole programs, which guides_test.py and first_worker_test.py run.
-OWN_PROGRAMS = {"consume.md", "nsq-clients.md"}
+# These pages print programs of their own, which guides_test.py, first_worker_test.py and a test below run.
+OWN_PROGRAMS = {"consume.md", "nsq-clients.md", "schedules.md"}
 
 
 @pytest.fixture(scope="module")
@@ -38,7 +38,7 @@ def test_the_shop_runs_as_its_page_says(tree):
     folder = tree / "examples/shop"
     assert "redrove 1 dead letter" in sandbox.screen("".join(walk) + "wait", folder, TMPDIR=str(tree))
     assert [path.name for path in (folder / "sent").iterdir()] == ["confirmation-1"]
-    assert re.search(r"Ran [1-9]\d* tests .*\n\nOK\n", sandbox.screen(tests, folder, 300, TMPDIR=str(tree)))
+    assert re.search(r"Ran [1-9]\d* tests .*\n\nOK\n", sandbox.screen(tests, folder, 300, TMPDIR=str(tree), NO_COLOR="1"))
 
 
 def test_the_guides_quote_the_examples():
@@ -46,6 +46,18 @@ def test_the_guides_quote_the_examples():
     quotes = [part for page in (ROOT / "docs/guides").glob("*.md") if page.name not in OWN_PROGRAMS
               for part in re.findall(r"(?ms)^```python\n(.*?)^```$", page.read_text())]
     assert quotes and [quote for quote in quotes if not any(textwrap.indent(quote, " " * depth) in source for depth in (0, 4, 8))] == []
+
+
+def test_the_scheduled_worker_reads_the_day_from_its_job(tree, queue):
+    [worker] = re.findall(r"(?ms)^```python\n(.*?)^```$", (ROOT / "docs/guides/schedules.md").read_text())
+    (tree / "nightly.py").write_text("""import os, signal, rustqueue
+queue = rustqueue.Client("http://127.0.0.1:4151")
+queue.publish("nightly-report", "2027-03-01T02:30:00Z")
+def write_report(day):
+    print(day)
+    os.kill(os.getpid(), signal.SIGTERM)
+""" + worker)
+    assert sandbox.paste("python3 nightly.py", tree, PYTHONPATH="clients/python") == "2027-03-01\n"
 
 
 def test_a_job_is_published_received_and_finished(tree, queue):

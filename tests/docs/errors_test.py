@@ -60,11 +60,12 @@ def test_errors_store_and_close_as_the_table_says(workspace, through_proxy):
             provoke(cluster, client, b"PUB t\n" + BODY, "E_DRAINING")
 
 
-def test_mpub_ignores_defer(workspace):
+def test_pub_and_mpub_honour_defer(workspace):
     broker = workspace.broker().wait_ready()
     broker.create("t", "c")
     for route in ("/mpub", "/pub"):
         broker.post(route + "?topic=t&defer=600000", route.encode())
+    broker.post("/pub?topic=t", b"at once")
     with broker.connect() as client:
-        client.subscribe("t", "c", 2)
-        assert client.message().body == b"/mpub" and broker.channel("t", "c")["deferred_count"] == 1
+        client.subscribe("t", "c", 3)
+        assert client.message().body == b"at once" and broker.channel("t", "c")["deferred_count"] == 2

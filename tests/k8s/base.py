@@ -50,7 +50,7 @@ def first_message(test):
 @row("A1c", "the README's worker runs in the queue's namespace")
 def readme_worker(test):
     program = listing("README.md", "python", "queue.worker").replace("127.0.0.1", "rustqueue-proxy")
-    worker = pod("worker", ["/usr/bin/python3", "-u", "-c", program])
+    worker = pod("worker", ["/usr/local/bin/python3", "-u", "-c", program])
     worker["spec"]["containers"][0]["image"] = PYTHON
     test.kube.apply(worker)
     until("it prints its job", lambda: "hello again" in test.kube.run("logs", "worker").splitlines(), 60, 1)

@@ -34,13 +34,13 @@ def application(test: Any) -> Iterator[None]:
     """Within the block, the library publishes and runs jobs. No publish may fail, and no job may start twice."""
     def printed(word: str) -> list[list[str]]:
         return [line.split()[1:] for line in test.kube.run("logs", "app").splitlines() if line.startswith(word + " ")]
-    app = pod("app", ["/usr/bin/python3", "-c", Path(__file__).with_name("homed_app.py").read_text()], WORKERS_NODE)
+    app = pod("app", ["/usr/local/bin/python3", "-c", Path(__file__).with_name("homed_app.py").read_text()], WORKERS_NODE)
     app["spec"]["containers"][0]["image"] = PYTHON
     test.kube.apply(app)
     try:
         until("jobs run", lambda: printed("done"), 60, 1)
         yield
-        test.kube.run("exec", "app", "--", "/usr/bin/python3", "-c", "open('stop', 'w')")
+        test.kube.run("exec", "app", "--", "/usr/local/bin/python3", "-c", "open('stop', 'w')")
         until("the publisher has stopped", lambda: printed("stopped"), 90, 1)
         need(not printed("failed"), f"publishes failed: {printed('failed')}")
         sent = printed("sent")

@@ -1,5 +1,5 @@
 """The images of the tests: the product's two, those of the previous release, a Broker for a lower feature level, one with clients and one with Python."""
-import pathlib, platform, struct, subprocess, tempfile
+import pathlib, platform, struct, subprocess, sys, sysconfig, tempfile
 
 from tests.k8s.kube import need
 from tests.support import PREVIOUS_PROGRAMS, PREVIOUS_RELEASE, ROOT
@@ -40,12 +40,14 @@ class Images:
         return [newer, self.folder / "rustqueue-operator.tar", renamed, clients, self.folder / "mirrored.tar"]
 
     def with_python(self):
-        """The archive of PYTHON: the system's interpreter, with our library in /library."""
-        python, out = pathlib.Path("/usr/bin/python3"), self.folder / "python.tar"
-        standard = pathlib.Path(subprocess.check_output([python, "-c", "import sysconfig; print(sysconfig.get_path('stdlib'))"], text=True).strip())
-        modules, extensions = [path for path in standard.rglob("*.py") if "test" not in path.parts and path.exists()], list(standard.glob("lib-dynload/*.so"))
+        """The archive of PYTHON: this interpreter, with our library in /library."""
+        python, out = pathlib.Path(sys._base_executable).resolve(), self.folder / "python.tar"
+        standard = pathlib.Path(sysconfig.get_path("stdlib")).resolve()
+        modules = [path for path in standard.rglob("*.py") if not {"test", "site-packages"}.intersection(path.parts) and path.exists()]
+        extensions = list(standard.glob("lib-dynload/*.so"))
         library = ("%s=/library/rustqueue/%s" % (path, path.name) for path in (ROOT / "clients/python/rustqueue").glob("*.py"))
-        run(ARCHIVE, out, PYTHON, "--env", "PYTHONPATH=/library", *with_libraries(python, *extensions), *library,
+        run(ARCHIVE, out, PYTHON, "--env", "PYTHONPATH=/library", "--link", f"/usr/local/bin/python3={python}",
+            *with_libraries(python, *extensions), *library,
             *("%s=%s" % (path.resolve(), path) for path in (python, *modules, *extensions)))
         return out
 

@@ -11,6 +11,9 @@ unique_subject = no
 default_md = sha256
 policy = names
 copy_extensions = copy
+x509_extensions = issued
+[issued]
+authorityKeyIdentifier = keyid
 [names]
 commonName = supplied
 """
@@ -21,7 +24,7 @@ class Authority:
         self.folder, self.name, self.file = workspace.folder, name, str(workspace.folder / f"{name}.pem")
         workspace.file("index", "")
         workspace.file("ca.cnf", CA_CONFIG)
-        self.run(f"{self.new_key(name)} -x509 -days 900 -out {name}.pem")
+        self.run(f"{self.new_key(name)} -x509 -addext keyUsage=keyCertSign -days 900 -out {name}.pem")
 
     def run(self, command):
         subprocess.run(command, shell=True, cwd=self.folder, check=True, capture_output=True)

@@ -76,6 +76,9 @@ def use_a_worker(call):
         call("publish", b"job", topic="jobs")
         assert call("receiveMessage", lease=5000, **jobs) == b"job"
         return dict(jobs, receipt=call.headers_seen["X-RustQueue-Receipt"])
+    attributes = {"key": "customer-7", "traceparent": "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01"}
+    call("publish", b"job", topic="keyed", **attributes)
+    call("publishBatch", b"one\ntwo\n", topic="keyed", defer=1000, **attributes)
     call("receiveMessage", want=204, wait=0, **jobs)
     held = receive()
     assert int(call("extendLease", **held)) == 5000

@@ -13,7 +13,7 @@ from tests.support.web import get
 pytestmark = pytest.mark.side_by_side(3)
 
 MESSAGE_BYTES_MAX = 300_000  # more than a batch of a receive may have
-CONFIG = {"queue": {"max_message_bytes": MESSAGE_BYTES_MAX, "max_delivery_attempts": 3}, "security": {"open_bodies": True},
+CONFIG = {"queue": {"max_message_bytes": MESSAGE_BYTES_MAX, "max_delivery_attempts": 4}, "security": {"open_bodies": True},
           "limits": {"max_body_bytes": 2 * MESSAGE_BYTES_MAX}}
 
 
@@ -142,7 +142,7 @@ def test_rustqueuectl_publishes_shows_and_passes_them(cluster, workspace):
 
     rows = json.loads(cluster.ctl("peek", "orders", "billing", "-o", "json").stdout)["messages"]
     assert [Sent(row["body"].encode(), row.get("key", ""), row.get("traceparent", "")) for row in rows] == published
-    assert KEYS[2] in cluster.ctl("peek", "orders", "billing").stdout.decode()
+    assert KEYS[2] in cluster.ctl("peek", "orders", "billing", "-o", "table").stdout.decode()
 
     count, record = str(len(published)), workspace.folder / "record"
     handler = ("import json, os, sys; print(json.dumps([sys.stdin.read(), os.environ['RUSTQUEUE_KEY'], "

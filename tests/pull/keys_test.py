@@ -48,7 +48,7 @@ def test_doctor_names_a_job_that_blocks_its_key_and_nothing_names_the_key(keyed)
     assert home.metric('rustqueue_channel_waiting_for_key{topic="orders",channel="billing"}') == 3
     [finding] = until("doctor reports it", blocked)
     assert finding["subject"] == "orders/billing" and job.id in json.dumps(finding)
-    assert job.id in keyed.ctl(*shlex.split(finding["look"])[1:]).stdout.decode()
+    assert job.id in keyed.ctl(*shlex.split(finding["fix"])[1:]).stdout.decode()
     shown = [json.dumps(finding), *(home.get(path)[1].decode() for path in ("/v1/stats", "/stats?format=json"))]
 
     home.post(f"/v1/dead-letters/move?topic=orders&channel=billing&id={job.id}")

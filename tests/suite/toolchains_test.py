@@ -16,7 +16,7 @@ class BareMachine(unittest.TestCase):
             (self.tree / "bin" / name).symlink_to(shutil.which(name))
 
     def refusal(self, *argv, **variables):
-        done = subprocess.run(argv, cwd=self.tree, env={"PATH": self.tree / "bin", "HOME": self.tree, **variables}, capture_output=True, text=True)
+        done = subprocess.run(argv, cwd=self.tree, env={"PATH": str(self.tree / "bin"), "HOME": self.tree, **variables}, capture_output=True, text=True)
         self.assertNotEqual(done.returncode, 0)
         self.assertRegex(done.stderr, r"\AError: ")
         return done.stderr

@@ -258,6 +258,9 @@ def test_without_its_page(browser, world):
 
 def test_of_brokers(browser, world):
     """a frozen, a killed and an unready Broker are anomalies, and a Channel of the killed one is unknown"""
+    world.cluster.create("stranded", "billing")
+    until("the Console has seen the Topic on every Broker",
+          lambda: [len(topic["owners"]) for topic in world.snapshot()["topics"] if topic["name"] == "stranded"] == [3])
     with opened(browser, world.url, "#overview") as page:
         for incident in oncall.BROKER_INCIDENTS:
             anomaly(page, *incident(world.cluster))

@@ -21,6 +21,7 @@ import java.io.BufferedReader;
 import java.io.FileInputStream;
 import java.io.InputStream;
 import java.io.InputStreamReader;
+import java.net.URI;
 import java.net.URL;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -144,7 +145,7 @@ public final class Cases {
         }
 
         JsonObject document() throws Exception {
-            URL url = new URL("http://" + flags.get("http") + "/stats?format=json&topic=" + topic);
+            URL url = URI.create("http://" + flags.get("http") + "/stats?format=json&topic=" + topic).toURL();
             try (InputStream in = url.openStream()) {
                 return new JsonParser().parse(new InputStreamReader(in, StandardCharsets.UTF_8)).getAsJsonObject();
             }
