@@ -41,7 +41,13 @@ bool HttpFlow::holds_long() const { return works() && held_seconds(*this) >= gra
 
 bool HttpFlow::has_paused() const { return works() && held_seconds(*this) >= std::min(grace(), kPausedSeconds); }
 
-bool HttpFlow::holds_nothing() const { return unheld_seconds_ >= kBetweenJobsSecondsMax; }
+bool HttpFlow::holds_nothing() const {
+  // A lease that has just expired is no sign of life, so the pause doesn't count from its end.
+  const auto holds = [](const Share& share) { return share.counts->in_flight_count > 0; };
+  const auto has_expired = [](const Share& share) { return share.counts->timeouts_since_finish > 0; };
+  const bool gave_up = std::ranges::none_of(shares(), holds) && std::ranges::any_of(shares(), has_expired);
+  return (gave_up ? finished_seconds() : unheld_seconds_) >= kBetweenJobsSecondsMax;
+}
 
 bool HttpFlow::is_left_out(const Share& share) const {
   const wire::ChannelCounts& counts = *share.counts;

@@ -65,6 +65,17 @@ TEST_F(Leasing, AWorkerThatHasStoppedIsNotCalledBusy) {
   EXPECT_EQ(why(), "workers_idle");
 }
 
+TEST_F(Leasing, AKilledWorkerIsNotCalledBusyWhenItsLeaseExpires) {
+  publish(0, "orders", 2);
+  ASSERT_EQ(receive(10'000), 200);
+  pass(5);
+  for (int second = 0; second < 10; ++second) {
+    EXPECT_NE(why(), "clients_busy") << second;
+    pass(1);
+  }
+  EXPECT_EQ(why(), "workers_idle");
+}
+
 TEST_F(Leasing, ADelayedJobHasNoAgeUntilItIsDue) {
   post(1, "/pub?topic=orders&defer=100000", "later");
   pass(90);
