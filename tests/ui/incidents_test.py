@@ -282,6 +282,7 @@ def test_of_brokers_in_both_languages(browser, world, pictures):
 def test_of_the_topics_file_in_chinese(browser, world):
     """a warning is translated, and a parser's error is labelled as the Broker's"""
     with opened(browser, world.url, "#overview", 1366, {"language": "zh"}) as page:
+        page.locator(".anomalies ~ button").click()  # The earlier incidents fill the first rows.
         for content, words in (("colour = 1\ntopics = []", '未知的键 "colour" 已被忽略'), ("topics = [", "Broker 的原始消息：topics file")):
             world.cluster.workspace.file("topics.toml", content)
             page.locator(".anomaly", has_text=words).first.wait_for()

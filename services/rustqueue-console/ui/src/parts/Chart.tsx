@@ -23,7 +23,13 @@ export default function Chart({ title, points, write }: Props) {
     if (holder.current === null) return undefined;
     const made = new LineChart(holder.current, { data: [], options: options(title, language, theme === "dark", times === "utc", write) });
     chart.current = made;
+    // The library gives each tick a label, which ARIA forbids without a role. The tick's text says the same.
+    const labels = new MutationObserver((changes) => {
+      for (const { target } of changes) if (target instanceof Element && target.matches(".tick")) target.removeAttribute("aria-label");
+    });
+    labels.observe(holder.current, { subtree: true, attributeFilter: ["aria-label"] });
     return () => {
+      labels.disconnect();
       chart.current = null;
       made.destroy();
     };
