@@ -1,6 +1,7 @@
 // The command line and the file of nsqd. The first line of the input holds the words, with "|" between them, and the rest is the
 // file.
 #include <cstdint>
+#include <tuple>
 
 #include "core/base/check.h"
 #include "core/flags/table.h"
@@ -17,6 +18,6 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   if (size % 4 != 0) machine.data = {7, size % 4};
   RQ_CHECK(!fuzz::broken_rule(words, file, machine));
   for (const std::string& word : words) static_cast<void>(flags::hint_for_word(word));
-  static_cast<void>(service::load_text("rustqueued.toml", file, {}));
+  std::ignore = service::load_text("rustqueued.toml", file, {});
   return 0;
 }

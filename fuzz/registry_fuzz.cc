@@ -2,6 +2,7 @@
 // stays whole.
 #include <algorithm>
 #include <cstdint>
+#include <tuple>
 
 #include "core/base/check.h"
 #include "core/base/host_port.h"
@@ -31,8 +32,8 @@ void check_order(const List& list, NameOf name) {
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   const ConstBuf text(reinterpret_cast<const std::byte*>(data), size);
-  static_cast<void>(wire::read_registry_head(text));
-  static_cast<void>(wire::read_producers_head(text));
+  std::ignore = wire::read_registry_head(text);
+  std::ignore = wire::read_producers_head(text);
   if (const auto message = wire::read_whereabouts(text_of(text)))
     RQ_CHECK(wire::read_whereabouts(wire::whereabouts_json(*message)).has_value());
   if (const auto tail = wire::parse_tail(text_of(text))) RQ_CHECK(size == (tail->start ? 33 : 16));

@@ -89,7 +89,7 @@ TEST_F(TopicHomes, AHomeStopsInFiveSecondsWithItsLeasesAndRepeatsItsNsqJobs) {
     const HttpReply message = receive();
     const Instant began = h.now();
     ASSERT_TRUE(h.stop());
-    EXPECT_NEAR(static_cast<double>((h.now() - began) / kMillisecond), home == 1 ? 5'000 : 30'000, 400);
+    EXPECT_NEAR(static_cast<double>(h.now() - began) / kMillisecond, home == 1 ? 5'000 : 30'000, 400);
     ASSERT_TRUE(h.start());
     EXPECT_EQ(answer("finish", message).status, 200);
     EXPECT_EQ(h.http("POST", "/v1/receive?topic=" + topic + "&channel=c&wait=0").body, "held");
