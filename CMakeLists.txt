@@ -46,6 +46,7 @@ if(RQ_HAS_MOLD AND NOT CMAKE_CROSSCOMPILING)
   add_link_options(-fuse-ld=mold)
 endif()
 
+add_link_options(LINKER:--as-needed)  # Otherwise the programs would load Boost.Container, which they never call.
 add_compile_options(-Wall -Wextra -Wpedantic -Wshadow -Wnon-virtual-dtor -Woverloaded-virtual)
 if(RQ_WERROR)
   add_compile_options(-Werror)

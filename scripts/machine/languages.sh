@@ -3,6 +3,9 @@
 # shellcheck shell=bash
 RQ_LANGUAGES=${RQ_LANGUAGES:-${XDG_CACHE_HOME:-${HOME:-$ROOT/build}/.cache}/rustqueue/languages}
 [[ :$PATH: == *:"$RQ_LANGUAGES"/bin:* ]] || PATH=$RQ_LANGUAGES/bin:$PATH
+# A program that a test compiles by itself has no RPATH to the compiler's libraries.
+[[ ! -d $RQ_LANGUAGES/lib || :${LD_LIBRARY_PATH:-}: == *:"$RQ_LANGUAGES"/lib:* ]] ||
+  export LD_LIBRARY_PATH=$RQ_LANGUAGES/lib${LD_LIBRARY_PATH:+:$LD_LIBRARY_PATH}
 declare -A LOWEST_VERSION=([g++]=16 [cmake]=4.4 [python3]=3.15 [node]=26 [go]=1.27)
 
 # languages_of GROUP: the programs that a group of packages.sh needs.
@@ -51,6 +54,8 @@ install_language() {
         printf '#!/bin/sh\nexec "%s" --sysroot=/ "$@"\n' "$prefix/bin/$processor-conda-linux-gnu-$name" >"$RQ_LANGUAGES/bin/$name"
         chmod +x "$RQ_LANGUAGES/bin/$name"
       done
+      mkdir -p "$RQ_LANGUAGES/lib"
+      ln -sf "$prefix"/lib/lib{stdc++,*san}.so.* "$RQ_LANGUAGES/lib/"
       return
       ;;
     cmake) conda_create "$prefix" "cmake=$version" && commands+=(ctest) ;;

@@ -18,7 +18,10 @@ def needed(path: pathlib.Path) -> list[str]:
 
 def own_folder(programs: pathlib.Path) -> pathlib.Path:
     """Where cmake/runtime.cmake has put the compiler's libstdc++ for the programs of this folder."""
-    return programs.resolve().parent / "lib/rustqueue"
+    folder = programs.resolve().parent / "lib/rustqueue"
+    if not (folder / "libstdc++.so.6").is_file():
+        sys.exit(f"Error: {folder} has no libstdc++.so.6, and Debian's is too old for the programs. Copy it from their build.")
+    return folder
 
 
 def bundle(programs: list[pathlib.Path], processor: str) -> dict[str, bytes]:

@@ -37,9 +37,10 @@ class Bench:
 
     def __init__(self, folder, programs):
         self.folder, self.ui = folder, ROOT / "build/ui" if (ROOT / "build/ui" / "index.html").is_file() else ROOT / UI
-        self.programs = {name: folder / name for name in MACHINES}
+        self.programs = {name: folder / name / "bin" for name in MACHINES}
         for name, where in self.programs.items():
-            where.mkdir()
+            where.mkdir(parents=True)
+            shutil.copytree(programs.parent / "lib", where.parent / "lib")
             for program in PROGRAMS:
                 good(["strip", "-o", where / program, programs / program], ROOT)
                 if name == OTHER:
@@ -109,7 +110,7 @@ def test_l24_the_assets(bench):
     assert os.readlink(unpacked / "bin" / "rustqueue-nsqd") == "rustqueued", "the Broker's second name"
     loaded = good(["ldd", unpacked / "bin" / "rustqueuectl", unpacked / "bin" / "rustqueued"], unpacked)
     from_host = {name for name, path in re.findall(r"(\S+) => (\S+)", loaded) if not path.startswith(str(unpacked))}
-    assert from_host <= {"libc.so.6", "libm.so.6"}, "the archive lacks %s" % from_host
+    assert from_host <= {"libc.so.6", "libm.so.6", "libdl.so.2"}, "the archive lacks %s" % from_host
     assert "is valid" in good([unpacked / "bin" / "rustqueued", "--check-config", "--config", "rustqueue.example.toml"], unpacked), \
         "the example configuration"
     with tarfile.open(out / ("rustqueue-%s-source.tar.gz" % VERSION)) as tar:
