@@ -22,6 +22,8 @@ test("every chip must hold", () => {
 test("a Channel without a client has no consumer, unless its Brokers do not respond", () => {
   expect([channel("c", { client_count: 0 }), channel("c", { client_count: 1, waiting: 9 })].map(unread)).toEqual([true, false]);
   expect(unread(channel("c", { client_count: null }))).toBe(false);
+  const missing = { owners: ["b2"], last_seen_at_ms: 0, stored_messages: 0, waiting: 0, in_flight: 0, deferred: 0 };
+  expect(unread(channel("c", { client_count: 0, missing }))).toBe(false);
   expect([connections(orders), connections(topic("t", [])), connections(topic("t", [channel("c"), channel("d", { client_count: null })]))]).toEqual([1, 0, null]);
   expect(connections(topic("t", [channel("c", { client_count: 13, http_clients: 11 })]))).toBe(2);
 });

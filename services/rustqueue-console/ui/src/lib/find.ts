@@ -9,8 +9,8 @@ export const chips = (text = ""): Chip[] => CHIPS.filter((chip) => text.split(",
 
 export const toggled = (on: readonly Chip[], chip: Chip) => CHIPS.filter((c) => (c === chip) !== on.includes(c)).join(",");
 
-/** No client is there. That is unknown while none of its Brokers responds. */
-export const unread = (channel: Channel): boolean => channel.client_count === 0;
+/** No client is there. That is unknown while one of its Brokers doesn't respond. */
+export const unread = (channel: Channel): boolean => channel.client_count === 0 && channel.missing === null;
 
 /** The connections of all its Channels; null if no Broker of one of them responds. HTTP workers have none. */
 export function connections(topic: Pick<Topic, "channels">): number | null {

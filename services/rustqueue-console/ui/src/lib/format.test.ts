@@ -9,6 +9,7 @@ test("sizes are binary, with a decimal from MiB on", () => {
 test("tables have every digit, tiles a short form, rates their unit", () => {
   expect(count("en", 1234567)).toBe("1,234,567");
   expect(short("en", 1234567)).toBe("1.2M");
+  expect(short("en", 1397)).toBe("1.3K");
   expect(short("zh", 12345)).toBe("1.2万");
   expect([rate("en", 0.25), rate("en", 1234.5)]).toEqual(["0.3/s", "1,235/s"]);
 });

@@ -31,8 +31,9 @@ const distances = kept<Intl.RelativeTimeFormatOptions, Intl.RelativeTimeFormat>(
 export const count = (language: Language, value: number) => numbers(LOCALE[language], { maximumFractionDigits: 0 }).format(value);
 
 /** For tiles; the exact value stands beside it for whoever asks. */
+/** It rounds down, so that "at least" stays true. */
 export const short = (language: Language, value: number) =>
-  numbers(LOCALE[language], { notation: "compact", maximumFractionDigits: value < 1000 ? 0 : 1 }).format(value);
+  numbers(LOCALE[language], { notation: "compact", maximumFractionDigits: value < 1000 ? 0 : 1, roundingMode: "trunc" }).format(value);
 
 export function rate(language: Language, value: number): string {
   const digits = Math.abs(value) < 10 ? 1 : 0;

@@ -2,7 +2,7 @@ import { Tag } from "@carbon/react";
 import { useSnapshot } from "../../data/cluster";
 import type { Channel, Topic } from "../../data/snapshot";
 import { holdsLetters } from "../../lib/backlogs";
-import { connections } from "../../lib/find";
+import { connections, unread } from "../../lib/find";
 import { total, unfinished } from "../../lib/lastKnown";
 import { lettersKnown } from "../../lib/letters";
 import { useFormat } from "../../lib/useFormat";
@@ -100,7 +100,7 @@ function Name({ topic, channel, topics }: { topic: Topic; channel: Channel; topi
   return (
     <>
       <ChannelLink topic={topic.name} channel={channel.name} /> {(channel.paused || topic.paused) && <Tag size="sm">{say(channel.paused ? "paused" : "topicPaused")}</Tag>}
-      {channel.ephemeral && <Tag size="sm">{say("ephemeral")}</Tag>} {channel.client_count === 0 && <Tag size="sm">{say("noConsumer")}</Tag>} <LimitTag channel={channel} /> <PhaseTag of={channel} />
+      {channel.ephemeral && <Tag size="sm">{say("ephemeral")}</Tag>} {unread(channel) && <Tag size="sm">{say("noConsumer")}</Tag>} <LimitTag channel={channel} /> <PhaseTag of={channel} />
       <PhaseNote of={channel} />
       <LettersLink topic={topic.name} channel={channel} topics={topics} />
       <Unseen missing={channel.missing} />
