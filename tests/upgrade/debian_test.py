@@ -17,10 +17,13 @@ CONFIG, DATA, UNITS = "/etc/rustqueue/rustqueue.toml", "/var/lib/rustqueue", "/e
 DROP_IN = UNITS + "/rustqueued.service.d/00-rustqueue-listen-everywhere.conf"
 RESTART = "systemctl daemon-reload; systemctl restart rustqueued.service"
 PACK = """
-import pathlib, sys, debian
+import pathlib, sys, debian, libraries
 version, architecture, *programs = sys.argv[1:]
 contents = {path.name: path.read_bytes() for path in map(pathlib.Path, programs)}
-sys.stdout.buffer.write(debian.package(version, architecture, contents, {}, "0"))
+own = []
+if hasattr(libraries, "own_folder"):  # The previous release brings no libstdc++.
+    own = [{path.name: path.read_bytes() for path in libraries.own_folder(pathlib.Path(programs[0]).parent).iterdir()}]
+sys.stdout.buffer.write(debian.package(version, architecture, contents, *own, {}, "0"))
 """
 
 

@@ -1,5 +1,5 @@
 """What one version stored opens whole in the other, and in the first again afterwards."""
-import json, subprocess
+import json, re, subprocess
 
 from tests.support import letter_storm
 from tests.support.client import Nsq
@@ -111,7 +111,9 @@ def test_kills_in_a_storm_of_dead_letters(versions, workspace):
 
 
 def contents(program, data):
-    return [line for line in output(program, "--verify", data).splitlines() if line.startswith(("topic ", "channel "))]
+    """The previous release doesn't read the log of cancellations, whose messages are finished to it."""
+    report = re.sub(r", \d+ cancelled for [^,\n]+", "", output(program, "--verify", data))
+    return [line for line in report.splitlines() if line.startswith(("topic ", "channel "))]
 
 
 def test_directories_of_seeds(versions, workspace):
