@@ -73,10 +73,13 @@ class Images:
         if not all(archive.exists() for archive in archives):
             need((built / "rustqueue-operator").exists(), "%s has no programs; scripts/k8s-acceptance builds them" % built)
             # An image also has tools that no Pod runs. Those are of this tree.
-            with tempfile.TemporaryDirectory() as programs:
+            with tempfile.TemporaryDirectory() as top:
+                programs = pathlib.Path(top, "bin")
+                programs.mkdir()
+                pathlib.Path(top, "lib").symlink_to(self.programs.parent / "lib")
                 for program in (*self.programs.glob("rustqueue*"), *built.glob("rustqueue*")):
-                    (pathlib.Path(programs) / program.name).unlink(missing_ok=True)
-                    (pathlib.Path(programs) / program.name).symlink_to(program)
+                    (programs / program.name).unlink(missing_ok=True)
+                    (programs / program.name).symlink_to(program)
                 run(ROOT / "k8s" / "images" / "build", "--programs", programs, "--into", folder, "--tag", "released")
             # The images of 0.16.0 lack this variable, and its Broker would warn of it.
             for archive in archives:
