@@ -144,7 +144,7 @@ UNIT_QUICK = Stage("unit-quick", Load.WAITS, (f"scripts/suite/unit {seeds.PROPER
 QUICK = ("check", "build", UNIT_QUICK.name, "fixtures", "verify")
 
 GATE = (
-    Stage("install", Load.WAITS, ("scripts/release/rehearse",), after=("ui",), needs="chroots images node go"),
+    Stage("install", Load.WAITS, ("scripts/release/rehearse",), after=("ui",), needs="chroots images node go micromamba"),
     Stage("fuzz-build", Load.COMPUTES, ("build_fuzzers",), needs="llvm"),
     # The fuzzers stop by the wall clock, so they must not be left with the CPU that nothing else wants.
     Stage("fuzz", Load.WAITS, ("scripts/fuzz-smoke",), after=("fuzz-build",), needs="llvm"),

@@ -4,7 +4,7 @@
 
 It needs root, debootstrap and qemu-user, and the assets of scripts/package: both archives and the Debian package.
 """
-import argparse, contextlib, os, pathlib, platform, re, shlex, subprocess, sys, tarfile, tempfile, time, urllib.request
+import argparse, contextlib, os, pathlib, platform, re, shlex, shutil, subprocess, sys, tarfile, tempfile, time, urllib.request
 
 from tests.install import chroot
 from tests.support import ROOT
@@ -84,17 +84,18 @@ def source(_, folder):
     """The compiler's cache of this machine saves the compiling where the same sources were compiled before."""
     with contextlib.closing(chroot.Chroot("bookworm", folder)) as system:
         chroot.run(["git", "clone", "--quiet", ROOT.as_uri(), system.root / "src"])
+        shutil.copy(shutil.which("micromamba"), system.root / "usr/local/bin")
         cache = pathlib.Path(os.environ.get("CCACHE_DIR", folder / "ccache"))
         cache.mkdir(exist_ok=True)
         system.share(cache)
         ccache = {name: value for name, value in os.environ.items() if name.startswith("CCACHE_")} | {"CCACHE_BASEDIR": "/src"}
         system.screen(BLOCKS["From source"], "/src", CMAKE_BUILD_PARALLEL_LEVEL=str(os.cpu_count()), **ccache)
-        system.paste("rm -r /src")
+        system.paste("rm -r /src /root/.cache/rustqueue")
         use(system, "/usr/local/bin", folder)
 
 
 def aarch64(assets, folder):
-    """The cross compiler's folder has the C library, and no other library that the programs need but the compiler's own."""
+    """The folder of libc6-arm64-cross has only the C library."""
     with tarfile.open(assets / ("rustqueue-%s-linux-aarch64.tar.gz" % VERSION)) as tar:
         tar.extractall(folder)
     emulator = "" if platform.machine() == "aarch64" else "qemu-aarch64 -L /usr/aarch64-linux-gnu "

@@ -1,5 +1,5 @@
 """The images of the tests: the product's two, those of the previous release, a Broker for a lower feature level, one with clients and one with Python."""
-import pathlib, platform, struct, subprocess, sys, sysconfig, tempfile
+import os, pathlib, platform, re, struct, subprocess, sys, sysconfig, tempfile
 
 from tests.k8s.kube import need
 from tests.support import PREVIOUS_PROGRAMS, PREVIOUS_RELEASE, ROOT
@@ -18,10 +18,11 @@ def run(*command):
 
 
 def with_libraries(*programs):
-    """What archive.py takes for programs and all that they load."""
-    listed = subprocess.run(["ldd", *map(str, programs)], capture_output=True, text=True).stdout.split()
+    """What archive.py takes for all that these programs load. Ours find their libstdc++ from /usr/local/bin."""
+    listed = subprocess.run(["ldd", *map(str, programs)], capture_output=True, text=True,
+                            env={**os.environ, "LD_LIBRARY_PATH": f"/lib/{platform.machine()}-linux-gnu"}).stdout.split()
     paths = sorted({word for word in listed if word.startswith("/") and not word.endswith(":")})
-    return ["%s=%s" % (pathlib.Path(path).resolve(), path) for path in paths]
+    return ["%s=%s" % (pathlib.Path(path).resolve(), re.sub(".*(?=/lib/rustqueue/)", "/usr/local", path)) for path in paths]
 
 
 class Images:
