@@ -22,7 +22,7 @@ def with_libraries(*programs):
     listed = subprocess.run(["ldd", *map(str, programs)], capture_output=True, text=True,
                             env={**os.environ, "LD_LIBRARY_PATH": f"/lib/{platform.machine()}-linux-gnu"}).stdout.split()
     paths = sorted({word for word in listed if word.startswith("/") and not word.endswith(":")})
-    return ["%s=%s" % (pathlib.Path(path).resolve(), re.sub(".*(?=/lib/rustqueue/)", "/usr/local", path)) for path in paths]
+    return ["%s=%s" % (pathlib.Path(path).resolve(), re.sub("^.*(?=/lib/rustqueue/)", "/usr/local", path)) for path in paths]
 
 
 class Images:
