@@ -64,7 +64,9 @@ def install(test: Any) -> None:
     test.kube.wait_for_crds(test.chart / "crds")
     for node in test.nodes[:2]:
         test.label(node, ELIGIBLE + "=true")
-    test.queue.helm("install", {"queue": {**SMALL, "image": NEWER, "maxBrokers": 3, **topics("8MiB")}, "console": {"enabled": False},
+    # T6 rolls back to a release that can't open level 4.
+    queue = {**SMALL, "image": NEWER, "maxBrokers": 3, "storageFeatureLevel": 3, **topics("8MiB")}
+    test.queue.helm("install", {"queue": queue, "console": {"enabled": False},
                                 "operator": {"replicas": 1, "image": {"tag": "newer"}}}, "--skip-crds")
     test.queue.settled(2)
     applied(test)
