@@ -130,9 +130,9 @@ SUITE = (
 # The budget of each stage: its seconds of CPU in one .ci/run of a fresh clone, on two cores of a 2 GHz Xeon. The caches had Go's
 # packages and a few of the objects of `build`. The figure of `k8s-tools` is that of its first run, with micromamba.
 CPU_SECONDS = {
-    "build": 1284, "release": 756, "ui": 386, "built": 505, "unit": 393, "kubernetes": 322, "compat": 262, "plants": 297,
-    "fresh": 140, "sim": 189, "k8s-tools": 147, "cluster": 132, "check": 85, "kill": 81, "chart": 77, "bench": 68, "volume": 62,
-    "corpus": 58, "oncall": 50, "image": 38, "fixtures": 34, "applications": 31, "docs": 29, "scaling": 23, "alerts": 23,
+    "build": 1284, "release": 756, "ui": 386, "built": 505, "unit": 393, "kubernetes": 322, "compat": 262, "plants": 480,
+    "fresh": 140, "sim": 189, "k8s-tools": 147, "cluster": 132, "check": 85, "kill": 81, "chart": 77, "bench": 90, "volume": 62,
+    "corpus": 58, "oncall": 50, "image": 38, "fixtures": 34, "applications": 31, "docs": 50, "scaling": 23, "alerts": 23,
     "roundtrip": 21, "search": 17, "runner": 16, "observe": 14, "client": 10, "migration": 10, "disks": 50, "dashboard": 9,
     "libraries": 150, "python-library": 80, "recipes": 25, "pull": 60, "https": 60, "verify": 7, "openapi": 4, "schedules": 15, "gaps": 4,
 }
