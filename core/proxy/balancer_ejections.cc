@@ -74,7 +74,7 @@ std::optional<std::int64_t> Balancer::fastest_other(const Record& record, Instan
   for (const Record& other : records_) {
     if (&other == &record || !other.listing.publisher || other.is().may_hang) continue;
     if (now >= other.compared_until && !other.latencies.worked_throughout(since, now)) continue;
-    if (const auto ns = other.latencies.median_since(since)) fastest_ns = std::min(*ns, fastest_ns.value_or(*ns));
+    if (const auto ns = other.latencies.baseline_since(since)) fastest_ns = std::min(*ns, fastest_ns.value_or(*ns));
   }
   return fastest_ns;
 }

@@ -30,6 +30,13 @@ std::optional<std::int64_t> Latencies::median_since(Instant since) const {
   return slowness::median_of_seconds(std::move(medians));
 }
 
+std::optional<std::int64_t> Latencies::baseline_since(Instant since) const {
+  return median_since(since).transform([this](std::int64_t recent_ns) {
+    const Ended& first = seconds_[seconds_.size() - std::min(seconds_.size(), kBaselineSeconds)];
+    return std::max(recent_ns, median_since(first.end).value_or(0));
+  });
+}
+
 bool Latencies::worked_throughout(Instant since, Instant now) const {
   const std::int64_t third_ns = (now - since) / 3;
   const auto first = std::ranges::find_if(seconds_, [since](const Ended& second) { return second.end >= since; });

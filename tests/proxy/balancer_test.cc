@@ -237,6 +237,22 @@ TEST_P(Judging, SlowIsAboveTwentyMillisecondsAndFiveTimesTheOthersForTenSeconds)
   EXPECT_FALSE(balancer.on_waiting(GetParam(), all[0], {}).hopeless);
 }
 
+TEST_P(Judging, AFewLuckyPublishesOfAQuietBrokerConvictNobody) {
+  list(2);
+  Random jitter(7);
+  const auto round_trip_ms = [&] {
+    const std::uint64_t there = jitter.between(1, 20);
+    return static_cast<std::int64_t>(there + jitter.below(20));
+  };
+  for (int second = 0; second < 6 * 3'600; ++second) {
+    for (int busy = 0; busy < 20; ++busy) store(0, round_trip_ms());
+    pass(1, {0, second % 4 == 0 ? round_trip_ms() : 0});
+    ASSERT_EQ(avoided(), 0) << second;
+  }
+  for (int second = 0; second < 20; ++second) pass(1, {250, second % 4 == 0 ? round_trip_ms() : 0});
+  EXPECT_EQ(reason(0), "slow");
+}
+
 TEST_P(Judging, CreatingTopicsIsNotSlowness) {
   list(3);
   for (int second = 0; second < 60; ++second) {
