@@ -112,7 +112,7 @@ class DataFaults final : public Part {
       site_.crash(name);
     } else {
       site_.lost_node = node_of(*pod);
-      site_.k8s().lose_node(site_.lost_node, Kubelet::Loss::power);
+      site_.lose_node(site_.lost_node, Kubelet::Loss::power);
     }
   }
 

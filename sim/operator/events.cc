@@ -101,7 +101,7 @@ void lose_node(Site& site, const std::string& node, Kubelet::Loss how, std::int6
     for (const Object& pod : site.pods("broker"))
       if (node_of(*pod) == node)
         site.ledger().on_freeze(std::string(kube::name_of(*pod)), site.world().now() + (for_ns + 3 * kSecond));
-  site.k8s().lose_node(node, how);
+  site.lose_node(node, how);
   site.world().at(for_ns, [&site, node] {
     if (site.k8s().lost(node) && node != site.lost_node && site.k8s().find("Node", node) != nullptr) site.k8s().return_node(node);
   });

@@ -34,7 +34,7 @@ class NodePool final : public Part {
     if (!leaving_.empty() || site_.nodes().size() < 2 || site_.k8s().lost(node)) return;
     leaving_ = node;
     traffic_.stir();
-    site_.k8s().lose_node(node, Kubelet::Loss::power);
+    site_.lose_node(node, Kubelet::Loss::power);
     site_.disturb(replaced_ns + 10 * kSecond);
     site_.world().at(deleted_ns, [this] { delete_dead_node(); });
     site_.world().at(replaced_ns, [this] {

@@ -189,6 +189,11 @@ bool Site::evict(std::string_view pod) {
   return goes;
 }
 
+void Site::lose_node(const std::string& node, Kubelet::Loss how) {
+  k8s_.lose_node(node, how);
+  on_node_loss();
+}
+
 void Site::set_troubled(const std::string& part, bool on) {
   if (on ? !troubled_.insert(part).second : troubled_.erase(part) == 0) return;
   on ? excuses.add(part, world_.now()) : excuses.end(part, world_.now());

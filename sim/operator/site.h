@@ -64,6 +64,7 @@ class Site {
   void crash(std::string_view pod);
   bool delete_pod(std::string_view pod);  // False: nothing changed.
   bool evict(std::string_view pod);       // False: it was refused.
+  void lose_node(const std::string& node, Kubelet::Loss how);
   void trouble(const std::string& part, std::int64_t ns = 0) { excuses.add(part, world_.now(), world_.now() + ns); }
   void miss_objects() {
     trouble(troubled::kDeletion);
@@ -121,6 +122,7 @@ class Site {
   std::vector<std::function<void(const std::string& broker)>> on_append;                  // to a Broker's volume
   std::function<void(const std::string& agent, const Tap::Request& request)> on_request;  // of an operator, as it leaves
   std::function<void(const std::string&pod)> on_crash, on_strike;  // before a crash; also before its deletion by a user
+  std::function<void()> on_node_loss;                              // just after it
   std::function<void(const PublishError&)> on_publish_error;
 
   World& world() { return world_; }

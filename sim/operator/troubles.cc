@@ -24,6 +24,7 @@ class Troubles final : public Part {
   void begin() override {
     site_.miss_objects();  // the installation
     site_.on_strike = [this](const std::string& pod) { strike(pod); };
+    site_.on_node_loss = [this] { note_all(); };  // The faults may end, and the Node return, before the next look.
     site_.on_start.emplace_back([this](const std::string& pod, ProgramProcess&) { on_start(pod); });
     site_.on_change.emplace_back([this](const Change& change) { on_change(change); });
     site_.k8s().server().on_loss = [this](std::string_view agent) {
@@ -134,11 +135,15 @@ class Troubles final : public Part {
   }
 
   void look() {
+    note_all();
+    site_.world().at(kLookNs, [this] { look(); });
+  }
+
+  void note_all() {
     note_control();
     note_commands();
     for (auto& [pod, broker] : brokers_) note_broker(pod, broker);
     note_services();
-    site_.world().at(kLookNs, [this] { look(); });
   }
 
   void note_control() {
