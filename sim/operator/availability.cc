@@ -8,6 +8,7 @@
 //
 // These are all the outages beyond the troubled part itself. docs/reference/operator.md lists the same under "Faults".
 //  - A publish that meets a Broker's crash, or the onset of another fault, fails. A hang sets in when it holds a write.
+//  - A Broker whose disk has hung stays stalled for 10 s more, and meanwhile gets no publish that the others refuse.
 //  - A proxy that is replaced ends its connections.
 //  - A Broker delivers nothing during its turn in a rollout.
 //  - A drain outlasts its reason while the control plane is down.
@@ -60,7 +61,7 @@ class Availability final : public Part {
     return std::ranges::any_of(parts, [&](const std::string& part) { return site_.excuses.troubled(part, since, now()); });
   }
 
-  bool demands_publish(Instant sent) {
+  bool demands_publish(Instant sent, bool refused = false) {
     using namespace troubled;
     // Without discovery a proxy keeps its Brokers, so only what was troubled meanwhile is excused for longer.
     Instant since = sent + -(kPublishNs + lag_ns());
@@ -72,6 +73,7 @@ class Availability final : public Part {
     for (std::int64_t i = 0; i < brokers_; ++i) {
       const std::string pod = fmt::format("q-{}", i);
       if (any_troubled({pod, intake(pod), way_to(pod)}, since)) continue;
+      if (refused && any_troubled({recovery(pod)}, since)) continue;
       ++well;
       rolls |= any_troubled({turn(pod)}, since);
     }
@@ -85,7 +87,7 @@ class Availability final : public Part {
   }
 
   void judge(const PublishError& error) {
-    if (!demands_publish(error.sent_at)) return;
+    if (!demands_publish(error.sent_at, error.text.contains("E_THROTTLED") || error.text.contains("E_DRAINING"))) return;
     if (const std::string& pod = error.broker;
         !pod.empty() && any_troubled({pod, troubled::intake(pod), troubled::way_to(pod)}, error.sent_at + -kPublishNs))
       return;

@@ -52,7 +52,8 @@ class Troubles final : public Part {
   static constexpr std::int64_t kTurnNs = 120 * kSecond;  // the slowest consumer, and a new Pod
   static constexpr std::int64_t kStartNs = 30 * kSecond;
   static constexpr std::int64_t kOnsetNs = 20 * kSecond;
-  static constexpr std::int64_t kExitNs = 5 * kSecond;  // from a fault until the process ends of it
+  static constexpr std::int64_t kExitNs = 5 * kSecond;       // from a fault until the process ends of it
+  static constexpr std::int64_t kRecoveryNs = 10 * kSecond;  // A Broker counts as stalled for this long after its disk is back.
 
   struct Broker {
     Instant surplus_until{}, maintained_until{}, turn_until{}, unknown_until{};
@@ -198,7 +199,8 @@ class Troubles final : public Part {
     broker::Broker* broker = site_.broker(name);
     const bool fails = has_lost_node(pod) || (volume != nullptr && volume->faults.sync_fail + volume->faults.write_io_error > 0);
     const bool hangs = volume != nullptr && volume->faults.stall > 0, faulty = fails || hangs;
-    if (volume != nullptr && !hangs) state.stalls = volume->stalls;
+    if (volume != nullptr && !hangs && std::exchange(state.stalls, volume->stalls) < volume->stalls)
+      site_.trouble(troubled::recovery(name), kRecoveryNs);
     // Nobody can know of a hang before it has held a write.
     const bool met = fails || (hangs && volume->stalls > state.stalls);
     if (!std::exchange(state.met, met) && met) site_.trouble(troubled::onset(name), kOnsetNs);

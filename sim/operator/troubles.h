@@ -26,6 +26,7 @@ inline std::string space(std::string_view pod) { return std::string(pod) + " spa
 inline std::string surplus(std::string_view pod) { return std::string(pod) + " surplus"; }  // The user wants fewer Brokers.
 inline std::string turn(std::string_view pod) { return std::string(pod) + " turn"; }        // in a rollout that a user asked for
 inline std::string onset(std::string_view pod) { return std::string(pod) + " onset"; }  // of a fault, which no proxy can know yet
+inline std::string recovery(std::string_view pod) { return std::string(pod) + " recovery"; }  // from a hang of its disk
 inline std::string way_to(std::string_view pod) { return std::string(pod) + " address"; }
 inline std::string balancer(std::string_view pod) { return std::string(pod) + " load balancer"; }  // also of "lookup"
 
