@@ -110,7 +110,7 @@ def make(out: pathlib.Path, name: str, layer: Layer, config: dict[str, object], 
     environment = dict(each.split("=", 1) for each in (*settings["config"].get("Env", [PATH]), *variables))
     settings["config"]["Env"] = ["%s=%s" % (key, value) for key, value in environment.items() if value]
     settings["rootfs"]["diff_ids"].append("sha256:" + hashlib.sha256(raw).hexdigest())
-    layers.append(blobs.add(gzip.compress(raw, 9, mtime=0), "layer.v1.tar+gzip"))
+    layers.append(blobs.add(gzip.compress(raw, 6, mtime=0), "layer.v1.tar+gzip"))
     described = blobs.add(as_json(settings), "config.v1+json")
     manifest = blobs.add(as_json({"schemaVersion": 2, "mediaType": OCI + "manifest.v1+json", "config": described, "layers": layers}), "manifest.v1+json")
     names = {"io.containerd.image.name": full_name(name), "org.opencontainers.image.ref.name": name.rpartition(":")[2]}
