@@ -277,6 +277,10 @@ func (s *sender) try(ctx context.Context, l *line, f *flight, pause time.Duratio
 	retries := failure.Retryable || unrouted
 
 	s.mu.Lock()
+	cause := err
+	if retries && failure.Status == 0 && l.err != nil {
+		cause = l.err // The deadline cuts the last try short, so the one before it knows the cause.
+	}
 	if l.err = nil; retries {
 		l.err = failure
 	}
@@ -292,7 +296,7 @@ func (s *sender) try(ctx context.Context, l *line, f *flight, pause time.Duratio
 			s.tend(call.line)
 			continue
 		}
-		call.reply, call.index, call.err = reply, i, err
+		call.reply, call.index, call.err = reply, i, cause
 		close(call.done)
 	}
 	again := f.waiting > 0

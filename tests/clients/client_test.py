@@ -3,7 +3,7 @@ import base64, contextlib, json, os, signal, socket, subprocess, threading, time
 
 import pytest
 
-from tests.clients.relay import CUT, LOSE_RESPONSE
+from tests.clients.relay import CUT, HANG, LOSE_RESPONSE
 from tests.clients.rig import NAMES
 from tests.support import ROOT
 from tests.support.ports import free_port
@@ -60,6 +60,12 @@ def test_rule_10_a_publish_retries_only_what_may_pass(start):
     rig.relay.fault = lambda request: 503
     assert rig.producer(patience=2).call("publish", bodies=[b"never"])["error"]
     assert len(rig.relay.requests("pub")) > 8
+
+
+def test_rule_10_a_publish_that_runs_out_of_time_names_the_last_refusal(start):
+    rig = start()
+    rig.relay.mistreat("pub", 503, HANG)
+    assert rig.producer(patience=5).call("publish", bodies=[b"never"])["status"] == 503
 
 
 def test_rule_10_a_publish_waits_for_its_topics_home(start, workspace):
@@ -292,9 +298,10 @@ def test_a_wrong_url_says_what_to_fix(start, workspace):
 
 
 @pytest.mark.gate
-def test_rule_10_a_publish_gives_up_after_70_seconds(start):
+@pytest.mark.parametrize("later", [503, HANG])
+def test_rule_10_a_publish_gives_up_after_70_seconds(start, later):
     rig = start()
-    rig.relay.fault = lambda request: 503
+    rig.relay.fault = lambda request: 503 if len(rig.relay.requests("pub")) == 1 else later
     began = time.monotonic()
     assert rig.producer().call("publish", bodies=[b"never"])["status"] == 503
     assert 64 <= time.monotonic() - began < 90

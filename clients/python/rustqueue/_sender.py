@@ -241,7 +241,9 @@ class Sender:
         unrouted = error.code == "E_UNROUTED" and time.monotonic() < flight.began + UNROUTED_SECONDS
         if error.retryable or unrouted:
             pause = backoff.next_pause()
-            self._complete(flight, [call for call in calls if call.deadline <= time.monotonic() + pause], error)
+            expired = [call for call in calls if call.deadline <= time.monotonic() + pause]
+            # The deadline cuts the last try short, so the one before it knows the cause.
+            self._complete(flight, expired, error if error.status else lane.error or error)
             if not flight.calls:
                 return 0
             lane.error = error

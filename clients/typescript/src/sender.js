@@ -244,10 +244,9 @@ class Sender {
     if (failure && (failure.retryable || unrouted)) {
       const pauseMs = backoff.nextPauseMs();
       const nextTry = performance.now() + pauseMs;
-      fail(
-        calls.filter((call) => call.deadline <= nextTry),
-        failure,
-      );
+      const expired = calls.filter((call) => call.deadline <= nextTry);
+      // The deadline cuts the last try short, so the one before it knows the cause.
+      fail(expired, failure.status ? failure : (lane.error ?? failure));
       if (flight.calls.size === 0) return 0;
       lane.error = failure;
       if (!unrouted) this.#warnings.retrying(lane.kind, failure);
