@@ -208,10 +208,13 @@ void Diagnoser::judge_backlog(const Topic& topic, const Channel& channel, std::s
                 "peek " + names, (channel.declared ? "channel empty " : "channel delete ") + names);
   }
   if (judge_held_leases(topic, channel, flow)) return;
-  if (!channel.limited_by.empty()) return tell("backlog_limited", limit_text(channel), fmt::format("topics {}", topic.name));
-  if (judge_pace(topic, channel, shares, flow) || !grows) return;
   const NsqFlow* nsq = flow.nsq();
   const HttpFlow* http = flow.http();
+  // A dead worker keeps its slots until its leases expire, and a higher limit doesn't fix that.
+  if (channel.limited_by.starts_with("max_running") && http && http->has_paused())
+    return tell("backlog_limited", held_slots_text(channel, period(held_seconds(flow))), "clients " + names);
+  if (!channel.limited_by.empty()) return tell("backlog_limited", limit_text(channel), fmt::format("topics {}", topic.name));
+  if (judge_pace(topic, channel, shares, flow) || !grows) return;
   if (nsq && nsq->rate_limited()) {
     tell("backlog_growing",
          say("its workers are rate limited to {} in all, which is slower than its producers; raise their --rate",

@@ -63,6 +63,7 @@ class Diagnoser {
   void judge_strays(const Topic& topic);
   void judge_schedule(const Topic& topic);
   static Text limit_text(const Channel& channel);
+  static Text held_slots_text(const Channel& channel, const Text& held_for);
   void judge_history(const Topic& topic);
   void judge_limit(const Topic& topic);
   void judge_dead_letters(const DeadLetters& letters);

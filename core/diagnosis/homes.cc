@@ -139,9 +139,22 @@ bool Diagnoser::judge_keys(const Topic& topic, const Channel& channel, std::span
   return true;
 }
 
+static Text limit_of(const wire::MergedChannel& channel) {
+  return say("{} of {}", "`{}`（{}）", channel.limited_by, channel.limit_value());
+}
+
 Text Diagnoser::limit_text(const Channel& channel) {
-  const Text limit = say("{} of {}", "`{}`（{}）", channel.limited_by, channel.limit_value());
-  return say("its {} holds them back; raise that limit if they shouldn't wait", "受其 {}限制；若不应等待，请提高该限额", limit);
+  return say("its {} holds them back; raise that limit if they shouldn't wait", "受其 {}限制；若不应等待，请提高该限额",
+             limit_of(channel));
+}
+
+Text Diagnoser::held_slots_text(const Channel& channel, const Text& held_for) {
+  return say(
+      "its {} holds them back, and the HTTP workers in its slots have finished nothing for {}; unless their jobs take that "
+      "long, they have died or a handler hangs, and the slots come free when their leases expire",
+      "受其 {}限制，而占用名额的 HTTP 消费者已有 {}没有完成任何任务；除非任务本就需要这么久，否则它们已退出或处理程序已卡住，"
+      "名额将在租约到期后释放",
+      limit_of(channel), held_for);
 }
 
 }  // namespace rq::diagnosis

@@ -10,6 +10,7 @@ class HomeIncidents : public Incidents {
     adapt = [](broker::Config& config, sim::SimDisk& own) {
       config.queue.topics_file = "topics.toml";
       config.queue.max_delivery_attempts = 2;
+      config.queue.http_consumers = true;
       own.put("topics.toml", "[[topics]]\nname = 'orders'\nchannels = [{ name = 'billing' }]\n");
     };
     begin(3);
@@ -92,6 +93,16 @@ TEST_F(HomeIncidents, ABacklogBehindMaxRunningNamesIt) {
   EXPECT_EQ(findings(), "backlog_limited orders/billing: rustqueuectl topics orders\n");
   EXPECT_TRUE(says("its max_running of 1"));
   EXPECT_EQ(why(), "limited_by_max_running");
+}
+
+TEST_F(HomeIncidents, ADeadWorkerInTheOnlySlotIsNoReasonToRaiseTheLimit) {
+  declare("home = 1\nchannels = [{ name = 'billing', max_running = 1 }]");
+  publish(0, "orders", 5);
+  pass(130);
+  post(1, "/v1/receive?topic=orders&channel=billing&wait=0");
+  pass(20);
+  EXPECT_EQ(findings(), "backlog_limited orders/billing: rustqueuectl clients orders billing\n");
+  EXPECT_TRUE(says("they have died") && !says("raise"));
 }
 
 TEST_F(HomeIncidents, AnOverdueTickIsNamed) {
