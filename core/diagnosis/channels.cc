@@ -211,7 +211,8 @@ void Diagnoser::judge_backlog(const Topic& topic, const Channel& channel, std::s
   const NsqFlow* nsq = flow.nsq();
   const HttpFlow* http = flow.http();
   // A dead worker keeps its slots until its leases expire, and a higher limit doesn't fix that.
-  if (channel.limited_by.starts_with("max_running") && http && http->has_paused())
+  const bool lacks_slots = channel.limited_by == wire::kLimitedByRunning || channel.limited_by == wire::kLimitedByKeys;
+  if (lacks_slots && http && http->has_paused())
     return tell("backlog_limited", held_slots_text(channel, period(held_seconds(flow))), "clients " + names);
   if (!channel.limited_by.empty()) return tell("backlog_limited", limit_text(channel), fmt::format("topics {}", topic.name));
   if (judge_pace(topic, channel, shares, flow) || !grows) return;
