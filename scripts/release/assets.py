@@ -75,7 +75,7 @@ def binaries(version: str, processor: str, programs: pathlib.Path, ui: pathlib.P
         print("warning: this archive has no libraries, since %s does not exist" % libraries.root_for(processor), file=sys.stderr)
     for name, content in files_in(ui).items():
         layer.add(top + "console-ui/" + name, tarfile.REGTYPE, 0o644, content)
-    for source, name in (("README.md", "README.md"), ("rustqueued.example.toml", "rustqueue.example.toml"),
+    for source, name in (("packaging/README.md", "README.md"), ("rustqueued.example.toml", "rustqueue.example.toml"),
                          (CHART + "dashboards/rustqueue.json", "grafana-dashboard.json")):
         layer.add(top + name, tarfile.REGTYPE, 0o644, (ROOT / source).read_bytes())
     return layer.finish()

@@ -15,7 +15,7 @@ def package(version: str, architecture: str, programs: dict[str, bytes], own_lib
     files = {"usr/bin/" + name: content for name, content in programs.items()}
     files |= {"usr/lib/rustqueue/" + name: content for name, content in own_libraries.items()}
     files |= {"usr/share/rustqueue-console/" + name: content for name, content in ui.items()}
-    files["usr/share/doc/rustqueue/README.md"] = (ROOT / "README.md").read_bytes()
+    files["usr/share/doc/rustqueue/README.md"] = (ROOT / "packaging/README.md").read_bytes()
     files["usr/share/rustqueue/grafana-dashboard.json"] = (ROOT / "helm/rustqueue/dashboards/rustqueue.json").read_bytes()
     files["etc/rustqueue/rustqueue.toml"] = config.encode()
     files["lib/systemd/system/rustqueued.service"] = unit[unit.index("[Unit]"):].encode()

@@ -107,6 +107,10 @@ def test_l24_the_assets(bench):
     unpacked = bench.folder / "unpacked" / top
     for name in PROGRAMS:
         assert good([unpacked / "bin" / name, "--version"], unpacked).split() == [name, VERSION], "%s --version" % name
+    readme = (unpacked / "README.md").read_text()
+    assert not [link for link in re.findall(r"\]\(([^)#]+)", readme) if not (unpacked / link).exists()], "the README's links"
+    pages = re.findall(r"`([\w/]+\.md)`", readme)
+    assert pages and all((ROOT / page).is_file() for page in pages), "the README names pages that the sources lack: %s" % pages
     assert os.readlink(unpacked / "bin" / "rustqueue-nsqd") == "rustqueued", "the Broker's second name"
     loaded = good(["ldd", unpacked / "bin" / "rustqueuectl", unpacked / "bin" / "rustqueued"], unpacked)
     from_host = {name for name, path in re.findall(r"(\S+) => (\S+)", loaded) if not path.startswith(str(unpacked))}
