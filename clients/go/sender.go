@@ -192,7 +192,7 @@ func (s *sender) leave(ctx context.Context, call *pending) error {
 	default:
 		return call.err
 	}
-	message := fmt.Sprintf("the Topic %q got no response from %s in time. %s", call.topic, s.transport.url, urlAdvice)
+	message := fmt.Sprintf("the Topic %q got no response from %s in time. %s", call.topic, s.transport.url, timeoutAdvice)
 	failure := *firstOf(call.line.err, &Error{Retryable: true, message: message})
 	failure.cause = firstError(ctx.Err(), failure.cause)
 	return &failure

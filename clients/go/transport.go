@@ -10,14 +10,17 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"os"
 	"path"
 	"strings"
 	"time"
 )
 
 const (
-	version     = "0.17.0"
-	urlAdvice   = "Check that the URL names the HTTP port of a running proxy or Broker, or for https:// the proxy's HTTPS port"
+	version       = "0.17.0"
+	urlAdvice     = "Check that the URL names the HTTP port of a running proxy or Broker, or for https:// the proxy's HTTPS port"
+	timeoutAdvice = "The proxy may be waiting for a Broker, or the URL may be unreachable. " +
+		"Run rustqueuectl doctor to find out. The request may still have succeeded"
 	delayAdvice = "For longer delays, raise the Topic's max_defer_seconds"
 	sizeAdvice  = "Raise the size limit of what is in front of the queue, such as nginx's client_max_body_size"
 )
@@ -163,7 +166,11 @@ func (t *transport) unreachable(r request, cause error) *Error {
 		message := fmt.Sprintf("%s: cannot verify the certificate of %s (%v). %s", r.failed(), t.url, cause, advice)
 		return &Error{message: message, cause: cause}
 	}
-	message := fmt.Sprintf("%s: no response from %s (%v). %s", r.failed(), t.url, cause, urlAdvice)
+	advice := urlAdvice
+	if errors.Is(cause, errSilence) || os.IsTimeout(cause) {
+		advice = timeoutAdvice
+	}
+	message := fmt.Sprintf("%s: no response from %s (%v). %s", r.failed(), t.url, cause, advice)
 	return &Error{Retryable: true, message: message, cause: cause}
 }
 

@@ -83,6 +83,14 @@ def test_rule_10_a_publish_waits_for_its_topics_home(start, workspace):
     assert [(broker.topic("jobs") or {}).get("message_count") for broker in rig.brokers] == [None, len(bodies), None]
 
 
+def test_a_timeout_while_the_proxy_waits_for_the_home_does_not_blame_the_url(start, workspace):
+    rig = start(brokers=2, topics=(), topics_file=workspace.file("topics.toml", '[[topics]]\nname = "jobs"\nhome = 2\n'))
+    rig.producer().value("publish", bodies=[b"first"])
+    rig.brokers[1].stop()
+    error = rig.producer(patience=2).call("publish", bodies=[b"held"])["error"]
+    assert "may be waiting for a Broker" in error and "may still have succeeded" in error and "Check that the URL" not in error
+
+
 @pytest.mark.parametrize("proxy", [True, False], ids=["proxy", "broker"])
 def test_rule_10_a_body_that_is_too_large_is_refused_at_once(start, proxy):
     rig = start(proxy=proxy, max_message_bytes=1000)

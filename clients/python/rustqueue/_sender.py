@@ -22,7 +22,7 @@ from ._errors import Error
 from ._requests import NO_ATTRIBUTES, REQUEST_BYTES, Encoded
 from ._retry import Backoff, Warnings
 from ._threads import spawn
-from ._transport import URL_ADVICE, Abort, Request, Response, Transport
+from ._transport import TIMEOUT_ADVICE, Abort, Request, Response, Transport
 
 OPEN_SECONDS = 0.1  # An older request no longer makes publishes wait.
 MOST_REQUESTS = 32  # This bounds the memory and the threads of a lane.
@@ -174,7 +174,7 @@ class Sender:
                 self._tend(call.lane)
             else:
                 return
-            silence = f'the Topic "{call.topic}" got no response from {self._transport.url} in time. {URL_ADVICE}'
+            silence = f'the Topic "{call.topic}" got no response from {self._transport.url} in time. {TIMEOUT_ADVICE}'
             call.error, call.flight = call.lane.error or Error(silence, retryable=True), None
 
     def _tend(self, lane: Lane) -> None:

@@ -20,6 +20,10 @@ VERSION = "0.17.0"
 URL_ADVICE = (
     "Check that the URL names the HTTP port of a running proxy or Broker, or for https:// the proxy's HTTPS port"
 )
+TIMEOUT_ADVICE = (
+    "The proxy may be waiting for a Broker, or the URL may be unreachable. "
+    "Run rustqueuectl doctor to find out. The request may still have succeeded"
+)
 DELAY_ADVICE = "For longer delays, raise the Topic's max_defer_seconds"
 SIZE_ADVICE = "Raise the size limit of what is in front of the queue, such as nginx's client_max_body_size"
 # The server sends these codes without an explanation.
@@ -98,8 +102,8 @@ class Transport:
             ) from error
         except (OSError, http.client.HTTPException) as error:
             self.close()  # Whatever broke this connection has probably broken the idle ones too.
-            kind = Timeout if isinstance(error, TimeoutError) else Error
-            message = f"{request.failed()}: no response from {self.url} ({error!r}). {URL_ADVICE}"
+            kind, advice = (Timeout, TIMEOUT_ADVICE) if isinstance(error, TimeoutError) else (Error, URL_ADVICE)
+            message = f"{request.failed()}: no response from {self.url} ({error!r}). {advice}"
             raise kind(message, retryable=True) from error
         if response.status not in (200, 204):
             raise _refusal(request, response)

@@ -9,7 +9,7 @@ const { setTimeout: sleep } = require('node:timers/promises');
 const { QueueError } = require('./errors.js');
 const { REQUEST_BYTES, chunks, ids, isPlain, publish } = require('./requests.js');
 const { Backoff } = require('./retry.js');
-const { Abort, URL_ADVICE } = require('./transport.js');
+const { Abort, TIMEOUT_ADVICE } = require('./transport.js');
 const { LONGEST_TIMER_MS } = require('./waiting.js');
 
 const OPEN_MS = 100; // An older request no longer makes publishes wait.
@@ -182,7 +182,7 @@ class Sender {
    */
   #timeOut(call) {
     const { lane, flight } = call;
-    const silence = `the Topic "${lane.topic}" got no response from ${this.#transport.url} in time. ${URL_ADVICE}`;
+    const silence = `the Topic "${lane.topic}" got no response from ${this.#transport.url} in time. ${TIMEOUT_ADVICE}`;
     fail([call], lane.error ?? new QueueError(silence, { retryable: true }));
     if (!flight) {
       lane.remove(call);

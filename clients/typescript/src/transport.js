@@ -15,6 +15,9 @@ const VERSION = '0.17.0';
 const REUSED_TIMEOUT_MS = 15_000;
 const URL_ADVICE =
   "Check that the URL names the HTTP port of a running proxy or Broker, or for https:// the proxy's HTTPS port";
+const TIMEOUT_ADVICE =
+  'The proxy may be waiting for a Broker, or the URL may be unreachable. ' +
+  'Run rustqueuectl doctor to find out. The request may still have succeeded';
 const DELAY_ADVICE = "For longer delays, raise the Topic's max_defer_seconds";
 const SIZE_ADVICE = "Raise the size limit of what is in front of the queue, such as nginx's client_max_body_size";
 // The server sends these codes without an explanation.
@@ -158,10 +161,8 @@ class Transport {
       const advice = "Check the URL's host name, and caFile or RUSTQUEUE_CA_FILE";
       return new QueueError(`${failed}: cannot verify the certificate of ${this.url} (${why}). ${advice}`);
     }
-    return new QueueError(`${failed}: no response from ${this.url} (${why}). ${URL_ADVICE}`, {
-      retryable: true,
-      cause,
-    });
+    const advice = cause instanceof Timeout ? TIMEOUT_ADVICE : URL_ADVICE;
+    return new QueueError(`${failed}: no response from ${this.url} (${why}). ${advice}`, { retryable: true, cause });
   }
 }
 
@@ -235,4 +236,4 @@ function parseError(body) {
   return { code: '', detail: body.toString('utf8', 0, 200).replace(/\s+/g, ' ').trim() };
 }
 
-module.exports = { Abort, DELAY_ADVICE, Transport, URL_ADVICE, header };
+module.exports = { Abort, DELAY_ADVICE, TIMEOUT_ADVICE, Transport, header };
