@@ -284,7 +284,7 @@ void Forwarder::on_failure(Exchange& exchange, std::size_t number, const http::C
   if (arrived && !exchange.safe) {
     RQ_SOMETIMES(true, "proxy.ambiguous");
     ++ambiguous_;
-    return refuse(exchange, 502, "E_AMBIGUOUS backend may have committed the request; automatic retry is unsafe");
+    return refuse(exchange, 502, "E_AMBIGUOUS the Broker may have stored this request, so a retry can repeat it");
   }
   if (failure.reason == kResponseOverBudget) return refuse(exchange, 429, fmt::format("E_THROTTLED {}", failure.reason));
   const std::string cause = fmt::format("{}: {}", join_host_port(broker.address, broker.http_port), failure.reason);
