@@ -22,8 +22,8 @@ struct Chunk {
 };
 
 // Hands out receive chunks of one size and keeps a bounded number of free ones. Must outlive its chunks.
-// A batch of 64 messages of 1 KiB fits into one: with 64 KiB it took a second read and a copy, a tenth of its CPU (MPUB of
-// docs/performance.md). 43 of them are 4 MiB.
+// A chunk is larger than 64 KiB so that a batch of 64 messages of 1 KiB fits with its framing, which saves a second read and a
+// copy. The free chunks take about 4 MiB.
 class ChunkPool {
  public:
   explicit ChunkPool(std::uint32_t chunk_bytes = 96 * 1024, std::uint32_t free_max = 43)
