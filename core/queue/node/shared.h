@@ -109,8 +109,8 @@ struct Shared {
   EngineState state = EngineState::closed;
   storage::DataPaths paths;
   storage::SpaceReserve reserve;
+  storage::ScriptRetries retries;  // It must outlive the Committer, whose journal has a script.
   storage::Committer committer;
-  storage::ScriptRetries retries;
   storage::ReadPool reads;
   storage::PageCache pages;
   storage::BodyCache bodies;

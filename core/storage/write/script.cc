@@ -26,15 +26,19 @@ Fault fault_of(std::string path, const io::Error& error, std::optional<std::uint
 Script::Script(io::Host& host, void* self, Done done, ScriptRetries* retries)
     : host_(host), self_(self), done_(done), retries_(retries) {
   for (io::Op& op : ops_) io::bind<&Script::on_done>(op, this);
+  if (retries_ != nullptr) ++retries_->scripts_;
   space_.self = this;
   space_.answered = [](void* script, bool given) { static_cast<Script*>(script)->on_space(given); };
 }
 
 Script::~Script() {
   if (retries_ == nullptr) return;
-  retries_->forget(*this);
+  --retries_->scripts_;
+  std::erase(retries_->waiting_, this);  // A script can be destroyed while it waits, with its process.
   if (retries_->reserve() != nullptr) retries_->reserve()->forget(space_);
 }
+
+ScriptRetries::~ScriptRetries() { RQ_CHECK(scripts_ == 0); }
 
 void ScriptRetries::run() {
   std::vector<Script*> scripts;

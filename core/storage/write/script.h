@@ -42,23 +42,26 @@ class ScriptContent {
 };
 
 // What is no storage fault to a script: want of space, where a reserve has some; and, if `for_handles`, of file handles (EMFILE):
-// it goes on when asked again a moment later.
+// it goes on when asked again a moment later. It must outlive every script that was given it.
 class ScriptRetries {
  public:
   static constexpr std::int64_t kAfterNs = 5 * kMillisecond;
   explicit ScriptRetries(SpaceReserve* reserve = nullptr, bool for_handles = true)
       : reserve_(reserve), for_handles_(for_handles) {}
+  ~ScriptRetries();
+  ScriptRetries(const ScriptRetries&) = delete;
+  ScriptRetries& operator=(const ScriptRetries&) = delete;
   SpaceReserve* reserve() const { return reserve_; }
   bool for_handles() const { return for_handles_; }
   bool empty() const { return waiting_.empty(); }
   void add(Script& script) { waiting_.push_back(&script); }
   void run();
-  // A script that is destroyed while it waits, with its process.
-  void forget(Script& script) { std::erase(waiting_, &script); }
 
  private:
+  friend class Script;
   SpaceReserve* reserve_;
   bool for_handles_;
+  std::size_t scripts_ = 0;  // that point here
   std::vector<Script*> waiting_;
 };
 
