@@ -32,10 +32,7 @@ set(CMAKE_CXX_SCAN_FOR_MODULES OFF)  # There are none, and a scan would preproce
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
 
-find_program(CCACHE ccache)
-if(CCACHE)
-  set(CMAKE_CXX_COMPILER_LAUNCHER ${CCACHE})
-endif()
+include(cmake/ccache.cmake)
 # No command and no object knows where the clone lies, so that another one finds them in the compiler's cache. Tests that read files of
 # the tree include <source_dir.h>.
 add_compile_options(-fmacro-prefix-map=${CMAKE_SOURCE_DIR}/= -fmacro-prefix-map=../../=)

@@ -26,9 +26,10 @@ def project(tmp_path):
     tree = tmp_path / "first"
     shutil.copytree(ROOT / "scripts", tree / "scripts")
     shutil.copy(ROOT / "CMakePresets.json", tree)
+    shutil.copy(ROOT / "cmake/ccache.cmake", tree)
     (tree / "main.cc").write_text("int main() { int unused; }\n")
     (tree / "CMakeLists.txt").write_text("cmake_minimum_required(VERSION 4.4)\nproject(small CXX)\nadd_compile_options(-Wall)\n"
-                                         "set(CMAKE_CXX_COMPILER_LAUNCHER ccache)\nset(CMAKE_UNITY_BUILD OFF)\n"
+                                         "include(ccache.cmake)\nset(CMAKE_UNITY_BUILD OFF)\n"
                                          "set(CMAKE_RUNTIME_OUTPUT_DIRECTORY bin)\nadd_executable(small main.cc)\n")
     subprocess.run("git init -q && git add -A && git -c user.name=test -c user.email=test@example commit -qm first && git tag v1 && "
                    "git clone -q . ../second", shell=True, cwd=tree, check=True)
@@ -47,6 +48,17 @@ def test_a_warning_fails_every_strict_build_without_another_compilation(project)
         assert done.returncode == 1 and "unused variable" in done.stderr, done.stderr
     assert "direct_cache_hit\t3\n" in project("ccache --print-stats").stdout
     assert project("echo 'int main() {}' >main.cc; build dev", werror="ON").returncode == 0
+
+
+def test_a_second_clone_finds_what_was_compiled_with_precompiled_headers_through_a_wrapper(project, tmp_path):
+    wrapper = tmp_path / "c++"
+    wrapper.write_text('#!/bin/sh\nexec g++ "$@"\n')
+    wrapper.chmod(0o755)
+    for clone in ("first", "second"):
+        done = project("echo 'target_precompile_headers(small PRIVATE <cstdint>)' >>CMakeLists.txt; ccache --zero-stats; "
+                       f"export CXX={wrapper}; build dev; ccache --print-stats", clone)
+        assert done.returncode == 0, done.stderr
+    assert "direct_cache_hit\t2\n" in done.stdout
 
 
 def test_a_second_clone_does_not_build_a_release_again(project):
