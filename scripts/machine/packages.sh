@@ -18,7 +18,7 @@ packages_of() {
     run) packages_of build && unless_found curl curl && unless_found python3 python3 ;;
     python | go | node) echo ca-certificates ;;
     test) packages_of run && echo libgtest-dev librapidcheck-dev openssl && unless_found git git && unless_found jq jq ;;
-    lint) unless_found shellcheck shellcheck && { ! is_debian_12 || echo clang-format-14; } ;;
+    lint) unless_found shellcheck shellcheck && { ! is_debian_12 || echo clang-format-22; } ;;
     llvm) ! is_debian_12 || echo clang-22 libclang-rt-22-dev llvm-22 clang-tidy-22 ;;
     clients) packages_of go && unless_found javac default-jdk-headless && unless_found mvn maven ;;
     browser) packages_of node && { ! grep -qsx ID=debian /etc/os-release || echo chromium-headless-shell; } ;;
