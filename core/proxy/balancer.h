@@ -29,11 +29,10 @@
 #include "core/proxy/homes.h"
 #include "core/proxy/latencies.h"
 #include "core/proxy/leases.h"
+#include "core/proxy/port.h"
 #include "core/wire/proxy_status.h"
 
 namespace rq::proxy {
-
-enum class Port : std::uint8_t { tcp, http };
 
 class Balancer {
  public:

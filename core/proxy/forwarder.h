@@ -4,9 +4,7 @@
 //
 //  I1 A request that a Broker may have acted on is never sent again, unless its method is safe. The client can tell the cases
 //     apart: after the proxy's 503 nothing has happened, and after its 502 the outcome is unknown.
-//  I2 A publish goes to another Broker after a failed connect, an incomplete send or a rejection. Each Broker is tried once, and
-//     then the last rejection is relayed. If all of them are draining or unreachable, the rounds go on for kPatienceNs, because
-//     discovery takes a few seconds to report a Broker that has just come back.
+//  I2 retry.h decides whether a publish goes to another Broker. A round tries each Broker once, and rounds go on for kPatienceNs.
 //  I3 A declared body length is charged before the body is read, and a chunked body as it arrives. A response is charged from its
 //     first byte until it is written. Large responses get half of the budget, so that slow readers cannot stop publishing.
 //  I4 At most kAttemptsPerBrokerMax requests are in flight to one Broker. Further ones wait, the oldest first, for any Broker.
@@ -34,6 +32,7 @@
 #include "core/proxy/cancel_rules.h"
 #include "core/proxy/http_rules.h"
 #include "core/proxy/pull/receives.h"
+#include "core/proxy/retry.h"
 
 namespace rq::proxy {
 
@@ -106,17 +105,15 @@ class Forwarder {
     std::uint64_t charge = 0;  // for the body
     Instant began{};           // when the request was complete
     Instant attempted_at{}, paused_until{};
-    bool worth_waiting = true;  // no Broker has refused it for a lasting reason
-    bool met_full_topic = false;
-    std::uint64_t refused_by = 0;      // the node ID of the last Broker that gave a lasting reason
+    Setbacks setbacks;
     std::uint64_t waits_for_home = 0;  // its queue in home_queues_
     std::vector<http::CallId> calls;
     std::vector<wire::Producer> tried;
-    std::uint32_t unanswered = 0;             // Brokers that received a safe request and did not respond
-    std::optional<http::Response> last_word;  // the response if no further Broker can be tried
-    std::vector<BrokerResult> results;        // of HttpRoute::every_broker and cancel, in the order of `tried`
-    std::size_t listed_receipts = 0;          // of a request with `receipts`
-    bool at_lost_broker = false;              // of a receipt: the address may be another Broker's by now
+    std::uint32_t unanswered = 0;           // Brokers that received a safe request and did not respond
+    std::optional<http::Response> refusal;  // the response if it is given up
+    std::vector<BrokerResult> results;      // of HttpRoute::every_broker and cancel, in the order of `tried`
+    std::size_t listed_receipts = 0;        // of a request with `receipts`
+    bool at_lost_broker = false;            // of a receipt: the address may be another Broker's by now
     std::unique_ptr<CancelPlan> cancel;
     std::uint64_t results_charge = 0;
   };
@@ -151,7 +148,6 @@ class Forwarder {
 
   // forwarder_homes.cc
   std::optional<Balancer::Choice> choose_for_home(const Exchange& exchange, std::uint64_t home, Instant now);
-  void on_home_named(Exchange& exchange, std::uint64_t home, http::Response refusal, Now now);
   static http::Response home_is_away(std::uint64_t home);
   void wait_for_home(Exchange& exchange, std::uint64_t home);
   void dispatch_home_queues(Instant began_before, Now now);
@@ -162,7 +158,7 @@ class Forwarder {
   }
   std::optional<Balancer::Choice> choose(const Exchange& exchange, Instant now);
   bool dispatch(Exchange& exchange, Now now);
-  void pause_or_give_up(Exchange& exchange, Now now);
+  bool may_try(Exchange& exchange, bool has_broker, Instant now);
   void dispatch_or_wait(Exchange& exchange, Now now);
   void dispatch_waiting(Now now);
   void stop_waiting(Exchange& exchange);
@@ -173,6 +169,8 @@ class Forwarder {
   std::string_view take_part(const http::CallEvent& event, Attempt& attempt);
   http::Response response_of(const Exchange& exchange, http::CallId call, Attempt&& attempt) const;
   void on_response(Exchange& exchange, std::size_t number, http::Response response, Now now);
+  void on_rejection(Exchange& exchange, const wire::Producer& broker, const Rejection& rejection, http::Response response,
+                    Now now);
   void on_failure(Exchange& exchange, std::size_t number, const http::CallFailure& failure, Now now);
   void on_failed_handshake(Exchange& exchange, std::size_t number, const http::CallFailure& failure, Now now);
   void conclude_fan_out(Exchange& exchange);

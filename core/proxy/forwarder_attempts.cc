@@ -23,6 +23,13 @@ bool is_draining(const http::Response& response) {
   return response.status == 503 && wire::read_error_body(response.body).code == "E_DRAINING";
 }
 
+Setback setback_of(const Rejection& rejection, int status) {
+  if (rejection.home != 0) return Setback::not_home;
+  if (rejection.subcode == nsq::Subcode::topic_full) return Setback::topic_full;
+  if (rejection.subcode == nsq::Subcode::too_many_delays) return Setback::too_many_delays;
+  return status == 503 ? Setback::unavailable : Setback::refused;
+}
+
 }  // namespace
 
 // --- choosing a Broker
@@ -35,9 +42,9 @@ std::optional<Balancer::Choice> Forwarder::choose(const Exchange& exchange, Inst
     if (auto tried = balancer_.take_trial(exchange.body.size(), nullptr, now))
       return Balancer::Choice{std::move(*tried), 0, true};
   }
-  const Balancer::Need need = exchange.worth_waiting ? Balancer::Need::any : Balancer::Need::responsive;
+  const Balancer::Need need = exchange.setbacks.lasting() ? Balancer::Need::responsive : Balancer::Need::any;
   const auto choose_without = [&](std::span<const wire::Producer> excluded) {
-    return balancer_.choose(Port::http, {need, excluded, exchange.topic, exchange.met_full_topic, publishes}, now);
+    return balancer_.choose(Port::http, {need, excluded, exchange.topic, exchange.setbacks.met_full_topic(), publishes}, now);
   };
   if (avoided.empty()) return choose_without(exchange.tried);
   avoided.insert(avoided.end(), exchange.tried.begin(), exchange.tried.end());
@@ -54,10 +61,7 @@ bool Forwarder::dispatch(Exchange& exchange, Now now) {
   }
   const std::optional<Balancer::Choice> choice = choose(exchange, now.mono);
   const bool too_late = exchange.tried.size() > 1 && now.mono - exchange.began >= kRequestNs;
-  if (!choice || too_late) {
-    pause_or_give_up(exchange, now);
-    return true;
-  }
+  if (!may_try(exchange, choice && !too_late, now.mono)) return true;
   if (choice->load >= kAttemptsPerBrokerMax) {
     const std::uint64_t home = home_of(exchange);
     if (home != 0 && home != exchange.waits_for_home) wait_for_home(exchange, home);
@@ -66,7 +70,7 @@ bool Forwarder::dispatch(Exchange& exchange, Now now) {
     waiting_.emplace(exchange.began, exchange.id);
     return false;
   }
-  if (exchange.last_word) {
+  if (exchange.refusal) {
     RQ_SOMETIMES(true, "proxy.second_broker");
     ++retries_;
   }
@@ -75,16 +79,37 @@ bool Forwarder::dispatch(Exchange& exchange, Now now) {
   return true;
 }
 
-void Forwarder::pause_or_give_up(Exchange& exchange, Now now) {
+// True: the request goes to the next Broker. Otherwise it has got its response, or pauses until the next round.
+bool Forwarder::may_try(Exchange& exchange, bool has_broker, Instant now) {
   const Instant give_up_at = std::min(exchange.began + kPatienceNs, has_publishers_ ? Instant::never() : patient_until_);
-  if (const std::uint64_t home = home_of(exchange); home != 0 && exchange.worth_waiting && now.mono >= give_up_at)
-    return respond(exchange, home_is_away(home));
-  if (exchange.route != HttpRoute::publish || !exchange.worth_waiting || now.mono >= give_up_at)
-    return respond(exchange, exchange.last_word.value_or(proxy_error(503, "E_NO_BROKER no publish-ready broker")));
-  stop_waiting(exchange);
-  exchange.tried.clear();
-  exchange.paused_until = now.mono + kPauseNs;
-  paused_.emplace(exchange.paused_until, exchange.id);
+  const std::uint64_t home = home_of(exchange);
+  const Retry retry = decide_retry({.port = Port::http,
+                                    .setbacks = exchange.setbacks,
+                                    .has_broker = has_broker,
+                                    .needs_home = home != 0,
+                                    .has_time = exchange.route == HttpRoute::publish && now < give_up_at});
+  switch (retry) {
+    case Retry::next_broker:
+      return true;
+    case Retry::next_round:
+      stop_waiting(exchange);
+      exchange.tried.clear();
+      exchange.paused_until = now + kPauseNs;
+      paused_.emplace(exchange.paused_until, exchange.id);
+      break;
+    case Retry::time_out:
+      if (home != 0) exchange.refusal = home_is_away(home);
+      [[fallthrough]];
+    case Retry::refuse:
+      respond(exchange, exchange.refusal.value_or(proxy_error(503, "E_NO_BROKER no publish-ready broker")));
+      break;
+    case Retry::ambiguous:
+      RQ_SOMETIMES(true, "proxy.ambiguous");
+      ++ambiguous_;
+      refuse(exchange, 502, "E_AMBIGUOUS the Broker may have stored this request, so a retry can repeat it");
+      break;
+  }
+  return false;
 }
 
 void Forwarder::dispatch_or_wait(Exchange& exchange, Now now) {
@@ -236,7 +261,7 @@ void Forwarder::on_response(Exchange& exchange, std::size_t number, http::Respon
   if (exchange.route == HttpRoute::find) return on_find_response(exchange, std::move(response));
   // A stopping Broker keeps its port open for receipts, and turns everything else away unread.
   if (exchange.route == HttpRoute::any_broker && exchange.safe && is_draining(response)) {
-    exchange.last_word = std::move(response);
+    exchange.refusal = std::move(response);
     return dispatch_or_wait(exchange, now);
   }
   if (exchange.route != HttpRoute::publish) return respond(exchange, std::move(response));
@@ -247,20 +272,24 @@ void Forwarder::on_response(Exchange& exchange, std::size_t number, http::Respon
       balancer_.on_stored(Port::http, broker, {exchange.topic, exchange.body.size(), exchange.attempted_at}, now.mono);
     return respond(exchange, std::move(response));
   }
-  if (rejection->home != 0) return on_home_named(exchange, rejection->home, std::move(response), now);
-  if (rejection->subcode == nsq::Subcode::topic_full) {
+  on_rejection(exchange, broker, *rejection, std::move(response), now);
+}
+
+void Forwarder::on_rejection(Exchange& exchange, const wire::Producer& broker, const Rejection& rejection,
+                             http::Response response, Now now) {
+  const Setback setback = setback_of(rejection, response.status);
+  if (setback == Setback::not_home) {
+    RQ_SOMETIMES(true, "proxy.home: a Broker redirects an HTTP publish");
+    balancer_.homes().note(exchange.topic, rejection.home, now.mono);
+  } else if (setback == Setback::topic_full) {
     balancer_.on_topic_full(broker, exchange.topic, now.mono);
-    exchange.met_full_topic = true;
-  } else if (rejection->subcode != nsq::Subcode::too_many_delays) {
-    balancer_.on_failure(Port::http, broker, rejection->cause, now.mono);
+  } else if (setback != Setback::too_many_delays) {
+    balancer_.on_failure(Port::http, broker, rejection.cause, now.mono);
   }
   // A Broker that was only asked for the home cannot speak for it.
-  if (const std::uint64_t home = home_of(exchange); home != 0 && home != broker.node_id) return dispatch_or_wait(exchange, now);
-  if (response.status != 503) {
-    exchange.worth_waiting = false;
-    exchange.refused_by = broker.node_id;
-  }
-  exchange.last_word = std::move(response);
+  const std::uint64_t node_id = setback == Setback::not_home ? rejection.home : broker.node_id;
+  const std::uint64_t home = home_of(exchange);
+  if ((home == 0 || home == node_id) && exchange.setbacks.add(setback, node_id)) exchange.refusal = std::move(response);
   dispatch_or_wait(exchange, now);
 }
 
@@ -281,19 +310,16 @@ void Forwarder::on_failure(Exchange& exchange, std::size_t number, const http::C
     exchange.results[number].in_doubt = arrived;
     return conclude_fan_out(exchange);
   }
-  if (arrived && !exchange.safe) {
-    RQ_SOMETIMES(true, "proxy.ambiguous");
-    ++ambiguous_;
-    return refuse(exchange, 502, "E_AMBIGUOUS the Broker may have stored this request, so a retry can repeat it");
-  }
+  exchange.setbacks.add(arrived && !exchange.safe ? Setback::unanswered : Setback::unreachable);
+  if (!may_try(exchange, true, now.mono)) return;
   if (failure.reason == kResponseOverBudget) return refuse(exchange, 429, fmt::format("E_THROTTLED {}", failure.reason));
   const std::string cause = fmt::format("{}: {}", join_host_port(broker.address, broker.http_port), failure.reason);
   if (has_one_broker(exchange.route)) return respond(exchange, pull::unavailable("no response from " + cause));
   if (arrived) {
-    exchange.last_word = proxy_error(503, "E_BROKER_FAILED no usable response from " + cause);
-    if (++exchange.unanswered == 2) return respond(exchange, std::move(*exchange.last_word));
-  } else if (!exchange.last_word) {
-    exchange.last_word = proxy_error(503, "E_NO_BROKER no broker is reachable; " + cause);
+    exchange.refusal = proxy_error(503, "E_BROKER_FAILED no usable response from " + cause);
+    if (++exchange.unanswered == 2) return respond(exchange, std::move(*exchange.refusal));
+  } else if (!exchange.refusal) {
+    exchange.refusal = proxy_error(503, "E_NO_BROKER no broker is reachable; " + cause);
   }
   dispatch_or_wait(exchange, now);
 }
@@ -309,8 +335,8 @@ void Forwarder::on_failed_handshake(Exchange& exchange, std::size_t number, cons
     return conclude_fan_out(exchange);
   }
   if (has_one_broker(exchange.route)) return respond(exchange, pull::unavailable(cause));
-  if (broker_tls_.fails_everywhere(now.mono)) exchange.worth_waiting = false;
-  if (!exchange.last_word) exchange.last_word = proxy_error(503, "E_NO_BROKER no broker is reachable over TLS; " + cause);
+  if (broker_tls_.fails_everywhere(now.mono)) exchange.setbacks.add(Setback::refused);
+  if (!exchange.refusal) exchange.refusal = proxy_error(503, "E_NO_BROKER no broker is reachable over TLS; " + cause);
   dispatch_or_wait(exchange, now);
 }
 

@@ -23,17 +23,6 @@ std::optional<Balancer::Choice> Forwarder::choose_for_home(const Exchange& excha
   return other ? other : at_home;
 }
 
-// Only the home's own refusal is a reason not to wait for it, and it stays the response.
-void Forwarder::on_home_named(Exchange& exchange, std::uint64_t home, http::Response refusal, Now now) {
-  RQ_SOMETIMES(true, "proxy.home: a Broker redirects an HTTP publish");
-  balancer_.homes().note(exchange.topic, home, now.mono);
-  if (exchange.refused_by != home) {
-    exchange.worth_waiting = true;
-    exchange.last_word = std::move(refusal);
-  }
-  dispatch_or_wait(exchange, now);
-}
-
 http::Response Forwarder::home_is_away(std::uint64_t home) {
   RQ_SOMETIMES(true, "proxy.home: an HTTP publish gives up on it");
   return proxy_error(503, fmt::format("E_NO_BROKER topic's home is Broker {}, which takes no publishes now", home));

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "core/nsq/frames.h"
-#include "core/nsq/rejections.h"
 
 namespace rq::proxy {
 
@@ -46,10 +45,6 @@ std::string_view Router::Publish::topic() const {
   std::string_view line = text_of(pieces.front().bytes());
   line.remove_prefix(line.find(' ') + 1);
   return {line.begin(), std::ranges::find_if(line, [](char c) { return c <= ' '; })};
-}
-
-bool Router::Publish::met_overload() const {
-  return !outcome.text.empty() && !nsq::is_departure(outcome.text) && outcome.subcode != nsq::Subcode::not_home;
 }
 
 void Router::add(Slice head, Slice body, std::uint64_t charge, Instant now) {
@@ -146,9 +141,15 @@ void Router::answer(Publish& publish, Outcome::Kind kind, std::string text) {
 }
 
 void Router::give_up(Publish& publish) {
-  const nsq::Subcode subcode = publish.outcome.subcode;
-  answer(publish, Outcome::Kind::not_stored, std::move(publish.outcome.text));
-  publish.outcome.subcode = subcode;
+  const bool fenced = publish.setbacks.last() == Setback::fenced;
+  answer(publish, fenced ? Outcome::Kind::fenced : Outcome::Kind::not_stored, std::move(publish.outcome.text));
+}
+
+RetryFacts Router::facts_of(const Publish& publish) const {
+  return {.port = Port::tcp,
+          .setbacks = publish.setbacks,
+          .can_send = !halted_ && (publish.kept || publish.state == State::waiting),
+          .resends_partial = policy_.resend_partial};
 }
 
 void Router::drop_front(std::size_t count) {

@@ -3,7 +3,7 @@
 //
 //   waiting -> sent -> answered; a rejection makes it wait again
 //
-//  I1 A publish goes to a second Broker only if the first one rejected it or cannot have received its last byte.
+//  I1 retry.h decides whether a publish goes to another Broker. It never does if the first one may have stored it.
 //  I2 A publish that may have arrived whole and has no response is ambiguous. After that nothing more is forwarded.
 //  I3 Only the current Broker connection has publishes outstanding, and they are in the client's order. A move prepares the next
 //     connection, waits for those responses, and then continues there.
@@ -24,6 +24,7 @@
 #include <vector>
 
 #include "core/nsq/identify.h"
+#include "core/proxy/retry.h"
 #include "core/proxy/shunned.h"
 
 namespace rq::proxy {
@@ -115,15 +116,14 @@ class Router {
     State state = State::waiting;
     std::vector<Slice> pieces;  // empty once it was sent without being kept
     bool kept = true;
-    bool redirected = false;                           // A Broker has named its Topic's home.
     std::uint64_t bytes = 0, missing = 0, charge = 0;  // missing: what the client has still to send
     std::uint64_t offset = 0;                          // in the current connection's stream, once sent
     Instant since, sent_at;                            // sent_at: when the current connection got its latest piece
     std::vector<wire::Producer> tried;
-    Outcome outcome;  // until it is answered: the last rejection
+    Setbacks setbacks;
+    Outcome outcome;  // until it is answered: the rejection that its client would get
 
     std::string_view topic() const;  // empty once its pieces are gone
-    bool met_overload() const;       // Its last rejection is neither a departure nor the name of a home.
   };
   // What is known about the outstanding publishes when their connection is given up.
   enum class Loss : std::uint8_t { unknown, rejected, unread };
@@ -136,12 +136,13 @@ class Router {
   void send(Publish& publish, Instant now);
   void answer(Publish& publish, Outcome::Kind kind, std::string text);
   void give_up(Publish& publish);
+  RetryFacts facts_of(const Publish& publish) const;
   void drop_front(std::size_t count);
 
   // router_replies.cc: what the current Broker says, and its loss
   void take_replies(Instant now);
   bool take_error(Publish& publish, Upstream::Reply reply, Instant now);
-  void retry(Publish& publish, const wire::Producer& broker);
+  Retry retry(Publish& publish);
   void slow_a_flood(const Publish& refused, Instant now);
   void lose(Loss loss, std::string_view text);
   void fail_current(std::string_view cause, std::string_view ambiguity, Instant now);
@@ -165,15 +166,16 @@ class Router {
   void note_exhausted_search(Instant now);
   bool accepts(const Publish& publish) const;
   bool search(Publish* publish, Instant now);
-  bool wait_for_broker(Publish* publish, Instant now);
+  bool has_time(Instant now) const { return now - stranded_since_.value_or(now) < policy_.patience_ns; }
+  bool wait_for_broker(Publish* publish, bool patient, Instant now);
   bool dial(std::vector<wire::Producer> excluded, Balancer::Wish wish, Instant now);
   void retire(std::unique_ptr<Upstream>& upstream);
 
   // router_homes.cc: Topics that only one Broker takes
-  void on_home_named(Publish& publish, Upstream::Reply refusal, Instant now);
+  void on_home_named(const Publish& publish, std::uint64_t home, Instant now);
   bool dial_home(std::uint64_t home, std::vector<wire::Producer> excluded, Instant now);
   void follow_home(Instant now);
-  bool ends_without_home(const Publish& publish, Instant now);
+  bool needs_home(const Publish& publish, Instant now);
   bool stays_at_home(Instant now);
 
   TcpContext& context_;

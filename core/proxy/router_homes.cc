@@ -1,5 +1,4 @@
 // Publishes to a Topic that has a home. The connection moves there, and only the Brokers' refusals say when it has to.
-#include <algorithm>
 #include <utility>
 
 #include "core/base/probe.h"
@@ -7,18 +6,13 @@
 
 namespace rq::proxy {
 
-void Router::on_home_named(Publish& publish, Upstream::Reply refusal, Instant now) {
+void Router::on_home_named(const Publish& publish, std::uint64_t home, Instant now) {
   RQ_SOMETIMES(true, "proxy.home: a Broker redirects an NSQ publish");
-  publish.redirected = true;
   if (publish.kept) {
-    context_.balancer.homes().note(publish.topic(), refusal.home, now);
+    context_.balancer.homes().note(publish.topic(), home, now);
   } else {
-    home_to_follow_ = refusal.home;
+    home_to_follow_ = home;
   }
-  // If the home itself has refused the publish, the client should hear why.
-  const bool tried = std::ranges::count(publish.tried, refusal.home, &wire::Producer::node_id) > 0;
-  if (tried && publish.met_overload()) return;
-  publish.outcome = {.text = std::move(refusal.text), .subcode = refusal.subcode};
 }
 
 // A home in backoff is dialled too, unless that is for a failed dial: the client's other Topics would wait for each attempt.
@@ -38,10 +32,10 @@ void Router::follow_home(Instant now) {
   unreachable_.clear();
 }
 
-// True: `publish` has nowhere to go. Otherwise any Broker will do, since it either stores the publish or names the home.
-bool Router::ends_without_home(const Publish& publish, Instant now) {
-  if (publish.redirected) return true;
-  return publish.met_overload() && !context_.balancer.homes().take_request(publish.topic(), now);
+// False: any Broker will do, since it either stores the publish or names the home.
+bool Router::needs_home(const Publish& publish, Instant now) {
+  if (publish.setbacks.redirected()) return true;
+  return publish.setbacks.lasting() && !context_.balancer.homes().take_request(publish.topic(), now);
 }
 
 // A connection that left a slow home would come back with its next publish.

@@ -222,19 +222,21 @@ bool Router::accepts(const Publish& publish) const { return connected() && !amon
 bool Router::search(Publish* publish, Instant now) {
   if (!may_dial()) return true;
   voluntary_ = false;
-  if (publish == nullptr) return dial({}, {Balancer::Need::any}, now) || wait_for_broker(nullptr, now);
+  if (publish == nullptr) return dial({}, {Balancer::Need::any}, now) || wait_for_broker(nullptr, has_time(now), now);
   if (publish->tried.size() >= policy_.brokers_max || now - publish->since > policy_.attempt_by_ns) return false;
-  if (const std::uint64_t home = context_.balancer.homes().of(publish->topic())) {
+  const std::string_view topic = publish->topic();
+  RetryFacts facts = facts_of(*publish);
+  if (const std::uint64_t home = context_.balancer.homes().of(topic)) {
     if (dial_home(home, publish->tried, now)) return true;
-    if (ends_without_home(*publish, now)) {
-      unreachable_.clear();
-      return false;
-    }
+    facts.needs_home = needs_home(*publish, now);
   }
   // When all Brokers are overloaded, trying each of them for every publish would open connections without bound.
-  if (!publish->met_overload()) return dial(publish->tried, {Balancer::Need::any}, now) || wait_for_broker(publish, now);
-  const std::string_view topic = publish->topic();
-  if (dial(publish->tried, {.need = Balancer::Need::promising, .topic = topic, .needs_room = !topic.empty()}, now)) return true;
+  const Balancer::Wish picky{.need = Balancer::Need::promising, .topic = topic, .needs_room = !topic.empty()};
+  facts.has_broker = !facts.needs_home && dial(publish->tried, publish->setbacks.lasting() ? picky : Balancer::Wish(), now);
+  facts.has_time = has_time(now);
+  const Retry retry = decide_retry(facts);
+  if (retry == Retry::next_broker) return true;
+  if (retry != Retry::refuse) return wait_for_broker(publish, retry == Retry::next_round, now);
   unreachable_.clear();
   return false;
 }
@@ -250,9 +252,9 @@ void Router::note_exhausted_search(Instant now) {
   context_.access.refused({.peer = {}, .cause = cause, .tls = handshake_.tls}, now);
 }
 
-// The list lags a few seconds behind the Brokers. In a rollout it can still lack the Broker that has just returned when the next
-// one starts to drain, so an exhausted search is repeated for a while. Once that has failed, later publishes fail at once.
-bool Router::wait_for_broker(Publish* publish, Instant now) {
+// Ends a round in which no Broker was available. The time for further rounds is the connection's, so once it has run out, later
+// publishes fail at once.
+bool Router::wait_for_broker(Publish* publish, bool patient, Instant now) {
   if (!shunned_.denial().empty() || shunned_.are_of_another_kind(now)) {
     if (publish != nullptr && publish->outcome.text.empty()) publish->outcome.text = shunned_.denial();
     if (shunned_.denial().empty()) find_no_broker_of_its_kind();
@@ -262,7 +264,6 @@ bool Router::wait_for_broker(Publish* publish, Instant now) {
   }
   note_exhausted_search(now);
   if (!stranded_since_) stranded_since_ = now;
-  const bool patient = now - *stranded_since_ < policy_.patience_ns;
   if (patient && outstanding_ > 0) return true;
   unreachable_.clear();
   if (!patient) return false;

@@ -18,6 +18,14 @@ constexpr std::string_view kResponseTimedOut = "E_AMBIGUOUS Broker publish respo
 // A Broker reads nothing beyond a command that it cannot parse. After any other fatal error, it may have taken later publishes.
 bool stops_the_parser(std::string_view error) { return error.starts_with("E_BAD_") || error.starts_with("E_INVALID"); }
 
+Setback setback_of(const Upstream::Reply& rejection) {
+  if (rejection.home != 0) return Setback::not_home;
+  if (rejection.subcode == nsq::Subcode::fenced) return Setback::fenced;
+  if (rejection.subcode == nsq::Subcode::topic_full) return Setback::topic_full;
+  if (rejection.subcode == nsq::Subcode::too_many_delays) return Setback::too_many_delays;
+  return nsq::is_departure(rejection.text) ? Setback::unavailable : Setback::refused;
+}
+
 }  // namespace
 
 void Router::take_replies(Instant now) {
@@ -66,12 +74,9 @@ void Router::note_stored(const Publish& publish, Instant now) {
 bool Router::take_error(Publish& publish, Upstream::Reply reply, Instant now) {
   std::string& text = reply.text;
   const bool whole = current_->socket.offered() >= publish.offset + publish.bytes;
-  if (whole && reply.subcode == nsq::Subcode::fenced) {
-    RQ_SOMETIMES(outstanding_ > 1, "proxy.publishes_behind_a_fence");
-    answer(publish, Outcome::Kind::fenced, std::move(text));
-    return true;
-  }
-  if (!nsq::is_rejection(text)) {
+  const bool fenced = whole && reply.subcode == nsq::Subcode::fenced;
+  RQ_SOMETIMES(fenced && outstanding_ > 1, "proxy.publishes_behind_a_fence");
+  if (!fenced && !nsq::is_rejection(text)) {
     // A Broker whose storage has failed goes on answering for a moment, and the client is about to connect again.
     if (policy_.halt_on_failure && nsq::code_of(text).ends_with("PUB_FAILED"))
       context_.balancer.on_failure(Port::tcp, current_->broker(), nsq::code_of(text), now);
@@ -81,34 +86,33 @@ bool Router::take_error(Publish& publish, Upstream::Reply reply, Instant now) {
     lose(unread ? Loss::unread : Loss::unknown, kConnectionFailed);
     return false;
   }
-  // A retry would move the connection, and with it the ordinary publishes that this Broker still takes.
-  if (whole && reply.subcode == nsq::Subcode::too_many_delays) {
-    answer(publish, Outcome::Kind::not_stored, std::move(text));
-    return true;
+  const Setback setback = setback_of(reply);
+  const wire::Producer& broker = current_->broker();
+  if (setback == Setback::not_home) {
+    on_home_named(publish, reply.home, now);
+  } else if (setback == Setback::topic_full) {
+    if (publish.kept) context_.balancer.on_topic_full(broker, publish.topic(), now);
+  } else if (setback == Setback::unavailable || setback == Setback::refused) {
+    context_.balancer.on_failure(Port::tcp, broker, nsq::code_of(text), now);
   }
-  if (whole && reply.home != 0) {
-    on_home_named(publish, std::move(reply), now);
-    retry(publish, current_->broker());
-    return true;
-  }
-  if (reply.subcode != nsq::Subcode::topic_full) {
-    context_.balancer.on_failure(Port::tcp, current_->broker(), nsq::code_of(text), now);
-  } else if (publish.kept) {
-    context_.balancer.on_topic_full(current_->broker(), publish.topic(), now);
-  }
-  publish.outcome = {.text = std::move(text), .subcode = reply.subcode};
-  retry(publish, current_->broker());
+  if (publish.setbacks.add(setback, setback == Setback::not_home ? reply.home : broker.node_id))
+    publish.outcome = {.text = std::move(text), .subcode = reply.subcode};
+  retry(publish);
   if (!whole) lose(Loss::unread, {});  // the Broker would take the next command for the rest of the body
   return whole;
 }
 
-void Router::retry(Publish& publish, const wire::Producer& broker) {
-  if (halted_ || !publish.kept) return give_up(publish);
+// Follows a setback at the current Broker. An ambiguous publish is left to the caller, who knows the cause.
+Retry Router::retry(Publish& publish) {
+  const Retry decision = decide_retry(facts_of(publish));
+  if (decision == Retry::refuse) give_up(publish);
+  if (decision != Retry::next_broker) return decision;
   RQ_SOMETIMES(true, "proxy.tcp_retry");
   ++context_.counters.retries;
   --outstanding_;
   publish.state = State::waiting;
-  publish.tried.push_back(broker);
+  publish.tried.push_back(current_->broker());
+  return decision;
 }
 
 void Router::slow_a_flood(const Publish& refused, Instant now) {
@@ -133,18 +137,20 @@ void Router::lose(Loss loss, std::string_view text) {
   for (Publish& publish : queue_) {
     if (publish.state != State::sent) continue;
     const bool begun = offered > publish.offset, whole = offered >= publish.offset + publish.bytes;
-    if (loss == Loss::rejected) publish.outcome = {.text = std::string(text)};
-    if (loss == Loss::unknown && whole) {
-      RQ_SOMETIMES(true, "proxy.tcp_ambiguous");
-      ++context_.counters.ambiguous;
-      answer(publish, Outcome::Kind::ambiguous, std::string(text));
-      in_doubt = true;
-    } else if (loss == Loss::unknown && begun && !policy_.resend_partial) {
-      give_up(publish);
+    if (loss == Loss::rejected) {
+      if (publish.setbacks.add(Setback::unavailable)) publish.outcome = {.text = std::string(text)};
+    } else if (loss == Loss::unknown && begun) {
+      publish.setbacks.add(whole ? Setback::unanswered : Setback::cut_off);
     } else {
-      retry(publish, current_->broker());
-      if (loss == Loss::unread && publish.state == State::waiting) publish.tried.pop_back();  // no fault of this Broker
+      publish.setbacks.add(Setback::unreachable);
     }
+    const Retry decision = retry(publish);
+    if (decision == Retry::next_broker && loss == Loss::unread) publish.tried.pop_back();  // no fault of this Broker
+    if (decision != Retry::ambiguous) continue;
+    RQ_SOMETIMES(true, "proxy.tcp_ambiguous");
+    ++context_.counters.ambiguous;
+    answer(publish, Outcome::Kind::ambiguous, std::string(text));
+    in_doubt = true;
   }
   retire(current_);
   if (in_doubt) halt();
