@@ -121,14 +121,14 @@ def segmentio_client():
     return [str(OUT / "segmentio-client")]
 
 
-def node_with(directory, project):
+def node_with(directory, project, *flags):
     """Node, with the packages of that project installed in the directory."""
     sources = project / "package.json", project / "package-lock.json"
     if not fresh(directory, *sources):
         directory.mkdir(parents=True)
         for source in sources:
             shutil.copy(source, directory)
-        run(["npm", "ci", "--ignore-scripts", "--no-audit", "--no-fund"], directory, tries=3)
+        run(["npm", "ci", "--ignore-scripts", "--no-audit", "--no-fund", *flags], directory, tries=3)
         done(directory, *sources)
     return ["env", "NODE_PATH=%s" % (directory / "node_modules"), "node"]
 

@@ -51,6 +51,7 @@ class Transport {
   #agent;
   #server;
   #prefix;
+  /** @type {Record<string, string>} */
   #headers;
 
   /**
@@ -65,13 +66,12 @@ class Transport {
     this.#agent = agentFor(endpoint, maxSockets);
     this.#server = { host: hostname ?? '', port };
     this.#prefix = path?.replace(/\/$/, '');
-    // As a flat list, they skip the work that node:http does for an object in each request.
-    this.#headers = Object.entries({
-      Host: new URL(url).host,
+    // A flat list would be a little faster, but the tracers that wrap http.request turn it into headers called 0, 1, 2.
+    this.#headers = {
       Accept: 'application/json',
       'User-Agent': `rustqueue-node/${VERSION} (${encodeURIComponent(name).replaceAll('%3A', ':')})`,
       ...(token && { Authorization: `Bearer ${token}` }),
-    }).flat();
+    };
   }
 
   /**
@@ -127,8 +127,8 @@ class Transport {
     const { host, port } = this.#server;
     const target = `${this.#prefix}${path}?${queryText(query)}`;
     return new Promise((resolve, reject) => {
-      const headers = [...this.#headers, 'Content-Length', String(Buffer.byteLength(body ?? ''))];
-      const options = { host, port, method, path: target, agent: this.#agent, headers };
+      // Some tracers add their headers to this object, so each request gets its own.
+      const options = { host, port, method, path: target, agent: this.#agent, headers: { ...this.#headers } };
       const request = this.#protocol.request(options);
       if (abort) abort.request = request;
       const isShortened = request.reusedSocket && timeoutMs > REUSED_TIMEOUT_MS;
