@@ -15,8 +15,7 @@ constexpr std::string_view kFailOver = "E_PUB_RETRY not connected to a Broker th
 }  // namespace
 
 std::string final_error_text(std::string text) {
-  std::replace_if(
-      text.begin(), text.end(), [](char c) { return c == '\r' || c == '\n'; }, ' ');
+  std::replace_if(text.begin(), text.end(), [](char c) { return c == '\r' || c == '\n'; }, ' ');
   // Kodo's comparison is case-sensitive. A Topic name in the text can contain such a phrase, too.
   for (const std::string_view phrase : kConnectionErrors) {
     for (std::size_t at = text.find(phrase); at != std::string::npos; at = text.find(phrase, at)) text[at + 1] ^= 'a' ^ 'A';
@@ -25,7 +24,7 @@ std::string final_error_text(std::string text) {
 }
 
 Session::Session(proxy::TcpContext& context, proxy::Wakeup& wakeup, io::StreamId stream, Instant now)
-    : context_(context), client_(context, wakeup, stream), router_(context, wakeup, kPolicy), waiting_since_(now) {}
+    : context_(context), client_(context, wakeup, stream), router_(context, wakeup, stream, kPolicy), waiting_since_(now) {}
 
 void Session::run(Instant now) {
   if (!client_.socket.closed()) serve(now);

@@ -59,9 +59,10 @@ bool Forwarder::dispatch(Exchange& exchange, Now now) {
     end(exchange);
     return true;
   }
+  if (!may_try(exchange, true, now.mono)) return true;  // A choice can use up the balancer's trial, so this comes first.
   const std::optional<Balancer::Choice> choice = choose(exchange, now.mono);
   const bool too_late = exchange.tried.size() > 1 && now.mono - exchange.began >= kRequestNs;
-  if (!may_try(exchange, choice && !too_late, now.mono)) return true;
+  if ((!choice || too_late) && !may_try(exchange, false, now.mono)) return true;
   if (choice->load >= kAttemptsPerBrokerMax) {
     const std::uint64_t home = home_of(exchange);
     if (home != 0 && home != exchange.waits_for_home) wait_for_home(exchange, home);
@@ -82,12 +83,15 @@ bool Forwarder::dispatch(Exchange& exchange, Now now) {
 // True: the request goes to the next Broker. Otherwise it has got its response, or pauses until the next round.
 bool Forwarder::may_try(Exchange& exchange, bool has_broker, Instant now) {
   const Instant give_up_at = std::min(exchange.began + kPatienceNs, has_publishers_ ? Instant::never() : patient_until_);
-  const std::uint64_t home = home_of(exchange);
+  const std::uint64_t home = has_broker ? 0 : home_of(exchange);  // Most publishes pass here once, and need no lookup.
+  const bool publishes = exchange.route == HttpRoute::publish;
+  const bool has_waited = publishes && now - exchange.began >= kCallerCheckNs && server_.alive(exchange.id);
   const Retry retry = decide_retry({.port = Port::http,
                                     .setbacks = exchange.setbacks,
+                                    .caller_left = has_waited && server_.client_left(exchange.id),
                                     .has_broker = has_broker,
                                     .needs_home = home != 0,
-                                    .has_time = exchange.route == HttpRoute::publish && now < give_up_at});
+                                    .has_time = publishes && now < give_up_at});
   switch (retry) {
     case Retry::next_broker:
       return true;
@@ -102,6 +106,10 @@ bool Forwarder::may_try(Exchange& exchange, bool has_broker, Instant now) {
       [[fallthrough]];
     case Retry::refuse:
       respond(exchange, exchange.refusal.value_or(proxy_error(503, "E_NO_BROKER no publish-ready broker")));
+      break;
+    case Retry::drop:
+      RQ_SOMETIMES(true, "proxy: the caller of a waiting HTTP publish has left");
+      refuse(exchange, 503, "E_NO_BROKER the publish had to wait for a Broker, and its client has closed the connection", true);
       break;
     case Retry::ambiguous:
       RQ_SOMETIMES(true, "proxy.ambiguous");

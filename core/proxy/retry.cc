@@ -19,6 +19,7 @@ bool Setbacks::add(Setback setback, std::uint64_t node_id) {
 Retry decide_retry(const RetryFacts& facts) {
   const Setback last = facts.setbacks.last();
   if (last == Setback::unanswered) return Retry::ambiguous;
+  if (facts.caller_left) return Retry::drop;
   if (!facts.can_send || (last == Setback::cut_off && !facts.resends_partial)) return Retry::refuse;
   if (last == Setback::fenced) return Retry::refuse;  // Every Broker has the fence.
   // An NSQ connection moves as a whole and gets its responses in order, so one publish must not hold up the others.

@@ -3,10 +3,12 @@
 //
 //  I1 A publish that a Broker may have stored is never sent again.
 //  I2 A publish waits for another round only while all its setbacks can pass within seconds.
+//  I3 A publish that has waited is not sent once its caller has left.
 #pragma once
 
 #include <cstdint>
 
+#include "core/base/time.h"
 #include "core/proxy/port.h"
 
 namespace rq::proxy {
@@ -44,9 +46,14 @@ class Setbacks {
   std::uint64_t refused_by_ = 0;  // the node ID of the last Broker that gave a lasting reason
 };
 
+// A caller that has cancelled looks the same as one that has only closed its side after the request, as nc does. So the ports ask
+// only about a publish that is at least this old, which is more than a quick retry takes.
+inline constexpr std::int64_t kCallerCheckNs = 100 * kMillisecond;
+
 struct RetryFacts {
   Port port = Port::http;
   Setbacks setbacks{};
+  bool caller_left = false;
   bool can_send = true;         // The proxy still has the publish's bytes, and still forwards for this client.
   bool resends_partial = true;  // The Gateway doesn't.
   bool has_broker = true;       // This round has a Broker left to try, or nobody has looked yet.
@@ -59,6 +66,7 @@ enum class Retry : std::uint8_t {
   next_round,  // Pause, and then try every Broker again.
   refuse,      // Nothing was stored, and waiting would not help.
   time_out,    // Nothing was stored, and the publish has waited long enough.
+  drop,        // Nothing was stored, and the caller no longer wants it to be.
   ambiguous,   // It may have been stored.
 };
 

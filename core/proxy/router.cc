@@ -4,12 +4,13 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/probe.h"
 #include "core/nsq/frames.h"
 
 namespace rq::proxy {
 
-Router::Router(TcpContext& context, Wakeup& wakeup, const RoutePolicy& policy)
-    : context_(context), wakeup_(wakeup), policy_(policy) {}
+Router::Router(TcpContext& context, Wakeup& wakeup, io::StreamId client, const RoutePolicy& policy)
+    : context_(context), wakeup_(wakeup), client_(client), policy_(policy) {}
 Router::~Router() = default;
 
 // Feature negotiation is always on, because only then does the reply say whether the Broker requires AUTH.
@@ -152,6 +153,15 @@ RetryFacts Router::facts_of(const Publish& publish) const {
           .resends_partial = policy_.resend_partial};
 }
 
+// This asks the network, because a session doesn't read its client while the queue is full.
+bool Router::is_abandoned(const Publish& publish, Instant now) const {
+  if (publish.setbacks.last() == Setback::none || now - publish.since < kCallerCheckNs) return false;
+  RetryFacts facts = facts_of(publish);
+  facts.caller_left = context_.host.net.peer_closed(client_);
+  RQ_SOMETIMES(facts.caller_left, "proxy: the caller of a waiting NSQ publish has left");
+  return decide_retry(facts) == Retry::drop;
+}
+
 void Router::drop_front(std::size_t count) {
   for (std::size_t i = 0; i < count; ++i) context_.budget.give(queue_[i].charge);
   queue_.erase(queue_.begin(), queue_.begin() + static_cast<std::ptrdiff_t>(count));
@@ -189,6 +199,7 @@ void Router::advance(Instant now) {
   const bool escaping = next_ != nullptr && repelled_ && !shunned_.any();
   for (Publish& publish : queue_) {
     if (publish.state != State::waiting) continue;
+    if (is_abandoned(publish, now)) return halt();
     if (trial_ == Trial::running ? outstanding_ > 0 : begin_trial(publish, now)) return;
     // A publish that the next Broker has rejected would come straight back, and the connection would move to and fro.
     const bool waits = leaving || (escaping && std::ranges::count(publish.tried, next_->broker()) == 0);

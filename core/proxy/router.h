@@ -62,7 +62,7 @@ class Router {
   static constexpr std::int64_t kFloodNs = kSecond, kFloodPauseNs = 10 * kMillisecond;
   static constexpr std::int64_t kStayAtHomeNs = 10 * kSecond;  // after a publish that needed this Broker
 
-  Router(TcpContext& context, Wakeup& wakeup, const RoutePolicy& policy);
+  Router(TcpContext& context, Wakeup& wakeup, io::StreamId client, const RoutePolicy& policy);
   ~Router();
 
   // Sets the IDENTIFY for every later Broker connection. With `auth_required`, the client has its reply already.
@@ -137,6 +137,7 @@ class Router {
   void answer(Publish& publish, Outcome::Kind kind, std::string text);
   void give_up(Publish& publish);
   RetryFacts facts_of(const Publish& publish) const;
+  bool is_abandoned(const Publish& publish, Instant now) const;
   void drop_front(std::size_t count);
 
   // router_replies.cc: what the current Broker says, and its loss
@@ -180,6 +181,7 @@ class Router {
 
   TcpContext& context_;
   Wakeup& wakeup_;
+  const io::StreamId client_;
   const RoutePolicy& policy_;
   nsq::Identify wish_;
   Handshake handshake_;

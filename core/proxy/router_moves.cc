@@ -91,7 +91,9 @@ void Router::watch_next(Instant now) {
   }
   unreachable_.push_back(next_->broker());
   for (Publish& publish : queue_) {
-    if (publish.state == State::waiting && !among(publish.tried, next_->broker())) publish.tried.push_back(next_->broker());
+    if (publish.state != State::waiting || among(publish.tried, next_->broker())) continue;
+    publish.tried.push_back(next_->broker());
+    publish.setbacks.add(Setback::unreachable);
   }
   retire(next_);
 }
@@ -268,7 +270,10 @@ bool Router::wait_for_broker(Publish* publish, bool patient, Instant now) {
   unreachable_.clear();
   if (!patient) return false;
   RQ_SOMETIMES(publish != nullptr, "proxy.publish_waits_for_a_broker");
-  for (Publish& waiting : queue_) waiting.tried.clear();
+  for (Publish& waiting : queue_) {
+    waiting.tried.clear();
+    waiting.setbacks.add(Setback::unreachable);
+  }
   paused_until_ = now + kRoundNs;
   return true;
 }

@@ -12,7 +12,7 @@ Session::Session(TcpContext& context, Wakeup& wakeup, io::StreamId stream, Insta
     : context_(context),
       wakeup_(wakeup),
       client_(context, wakeup, stream),
-      router_(context, wakeup, kPolicy),
+      router_(context, wakeup, stream, kPolicy),
       first_command_by_(now + ClientConnection::kHandshakeNs) {
   if (context.limits.opaque) phase_ = Phase::handover;
 }

@@ -15,6 +15,7 @@
 #include "sim/cluster/homes.h"
 #include "sim/cluster/newcomer.h"
 #include "sim/cluster/pull_leftovers.h"
+#include "sim/cluster/quitters.h"
 #include "sim/cluster/security.h"
 #include "sim/cluster/slow_worker.h"
 #include "sim/cluster/token_rotation.h"
@@ -61,6 +62,7 @@ class ClusterRun {
     if (!failed()) security_->read_statuses();
     if (!failed() && plan_.workers > 0 && plan_.held == 0) dismiss_workers();
     if (!failed() && plan_.newcomer > 0) newcomer();
+    if (!failed() && plan_.quitters > 0 && plan_.bystanders == 0) quitters();
     return result();
   }
 
@@ -99,6 +101,8 @@ class ClusterRun {
     plan.homes = plan.kodo + plan.held + plan.slow_worker + plan.crowd > 0 ? 0 : std::min(plan.homes, plan.topics);
     if (plan.homes == 0) plan.rehome_ms = 0;
     if (plan.kodo > 0 || plan.kube > 0) plan.newcomer = 0;  // Only a discovery with a list of Brokers invites them to follow.
+    // A Gateway never waits for a Broker, a held fault stays to the end, and the newcomer would not go down with the others.
+    if (plan.kodo + plan.held + plan.newcomer > 0) plan.quitters = 0;
     if (plan.orderly > 0) {
       plan.cut_ms = plan.discovery_ms = plan.proxy_ms = plan.reset = 0;
       plan.budget_kib = plan.retry_bytes = plan.freeze_ms = plan.hang_ms = plan.sync_error_ms = 0;
@@ -257,6 +261,12 @@ class ClusterRun {
     stage_.lookup_ms = 60'000;
     await_last_faults();
     if (wait([this] { return members_->all_serve(); }, kConvergeNs)) newcomer_ = add_newcomer(stage_, *members_);
+  }
+
+  void quitters() {
+    stage_.lookup_ms = 60'000;
+    await_last_faults();
+    if (members_->all_serve()) send_quitters(stage_, *members_);
   }
 
   void guests() {

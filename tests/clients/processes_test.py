@@ -1,5 +1,5 @@
 """A worker shares its process with the application, and with the habits of its language."""
-import signal
+import signal, time
 
 import pytest
 
@@ -38,6 +38,7 @@ def test_rule_15_a_cancelled_publish_holds_no_thread_and_is_not_stored_later(sta
     assert producer.value("abandon", bodies=[b"abandoned"] * 40) is True
     rig.broker.start().wait_ready()
     producer.value("publish", bodies=[b"wanted"])
+    time.sleep(1.5)  # The proxy tries its waiting publishes every 0.5 s, and nothing shows from outside that none is left.
     assert rig.total("depth") == 1
 
 

@@ -35,6 +35,10 @@ std::vector<RetryCase> retry_cases() {
       {"no response, and no copy", {{unanswered}}, {.can_send = false}, ambiguous, ambiguous},
       {"no response, and no time", {{unanswered}}, too_late, ambiguous, ambiguous},
 
+      {"the caller has left", {}, {.caller_left = true}, drop, drop},
+      {"it has left while all drain", {{unavailable}}, {.caller_left = true, .has_broker = false}, drop, drop},
+      {"it has left, and there was no response", {{unanswered}}, {.caller_left = true}, ambiguous, ambiguous},
+
       {"a failed connect", {{unreachable}}, {}, next_broker, next_broker},
       {"a failed connect at the Gateway", {{unreachable}}, {.resends_partial = false}, next_broker, next_broker},
       {"every connect has failed", {{unreachable}, {unreachable, 2}}, none_left, next_round, next_round},
