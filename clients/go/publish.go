@@ -1,6 +1,7 @@
 package rustqueue
 
 import (
+	"bytes"
 	"context"
 	"encoding/binary"
 	"encoding/json"
@@ -163,34 +164,24 @@ func (r *room) takes(job *Message) bool {
 }
 
 // publishRequest copies the bodies, because a caller whose context has ended may reuse its own.
-//
-// A Broker of 0.16.0 would ignore a key in the URL and a batch's delay, so those use a form that it refuses.
+// A key goes into the body even for a single job, because URLs end up in logs.
 func publishRequest(topic string, jobs []*Message, delay time.Duration) request {
 	query := url.Values{"topic": {topic}}
 	setDelay(query, delay)
-	plain, size := true, headerBytes
-	for _, job := range jobs {
-		plain, size = plain && job.isPlain(), size+job.framedBytes()
+	if len(jobs) == 1 && jobs[0].isPlain() {
+		return request{path: "/pub", query: query, body: bytes.Clone(jobs[0].Body)}
 	}
-	out := make([]byte, 0, size)
-	switch {
-	case plain && len(jobs) == 1:
-		return request{path: "/pub", query: query, body: append(out, jobs[0].Body...)}
-	case plain && delay <= 0:
-		query.Set("binary", "true")
-		out = binary.BigEndian.AppendUint32(out, uint32(len(jobs)))
-		for _, job := range jobs {
-			out = append(binary.BigEndian.AppendUint32(out, uint32(len(job.Body))), job.Body...)
-		}
-	default:
-		query.Set("binary", "attributes")
-		out = binary.BigEndian.AppendUint32(append(out, 0, 0, 0, 0), uint32(len(jobs)))
-		for _, job := range jobs {
-			out = binary.BigEndian.AppendUint32(out, uint32(job.framedBytes()-4))
-			out = append(append(out, byte(len(job.Key))), job.Key...)
-			out = append(append(out, byte(len(job.Traceparent))), job.Traceparent...)
-			out = append(out, job.Body...)
-		}
+	query.Set("binary", "attributes")
+	size := headerBytes
+	for _, job := range jobs {
+		size += job.framedBytes()
+	}
+	out := binary.BigEndian.AppendUint32(make([]byte, 4, size), uint32(len(jobs)))
+	for _, job := range jobs {
+		out = binary.BigEndian.AppendUint32(out, uint32(job.framedBytes()-4))
+		out = append(append(out, byte(len(job.Key))), job.Key...)
+		out = append(append(out, byte(len(job.Traceparent))), job.Traceparent...)
+		out = append(out, job.Body...)
 	}
 	return request{path: "/mpub", query: query, body: out}
 }

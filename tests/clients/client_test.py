@@ -104,7 +104,7 @@ def test_rule_10_publish_many_splits_its_input_and_reports_what_was_stored(start
     assert producer.value("publish_many", bodies=[]) == []
     ids = producer.value("publish_many", bodies=[b"x"] * 70_000)
     assert len(set(ids)) == rig.total("depth") == 70_000
-    assert {each.query["binary"] for each in rig.relay.requests("mpub")} == {"true"}
+    assert {each.query["binary"] for each in rig.relay.requests("mpub")} == {"attributes"}
 
     rig.relay.mistreat("mpub", None, 503, None, 403)
     partial = producer.call("publish_many", bodies=[b"x" * 100_000] * 50)

@@ -38,7 +38,7 @@ def test_rule_15_each_caller_of_a_shared_request_gets_its_own_id_and_key(start):
         (job["body"], job.get("key")) for job in jobs]
     assert [each["body"] for each in found.values() if each["state"] == "deferred"] == ["later"]
     assert len(rig.relay.log) < len(jobs) / 2
-    assert not [each for each in rig.relay.log if b"plain" in each.body and each.query.get("binary") == "attributes"]
+    assert not [each for each in rig.relay.log if b"plain" in each.body and b"keyed" in each.body]
 
 
 def test_rule_15_a_bad_job_fails_alone(start):

@@ -129,19 +129,13 @@ def delay_ms(delay: float) -> int:
 
 
 def publish(topic: str, jobs: Sequence[Encoded], defer_ms: int = 0) -> Request:
-    """A Broker of 0.16.0 would ignore a key in the URL and a batch's delay, so those use a form that it refuses."""
+    """A key goes into the body even for a single job, because URLs end up in logs."""
     query: dict[str, str | int] = {"topic": topic, "defer": defer_ms} if defer_ms else {"topic": topic}
-    plain = all(job.attributes == NO_ATTRIBUTES for job in jobs)
-    if plain and len(jobs) == 1:
+    if len(jobs) == 1 and jobs[0].attributes == NO_ATTRIBUTES:
         return Request("/pub", query, jobs[0].body)
-    if plain and not defer_ms:
-        query["binary"], parts = "true", [struct.pack(">I", len(jobs))]
-        for body, _ in jobs:
-            parts += len(body).to_bytes(4, "big"), body
-    else:
-        query["binary"], parts = "attributes", [struct.pack(">II", 0, len(jobs))]
-        for body, attributes in jobs:
-            parts += (len(attributes) + len(body)).to_bytes(4, "big"), attributes, body
+    query["binary"], parts = "attributes", [struct.pack(">II", 0, len(jobs))]
+    for body, attributes in jobs:
+        parts += (len(attributes) + len(body)).to_bytes(4, "big"), attributes, body
     return Request("/mpub", query, b"".join(parts))
 
 

@@ -18,7 +18,6 @@ const ATTRIBUTE_BYTES = 128;
 /**
  * @typedef {object} Encoded
  * @property {string | Buffer} body Text is encoded straight into its request.
- * @property {number} bodyBytes
  * @property {string} key
  * @property {string} traceparent
  * @property {number} framedBytes
@@ -40,8 +39,7 @@ function encode(content, attributes) {
   const isNumber = Number.isSafeInteger(attributes.key) || typeof attributes.key === 'bigint';
   const key = attribute('key', isNumber ? String(attributes.key) : attributes.key);
   const traceparent = attribute('traceparent', attributes.traceparent);
-  const bodyBytes = Buffer.byteLength(body);
-  return { body, bodyBytes, key, traceparent, framedBytes: 6 + Buffer.byteLength(key + traceparent) + bodyBytes };
+  return { body, key, traceparent, framedBytes: 6 + Buffer.byteLength(key + traceparent) + Buffer.byteLength(body) };
 }
 
 /**
@@ -99,7 +97,7 @@ function deferMs(delayMs = 0) {
 }
 
 /**
- * A Broker of 0.16.0 would ignore a key in the URL and a batch's delay, so those use a form that it refuses.
+ * A key goes into the body even for a single job, because URLs end up in logs.
  *
  * @param {string} topic
  * @param {Encoded[]} jobs
@@ -108,27 +106,18 @@ function deferMs(delayMs = 0) {
  */
 function publish(topic, jobs, delayMs = 0) {
   const query = delayMs > 0 ? { topic, defer: String(delayMs) } : { topic };
-  const plain = jobs.every(isPlain);
-  if (plain && jobs[0] && jobs.length === 1) return { path: '/pub', query, body: jobs[0].body };
-  const withAttributes = !plain || delayMs > 0;
-  return {
-    path: '/mpub',
-    query: { ...query, binary: withAttributes ? 'attributes' : 'true' },
-    body: frame(jobs, withAttributes),
-  };
+  if (jobs.length === 1 && jobs[0] && isPlain(jobs[0])) return { path: '/pub', query, body: jobs[0].body };
+  return { path: '/mpub', query: { ...query, binary: 'attributes' }, body: frame(jobs) };
 }
 
-/**
- * @param {Encoded[]} jobs
- * @param {boolean} withAttributes
- */
-function frame(jobs, withAttributes) {
+/** @param {Encoded[]} jobs */
+function frame(jobs) {
   const out = Buffer.allocUnsafe(jobs.reduce((bytes, job) => bytes + job.framedBytes, HEADER_BYTES));
-  let offset = out.writeUInt32BE(jobs.length, withAttributes ? out.writeUInt32BE(0) : 0);
-  for (const { body, bodyBytes, key, traceparent, framedBytes } of jobs) {
-    offset = out.writeUInt32BE(withAttributes ? framedBytes - 4 : bodyBytes, offset);
-    for (const text of withAttributes ? [key, traceparent] : []) {
-      const bytes = out.write(text, offset + 1);
+  let offset = out.writeUInt32BE(jobs.length, out.writeUInt32BE(0));
+  for (const { body, key, traceparent, framedBytes } of jobs) {
+    offset = out.writeUInt32BE(framedBytes - 4, offset);
+    for (const text of [key, traceparent]) {
+      const bytes = text ? out.write(text, offset + 1) : 0;
       offset = out.writeUInt8(bytes, offset) + bytes;
     }
     offset += typeof body === 'string' ? out.write(body, offset) : body.copy(out, offset);

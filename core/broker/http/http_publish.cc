@@ -125,8 +125,7 @@ PublishParse split_binary(PublishRequest request, const Slice& body, const Publi
   return {std::nullopt, std::move(request)};
 }
 
-// Four zero bytes, and then the binary form, in which each message begins with its attributes. A Broker that doesn't know this
-// form reads the zeros as the count, and refuses the batch.
+// Four zero bytes, and then the binary form, in which each message begins with its attributes.
 PublishParse split_with_attributes(PublishRequest request, const Slice& body, PublishLimits limits) {
   if (!request.attributes().empty())
     return publish_refused(400, "E_BAD_ARGUMENT", "with binary=attributes, key and traceparent belong into the body");
