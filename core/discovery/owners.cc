@@ -69,8 +69,7 @@ Owners::Text Owners::json(std::string_view known_revision, Instant now) const {
   const std::int64_t age_ms = (now - dated_ + kMillisecond - 1) / kMillisecond;
   std::string text = fmt::format(R"({{"revision":{},"complete":{},"age_ms":{})", revision_, complete_, age_ms);
   if (known_revision == std::to_string(revision_)) return {text + '}', {}};
-  // Without `channel_pauses`, a Broker of 0.16.0 takes every pause for a pending one.
-  return {text + R"(,"channel_pauses":true,"topics":)", list_};
+  return {text + R"(,"topics":)", list_};
 }
 
 }  // namespace rq::discovery

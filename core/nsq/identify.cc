@@ -18,7 +18,6 @@ std::string encode_plain_identify(const Identify& wish) {
   json.key("output_buffer_timeout").value(wish.output_buffer_timeout).key("output_buffer_size").value(wish.output_buffer_size);
   json.key("sample_rate").value(wish.sample_rate).key("msg_timeout").value(wish.msg_timeout);
   json.key("via_proxy").value(wish.via_proxy).key("fails_all_on_error").value(wish.fails_all_on_error);
-  json.key("frames_batches").value(wish.via_proxy);  // Without it, a 0.16.0 Broker refuses an MPUB whose size is short.
   if (wish.rate_per_hour > 0) json.key("rate_per_hour").value(wish.rate_per_hour);
   if (wish.reads_subcodes) json.key("reads_subcodes").value(true);
   if (wish.follows_auth) json.key("follows_auth").value(true);

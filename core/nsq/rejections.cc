@@ -11,7 +11,7 @@ namespace {
 
 // In the order of Subcode.
 constexpr std::string_view kSubcodeNames[] = {"",        "topic_full",         "too_many_delays", "fenced",
-                                              "opening", "no_room_for_copies", "not_home"};
+                                              "opening", "no_room_for_copies", "not_home",        "pulling_off"};
 
 }  // namespace
 
@@ -37,17 +37,10 @@ std::uint16_t home_in(std::string_view frame) {
 
 Subcode take_subcode(std::string_view& frame) {
   const std::size_t end = frame.starts_with('[') ? frame.find("] ") : frame.npos;
-  if (end == frame.npos) return subcode_by_words(frame);
+  if (end == frame.npos) return Subcode::none;
   const Subcode subcode = subcode_named(frame.substr(1, std::min(end, frame.find('=')) - 1));
   frame.remove_prefix(end + 2);
   return subcode;
-}
-
-Subcode subcode_by_words(std::string_view error) {
-  if (error.find(kTopicFull) != error.npos) return Subcode::topic_full;
-  if (error.find(kTooManyDelays) != error.npos) return Subcode::too_many_delays;
-  if (error.find(kStillOpening) != error.npos) return Subcode::opening;
-  return code_of(error).ends_with("PUB_FAILED") && error.ends_with(kTopicFenced) ? Subcode::fenced : Subcode::none;
 }
 
 }  // namespace rq::nsq

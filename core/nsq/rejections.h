@@ -30,6 +30,7 @@ enum class Subcode : std::uint8_t {
   opening,             // of an HTTP 503 E_STORAGE that precedes every write
   no_room_for_copies,  // of E_THROTTLED, for a move or a redrive of dead letters
   not_home,            // of E_THROTTLED. Only the Topic's home takes its publishes, and its node ID comes with the subcode.
+  pulling_off,         // of the HTTP 403 for a worker's request
 };
 std::string_view name_of(Subcode subcode);     // empty for none
 Subcode subcode_named(std::string_view name);  // none for an unknown one
@@ -39,10 +40,5 @@ Subcode subcode_named(std::string_view name);  // none for an unknown one
 std::string with_subcode(Subcode subcode, std::string_view error, std::uint16_t home = 0);
 std::uint16_t home_in(std::string_view frame);  // 0 if its subcode names none
 Subcode take_subcode(std::string_view& frame);  // leaves the frame that the client gets
-
-// 0.16.0 has no subcodes. Its proxies know these cases by their words, and its Brokers send nothing else.
-inline constexpr std::string_view kTopicFull = "topic is full", kTooManyDelays = "too many delayed messages";
-inline constexpr std::string_view kTopicFenced = "topic is tombstoned", kStillOpening = "the data directory is being opened";
-Subcode subcode_by_words(std::string_view error);
 
 }  // namespace rq::nsq

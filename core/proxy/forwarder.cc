@@ -146,7 +146,6 @@ void Forwarder::begin(http::ExchangeId id) {
   exchange.route = route_of(request.method, path);
   if (exchange.route == HttpRoute::publish) exchange.topic = topic_of(exchange.target);
   exchange.safe = is_safe(request.method) || is_pull(exchange.route);
-  exchange.marks_worker = pull::verb_of(path).has_value();
   exchange.wants_json = exchange.wants_json || is_pull(exchange.route) || exchange.route == HttpRoute::find;
   if (exchange.route == HttpRoute::own) return;
   if (request.headers.lists("Via", via_))

@@ -98,9 +98,8 @@ class Forwarder {
     std::string caller;  // of an administrative request or a denied publish, for the log
     int status = 0;      // of the response
     bool safe = false;
-    bool tls = false;           // on both hops
-    bool marks_worker = false;  // Without the mark, a Broker refuses the request of a worker.
-    bool wants_json = false;    // for the errors of the proxy itself
+    bool tls = false;         // on both hops
+    bool wants_json = false;  // for the errors of the proxy itself
     Slice body;
     std::uint64_t charge = 0;  // for the body
     Instant began{};           // when the request was complete

@@ -161,7 +161,6 @@ void Forwarder::start_attempt(Exchange& exchange, const wire::Producer& broker, 
   vouch_for_page(call.headers, request, exchange.target.path, limits_.origins);
   call.headers.add("Via", via_);
   call.headers.remove(pull::kWorkerHeader);
-  if (exchange.marks_worker) call.headers.add(pull::kWorkerHeader, server_.peer(exchange.id));
   call.body = exchange.body;
   call.repeatable = exchange.safe;
   call.limits.connect_ns = last ? kLastConnectNs : kConnectNs;

@@ -35,7 +35,6 @@ void Forwarder::take_lists() {
 
 void Forwarder::forward_pull(Exchange& exchange, Now now) {
   auto request = pull::parse(*pull::verb_of(exchange.target.path), exchange.target.query, text_of(exchange.body.bytes()));
-  exchange.marks_worker = request.has_value();
   if (!request) return forward_for_refusal(exchange, now);
   if (exchange.route == HttpRoute::receive) {
     receives_.add(exchange.id, std::move(*request), now);

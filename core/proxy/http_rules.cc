@@ -165,7 +165,7 @@ std::optional<Rejection> rejection_of(const http::Response& response) {
   if (response.status != 429 && response.status != 503) return std::nullopt;
   const wire::ErrorBody error = wire::read_error_body(response.body);
   if (response.status == 429) return Rejection{"E_THROTTLED", error.subcode, error.home};
-  if (error.subcode == Subcode::opening) return Rejection{nsq::kStillOpening, error.subcode};
+  if (error.subcode == Subcode::opening) return Rejection{"its data directory is being opened", error.subcode};
   // Other 503s, such as a plain E_STORAGE, can follow a write.
   for (const std::string_view code :
        {"E_DRAINING", "E_THROTTLED", "E_MANAGEMENT_UNAVAILABLE", "E_CONNECTION_LIMIT", "E_NO_BROKER"})

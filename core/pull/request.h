@@ -39,7 +39,7 @@ inline constexpr std::string_view kWaitingHeader = "X-RustQueue-Waiting", kNoTop
 // A watch has this header while the proxy takes the Broker for an owner. If the Topic is gone, the Broker says so at once.
 inline constexpr std::string_view kExpectsTopicHeader = "X-RustQueue-Expects-Topic";
 inline constexpr std::string_view kShortenedHeader = "X-RustQueue-Defer-Shortened";  // the delay that a requeue got instead
-// The proxy passes on the worker's address. A 0.16.0 Broker refuses a proxy's request without it, even one with a receipt.
+// With a receive, the proxy passes on the worker's address.
 inline constexpr std::string_view kWorkerHeader = "X-RustQueue-Worker";
 // The proxy passes on `max` in this header. The Broker then lists the batch's receipts in the second one, so the proxy never
 // has to parse a batch.

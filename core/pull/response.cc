@@ -8,11 +8,12 @@
 #include "core/base/json_reader.h"
 #include "core/base/json_writer.h"
 #include "core/pull/request.h"
+#include "core/wire/error_body.h"
 
 namespace rq::pull {
 namespace {
 
-// Only these words tell this 403 of a 0.16.0 Broker from the one for a missing grant, so they must not change.
+// 0.17.0 has no subcode for this 403, and tells it from the one for a missing grant by these words.
 constexpr std::string_view kSwitchedOff = "receiving over HTTP is off";
 
 struct ListedResult {
@@ -93,13 +94,16 @@ http::Response unavailable(std::string_view why) {
 }
 
 http::Response switched_off(std::string_view broker) {
-  return http::error_response(403, "E_FORBIDDEN",
-                              fmt::format("{}{}{}; set queue.http_consumers (in the chart, queue.httpConsumers)", kSwitchedOff,
-                                          broker.empty() ? "" : " on the Broker ", broker));
+  const std::string detail = fmt::format("{}{}{}; set queue.http_consumers (in the chart, queue.httpConsumers)", kSwitchedOff,
+                                         broker.empty() ? "" : " on the Broker ", broker);
+  http::Response response = http::error_response(403, "E_FORBIDDEN");
+  response.body = wire::write_error_body({"E_FORBIDDEN", nsq::Subcode::pulling_off}, detail);
+  return response;
 }
 
 bool says_switched_off(const http::Response& response) {
-  return response.status == 403 && response.body.find(kSwitchedOff) != std::string::npos;
+  return response.status == 403 &&
+         (wire::read_error_body(response.body).subcode == nsq::Subcode::pulling_off || response.body.contains(kSwitchedOff));
 }
 
 http::Response watch_response(std::uint64_t waiting, bool lacks_topic) {

@@ -17,5 +17,6 @@ struct ErrorBody {
 
 // It takes a Broker's or a discovery's JSON, and a proxy's plain text, whose first word is the code.
 ErrorBody read_error_body(std::string_view body);
+std::string write_error_body(const ErrorBody& error, std::string_view detail);  // of an error that has a subcode
 
 }  // namespace rq::wire

@@ -58,7 +58,6 @@ struct Registry {
   std::uint64_t depth = 0, in_flight = 0;
   std::optional<std::string> tail = {};  // its newest message id, 16 hexadecimal digits
   std::vector<RegistryTopic> topics;
-  bool channel_pauses = true;  // Without it, the discovery of 0.16.0 ignores the pauses of Channels.
   std::optional<BrokerCapabilities> compatibility{};
 };
 

@@ -186,7 +186,6 @@ constexpr Field<Registry> kRegistryFields[] = {
     field<&Registry::depth>("depth"),
     field<&Registry::in_flight>("in_flight"),
     field<&Registry::tail>("tail"),
-    field<&Registry::channel_pauses>("channel_pauses"),
     field<&Registry::topics>("topics", kRequired),
     field<&Registry::compatibility>("compatibility"),
 };

@@ -183,7 +183,6 @@ class QueueUsage {
     value(drain, "enable|disable", words_.switched, "enable makes it refuse publishes, disable returns it to service", "")
         ->required()
         ->check(CLI::IsMember({"enable", "disable"}, CLI::ignore_case));
-    drain->add_flag("-y,--yes", command_.yes)->group("");  // Scripts pass it, although nothing is asked.
     drain->add_flag("--freeze", command_.freeze, "Also stop new deliveries, as for a backup");
   }
 

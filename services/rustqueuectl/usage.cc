@@ -206,7 +206,6 @@ void describe_usage(CLI::App& app, CtlWords& words) {
       ->type_name("")
       ->required()
       ->check(CLI::IsMember({"enable", "disable"}, CLI::ignore_case));
-  maintenance->add_flag("-y,--yes", words.command.yes)->group("");  // Scripts pass it, although nothing is asked.
   usage.add_wait(maintenance);
   add_rollout(usage, app, words);
   CLI::App* storage = usage.command(&app, "storage", Action::storage, "Expand each Broker's volume", "storage 500Gi --wait");

@@ -13,7 +13,7 @@ def stand_in():
     head = {"format": 7, "revision": 1, "node_id": 1, "ready": True, "publish_ready": True, "consume_ready": True}
     topics = [{"name": "tenant-%06d.orders.events" % n, "paused": False, "channels": ["archive", "billing"], "delivery_mode": "RELIABLE"}
               for n in range(TOPICS)]
-    registry = {**head, "broadcast_address": "127.0.0.1", "tcp_port": 4150, "http_port": 4151, "channel_pauses": True, "topics": topics}
+    registry = {**head, "broadcast_address": "127.0.0.1", "tcp_port": 4150, "http_port": 4151, "topics": topics}
     bodies = {"/v1/registry/head": json.dumps(head).encode(), "/v1/registry": json.dumps(registry).encode()}
     return Site(lambda method, path, query, body: (200, bodies[path]))
 

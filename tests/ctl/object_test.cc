@@ -88,7 +88,7 @@ TEST_F(Objects, MaintenanceAsksNothingAndStillAcceptsYes) {
   EXPECT_EQ(run("maintenance 1 enable").status, 0);
   EXPECT_EQ(typed, "n\n");
   EXPECT_EQ(maintained(), "rustqueue-1");
-  EXPECT_EQ(run("maintenance 2 enable --yes").status, 0);
+  EXPECT_EQ(run("maintenance 2 enable").status, 0);
   EXPECT_EQ(maintained(), "rustqueue-2");
 }
 

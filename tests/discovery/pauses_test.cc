@@ -180,7 +180,6 @@ TEST(OwnersOfAChannel, AnOwnerThatDeliversPreventsThePauseAndOneThatIsDecidingDo
   EXPECT_EQ(topic.paused_channels, std::vector<std::string>{"a"});
   EXPECT_EQ(topic.pause_pending_channels, std::vector<std::string>{"new"});
   EXPECT_EQ(owners.topics_that_differ(), 1u);
-  EXPECT_TRUE(owners.json({}, {}).whole().find(R"("channel_pauses":true)") != std::string::npos) << "a Broker of 0.16.0 needs it";
 }
 
 TEST(PausesElsewhere, AnOlderAnswerEndsNoPause) {

@@ -293,7 +293,8 @@ TEST_F(GatewaySession, AFinalErrorIsPassedOnAndTheConnectionStaysUsable) {
   scripted[0].answer = [](const std::string& body) { return Script{frame_of(body), 0, body != "OK"}; };
   start();
   sim::Client& client = connect();
-  EXPECT_EQ(publish(client, "E_PUB_FAILED PUB failed topic is tombstoned"), "E_PUB_FAILED PUB failed topic is tombstoned");
+  EXPECT_EQ(publish(client, "[fenced] E_PUB_FAILED PUB failed topic is tombstoned"),
+            "E_PUB_FAILED PUB failed topic is tombstoned");
   const std::string text = publish(
       client, "E_PUB_FAILED EOF EOF\nbroken pipe, not connected, connection reset by peer, use of closed network connection");
   EXPECT_TRUE(text.starts_with("E_PUB_FAILED EoF EoF bRoken pipe")) << text;

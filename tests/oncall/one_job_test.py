@@ -151,7 +151,7 @@ def test_a_drain_counts_no_dead_letter_that_was_redriven(workspace):
     until("it is a dead letter", lambda: broker.channel("orders", "billing")["depth"] == 0)
 
     def drain():
-        done = cluster.ctl("drain", broker.address, "enable", "--yes")
+        done = cluster.ctl("drain", broker.address, "enable")
         cluster.ctl("drain", broker.address, "disable")
         return (done.stdout + done.stderr).decode()
     assert "orders.billing.DLQ: 1 (dead letters)" in drain()

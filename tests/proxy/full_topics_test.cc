@@ -10,12 +10,13 @@ namespace rq::proxy {
 namespace {
 
 constexpr const char* kFullFrame = "E_THROTTLED PUB topic is full";
+const std::string kFullRefusal = std::string("[topic_full] ") + kFullFrame;
 
 template <class SessionType>
 class FullOverTcp : public testing::Test, public test::TcpStage<SessionType> {
  protected:
   // The first `full` of three Brokers refuse the Topic `flood`, whose messages all have the body "flood".
-  void start(std::size_t full, const std::string& refusal = kFullFrame) {
+  void start(std::size_t full, const std::string& refusal = kFullRefusal) {
     this->add_scripted(3);
     for (std::size_t i = 0; i < full; ++i)
       this->scripted[i].answer = [refusal](const std::string& body) {
@@ -51,7 +52,7 @@ TEST_F(FullAtTheProxy, ThePublishGoesToABrokerWithRoomAndNoBrokerIsAvoided) {
 
 TEST_F(FullAtTheProxy, ARefusedDelayMovesNoOrdinaryPublish) {
   const std::string refusal = "E_THROTTLED DPUB too many delayed messages";
-  start(3, refusal);
+  start(3, "[too_many_delays] " + refusal);
   sim::Client& client = connect();
   EXPECT_EQ(flood(client), refusal);
   EXPECT_EQ(publish(client, "ordinary"), "OK");
@@ -80,13 +81,12 @@ TEST(HttpRejection, IsReadFromTheCodesAndNotFromTheDetail) {
   EXPECT_EQ(read(429, R"({"message":"E_THROTTLED","detail":"other words","subcode":"topic_full"})").value().subcode,
             nsq::Subcode::topic_full);
   EXPECT_TRUE(read(503, R"({"message":"E_STORAGE","detail":"other words","subcode":"opening"})"));
-  EXPECT_TRUE(read(503, R"({"message":"E_STORAGE","detail":"the data directory is being opened"})")) << "as 0.16.0 says it";
   EXPECT_TRUE(read(503, "E_NO_BROKER no publish-ready broker"));
   EXPECT_FALSE(read(503, R"({"message":"E_STORAGE","detail":"/data/E_DRAINING: fsync: io"})")) << "it may follow a write";
 }
 
 TEST_F(FullAtTheProxy, ARefusalThatAsksForACloseCountsToo) {
-  start(2, std::string(kFullFrame) + " [disconnect]");
+  start(2, kFullRefusal + " [disconnect]");
   EXPECT_EQ(flood(connect()), "OK");
   EXPECT_EQ(avoided_brokers(), 0u);
 }
@@ -180,7 +180,7 @@ class FullOverHttp : public test::Forwarding {
     servers[broker]->answer = [full](const std::string& head) -> std::string {
       if (!full || head.find("topic=other") != head.npos)
         return "HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: 2\r\n\r\nOK";
-      const std::string body = R"({"message":"E_THROTTLED","detail":"topic is full"})";
+      const std::string body = R"({"message":"E_THROTTLED","detail":"topic is full","subcode":"topic_full"})";
       return "HTTP/1.1 429 Too Many Requests\r\nConnection: close\r\nContent-Length: " + std::to_string(body.size()) +
              "\r\n\r\n" + body;
     };
@@ -212,7 +212,7 @@ TEST_F(FullOverHttp, AFloodAsksOneBrokerForEachPublishAndFindsRoomAgain) {
 TEST_F(FullOverHttp, ARefusedDelayGoesElsewhereAndItsBrokerIsNotAvoided) {
   start(0);
   servers[0]->answer = [](const std::string&) -> std::string {
-    return "HTTP/1.1 429 Too Many Requests\r\nContent-Length: 25\r\n\r\ntoo many delayed messages";
+    return sim::WebServer::status(429, R"({"message":"E_THROTTLED","subcode":"too_many_delays"})");
   };
   for (int i = 0; i < 30; ++i) EXPECT_EQ(post("/pub?topic=t&defer=1000", "x").status, 200);
   EXPECT_GT(servers[0]->heads.size(), 3u);

@@ -9,8 +9,8 @@ namespace rq::proxy::test {
 using sim::WebServer;
 
 inline constexpr std::string_view kReceive = "/v1/receive?topic=t&channel=c";
-inline const std::string kOffIn016 = R"x({"message":"E_FORBIDDEN","detail":"receiving over HTTP is off; )x"
-                                     R"x(set queue.http_consumers (in the chart, queue.httpConsumers)"})x";
+inline const std::string kPullingOff = R"x({"message":"E_FORBIDDEN","detail":"receiving over HTTP is off; )x"
+                                       R"x(set queue.http_consumers (in the chart, queue.httpConsumers)"})x";
 
 inline std::string receipts(std::uint64_t count, std::uint64_t node_id = 1) {
   std::vector<pull::Receipt> list;
@@ -31,7 +31,7 @@ class Receiving : public Forwarding {
     const Mood mood = moods[broker];
     if (mood == Mood::no_broker) return WebServer::status(404, R"({"message":"NOT_FOUND"})");
     if (mood == Mood::forbids) return WebServer::status(403, R"({"message":"E_FORBIDDEN"})");
-    if (mood == Mood::off) return WebServer::status(403, kOffIn016);
+    if (mood == Mood::off) return WebServer::status(403, kPullingOff);
     const bool has_messages = mood == Mood::backlog || mood == Mood::hangs_on_receives;
     if (head.starts_with("GET ") && has_messages) return WebServer::document(R"({"waiting":5})");
     if (head.starts_with("GET ") && head.find("wait=0") == std::string::npos) return "";

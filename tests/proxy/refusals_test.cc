@@ -125,7 +125,7 @@ TEST_F(ProxyRefusal, AFenceFailsOnlyItsOwnPublish) {
   EXPECT_EQ(around(direct(), fenced), (Answers{"OK", kTombstoned, "closed"}));
 }
 
-// A 0.16.0 proxy would pass a subcode on to its client, and so would a tunnel.
+// A tunnel would pass a subcode on to its client.
 TEST_F(ProxyRefusal, OnlyAProxyThatAsksAndStillReadsTheResponsesGetsASubcode) {
   start();
   constexpr const char* kAsks = R"({"via_proxy":true,"reads_subcodes":true})";

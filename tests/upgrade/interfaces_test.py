@@ -25,10 +25,7 @@ def help_words(program, *command):
 
 def test_flags(versions):
     for program in PROGRAMS:
-        old = help_words(versions.old / program)
-        # These commands no longer ask a question, so their help leaves out the flag, which they still accept.
-        hidden = {words for words in old if words[-2:-1] in (("drain",), ("maintenance",)) and words[-1] in ("--yes", "-y")}
-        nothing_lost(old - hidden, help_words(versions.new / program), "flags of " + program)
+        nothing_lost(help_words(versions.old / program), help_words(versions.new / program), "flags of " + program)
 
 
 def test_configuration(versions, workspace):

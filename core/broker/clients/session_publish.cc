@@ -66,7 +66,7 @@ std::string Session::reason_text(const queue::Outcome& outcome) {
     case Code::channel_not_found:
       return "channel not found";
     case Code::topic_tombstoned:
-      return std::string(nsq::kTopicFenced);
+      return "topic is tombstoned";
     case Code::channel_tombstoned:
       return "channel is tombstoned";
     case Code::management_unavailable:

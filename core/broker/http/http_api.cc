@@ -21,7 +21,7 @@ namespace rq::broker {
 namespace {
 
 http::Response still_opening() {
-  http::Response response = error_with_subcode(503, "E_STORAGE", nsq::kStillOpening, nsq::Subcode::opening);
+  http::Response response = error_with_subcode(503, "E_STORAGE", "the data directory is being opened", nsq::Subcode::opening);
   response.headers.add("Retry-After", "1");
   return response;
 }

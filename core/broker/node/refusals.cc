@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "core/base/json_writer.h"
+#include "core/wire/error_body.h"
 
 namespace rq::broker {
 
@@ -60,13 +60,7 @@ void record_failure(access::Watch& watch, const access::Request& request, access
 http::Response error_with_subcode(int status, std::string_view code, std::string_view detail, nsq::Subcode subcode,
                                   std::uint16_t home) {
   http::Response response = http::error_response(status, code, detail);
-  if (subcode == nsq::Subcode::none) return response;
-  response.body.clear();
-  JsonWriter json(response.body);
-  json.begin_object().key("message").value(code).key("detail").value(detail);
-  json.key("subcode").value(nsq::name_of(subcode));
-  if (home != 0) json.key("home").value(std::uint64_t{home});
-  json.end_object();
+  if (subcode != nsq::Subcode::none) response.body = wire::write_error_body({std::string(code), subcode, home}, detail);
   return response;
 }
 

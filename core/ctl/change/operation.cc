@@ -26,9 +26,8 @@ std::string cure_of_full_target(const Command& command) {
                      command.argument);
 }
 
-std::string cure_of(const Command& command, const Answer& answer, std::string_view failure) {
-  const std::string_view name = kube::text_at(answer.document, {"subcode"});
-  const nsq::Subcode subcode = name.empty() ? nsq::subcode_by_words(failure) : nsq::subcode_named(name);
+std::string cure_of(const Command& command, const Answer& answer) {
+  const nsq::Subcode subcode = nsq::subcode_named(kube::text_at(answer.document, {"subcode"}));
   if (subcode == nsq::Subcode::topic_full) return cure_of_full_target(command);
   if (subcode != nsq::Subcode::no_room_for_copies || command.action != Action::letters_redrive) return {};
   return "; redrives have no free space left to use, so let the consumers finish, wait for the bootstrap window (90 s by "
@@ -176,7 +175,7 @@ void Operation::take_result(Share& share, const Answer& answer, Now now) {
   if (command_.ids) note_missing(answer, share.requests[share.done]);
   if (!answer.failure.empty() && !gone_anyway && !none_of_batch) {
     const char* doubt = answer.may_have_happened ? "; the change may have been applied" : "";
-    return fail(share, answer.failure + doubt + cure_of(command_, answer, answer.failure));
+    return fail(share, answer.failure + doubt + cure_of(command_, answer));
   }
   if (share.holding.rewound) take_rewound(share, answer);
   const std::uint64_t in_place = count_at(answer.document, "revived") + count_at(answer.document, "purged_refused");
@@ -193,7 +192,7 @@ void Operation::take_result(Share& share, const Answer& answer, Now now) {
   // After a refusal, a repeated request would revive once more what has failed again meanwhile.
   if (const std::string_view why = kube::text_at(answer.document, {"stopped"});
       (redrives_some(command_) || takes_by_id(command_) || share.in_place > 0) && !why.empty())
-    return fail(share, printable(why) + cure_of(command_, answer, why));
+    return fail(share, printable(why) + cure_of(command_, answer));
   if (remaining == 0 || redrives_some(command_)) ++share.done;
   if (share.done < share.requests.size()) send(share, share.requests[share.done], now);
 }

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "core/base/probe.h"
-#include "core/nsq/rejections.h"
 #include "core/queue/topic/ephemeral_room.h"
 #include "core/queue/topic/topic.h"
 
@@ -98,13 +97,13 @@ bool Publisher::publish_one(Publish& request, Now now) {
   }
   if (topic_.declared.holds_publishes()) return false;
   if (request.delay_ms > 0 && !topic_.delays.admit(now)) {
-    refuse(request, {Code::topic_full, std::string(nsq::kTooManyDelays), Limit::delays});
+    refuse(request, {Code::topic_full, "too many delayed messages", Limit::delays});
     return true;
   }
   const SizeLimit::Verdict verdict = topic_.limit.judge(request);
   if (verdict == SizeLimit::Verdict::wait) return false;
   if (verdict == SizeLimit::Verdict::refuse) {
-    refuse(request, {Code::topic_full, std::string(nsq::kTopicFull), Limit::backlog});
+    refuse(request, {Code::topic_full, "topic is full", Limit::backlog});
     return true;
   }
   early_.consider(now);
