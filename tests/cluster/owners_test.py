@@ -59,7 +59,7 @@ def test_a_Broker_that_restarts_without_discovery_still_keeps_them(workspace):
     assert follows(new)
     new.publish("orders", ["order"])
     assert bodies(new, "orders", "shipping") == ["order"]
-    time.sleep(2)  # Its bootstrap window is one second.
+    time.sleep(6)  # Its bootstrap window is one second, and it collects garbage every five (CollectionTicks::kPeriodNs).
     discovery.start()
     until("it learns of the Channel", lambda: "billing" in new.topic("orders")["channels"])
     assert bodies(new, "orders", "billing") == ["order"]

@@ -6,6 +6,8 @@
 #include <unistd.h>
 
 #include <boost/json.hpp>
+#include <chrono>
+#include <thread>
 
 #include "core/base/bytes.h"
 #include "tests/process/program.h"
@@ -94,6 +96,8 @@ TEST(BenchScripted, L_16_AfterADuplicateTheReportIsPrintedAndTheStatusIsOne) {
   for (const char* expected : {"FIN 00000000000000ab\n", "FIN 00000000000000ab\n", "CLS\n"}) EXPECT_EQ(consumer.line(), expected);
   consumer.send(frame(0, "CLOSE_WAIT"));
   EXPECT_EQ(consumer.read(1), "");  // it ends its side and waits for ours
+  // An exit would end the stream too, a moment before it shows. Nothing else happens until Phase::kStopNsMax.
+  std::this_thread::sleep_for(std::chrono::milliseconds(200));
   EXPECT_TRUE(run.running());
   { const Peer gone = std::move(consumer); }
   EXPECT_EQ(run.wait(), 1);

@@ -66,11 +66,14 @@ TEST_P(Operate, LogsShowNoMessageBodyTokenOrSecretOfAPeer) {
     client.receive(12);
   }
   const int http = field(serving, "http");
-  Connection(http).send(request("POST /pub?topic=t", "marker-body"));
-  Connection(http).send(request("POST /v1/drain", "{\"marker-body\""));
-  Connection drain(http);
-  drain.send(request("POST /v1/drain", "{}"));
-  EXPECT_NE(drain.receive(100'000).find("\"draining\":true"), std::string::npos);
+  const auto response_to = [http](const std::string& head, const std::string& body) {
+    Connection client(http);
+    client.send(request(head, body));
+    return client.receive(100'000);
+  };
+  EXPECT_TRUE(response_to("POST /pub?topic=t", "marker-body").starts_with("HTTP/1.1 200 "));
+  EXPECT_TRUE(response_to("POST /v1/drain", "{\"marker-body\"").starts_with("HTTP/1.1 400 "));
+  EXPECT_NE(response_to("POST /v1/drain", "{}").find("\"draining\":true"), std::string::npos);
   EXPECT_NE(program.wait_for_line("drain enabled=true freeze_deliveries=false"), "");
   program.signal(SIGTERM);
   EXPECT_EQ(program.wait(), 0) << program.err();

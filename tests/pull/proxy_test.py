@@ -1,5 +1,5 @@
 """What only the proxy does for workers: short waits, many Channels, batches, and receives that nobody waits for any more."""
-import collections, contextlib, http.client, json, signal, socket, statistics, time
+import collections, contextlib, http.client, json, select, signal, socket, statistics, time
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
@@ -129,7 +129,10 @@ def test_a_broker_that_pauses_costs_no_job_an_attempt(workspace, workers_leave):
     shop.brokers[0].process.send_signal(signal.SIGSTOP)
     with contextlib.ExitStack() as stack:
         receives = [begin_receive(stack, shop.proxy, NAMES + "&wait=0") for _ in range(8)]
-        if not workers_leave:
+        if workers_leave:  # The proxy doesn't forward a receive whose worker has already left.
+            until("the proxy has the receives",
+                  lambda: shop.proxy.metric("rustqueue_proxy_waiting_receives") == 8 or select.select(receives, [], [], 0)[0])
+        else:
             assert [outcome(each)[0] for each in receives] == [503] * 8
     until("the proxy has given up", lambda: shop.proxy.metric("rustqueue_proxy_waiting_receives") == 0)
     shop.brokers[0].process.send_signal(signal.SIGCONT)

@@ -58,9 +58,10 @@ def start_job(broker, body, crews):
 
 def each_job_runs_once(shop, crew, bodies, seconds):
     until("every job is finished", lambda: bodies <= {job.body for job in crew.finished}, seconds)
+    # A job whose finish was lost starts again only when its lease ends, and stays in the Channel until then.
+    until("the Channel is empty", lambda: shop.depths("orders", crew.channel) == [0, 0, 0])
     assert [body for body, count in collections.Counter(job.body for job in crew.started).items() if count > 1] == []
     assert ([job for job in crew.started if job.attempts != 1], crew.lost) == ([], [])
-    until("the Channel is empty", lambda: shop.depths("orders", crew.channel) == [0, 0, 0])
 
 
 @pytest.mark.parametrize("times", [pytest.param(Times(6, 2, 10, 0), id="quick"),

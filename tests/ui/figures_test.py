@@ -71,6 +71,7 @@ def test_a_dead_broker_makes_no_figure_zero(browser, workspace):
             broker.kill()
         page.goto(world.url + "#overview")
         until("the disks are unknown", lambda: get(world.console.address, "/api/v1/snapshot")["storage"]["used_percent"] is None)
+        until("the page has that snapshot", lambda: tile(page, "Disk used") == "unknown")
         until("the page shows no 0 %", lambda: not re.search(r"\b0\s?%", page.inner_text("main")))
         assert "There are no Topics yet" not in page.inner_text("main")
     with opened(browser, late.url, "#topics?topic=only-on-the-dead-one", quiet=False) as page:

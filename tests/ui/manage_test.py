@@ -107,6 +107,8 @@ def test_from_unlocking_to_the_event(browser, w):
 def test_a_wrong_name(browser, w):
     """without the exact name nothing is emptied; Escape closes the dialog, and the focus is back at the menu"""
     with as_person(browser, w, "#topics?topic=reports") as page:
+        applied = []
+        page.on("request", lambda request: request.url.endswith("/apply") and applied.append(request.post_data_json))
         dialog = choose(page, "weekly", "Empty")
         field, submit = dialog.get_by_role("textbox"), dialog.locator("button[type=submit]")
         assert field.evaluate("field => field === document.activeElement")
@@ -122,6 +124,7 @@ def test_a_wrong_name(browser, w):
         assert page.evaluate("document.activeElement.ariaLabel") == "Actions for weekly"
         confirm(choose(page, "weekly", "Empty"), "weekly")
         ends(page, "Empty reports/weekly")
+        assert [order["confirmation"] for order in applied] == ["weekly"]
         left = {c["name"]: c["depth"] for t in w.snapshot()["topics"] if t["name"] == "reports" for c in t["channels"]}
         assert left == {"nightly": 250, "weekly": 0}
 

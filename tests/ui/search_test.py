@@ -34,6 +34,7 @@ def test_an_id_leads_to_its_states_and_its_dead_letter(browser, workspace):
         page.get_by_role("link", name="emails").wait_for()
         world.brokers[1].kill()
         page.reload()
+        page.locator("main").get_by_text("查询时间").wait_for()  # "Looked up at" comes with the result.
         page.locator("main").get_by_text("Broker").first.wait_for()
         assert page.get_by_role("link", name="emails").count() == 0
     assert get(world.console.address, "/api/v1/find?id=" + job)["result"] == "broker_down"

@@ -330,11 +330,13 @@ async def auth_refresh(c):
     need_exactly(await c.messages("c", 3), 3)
     if c.secret:
         wrong = nsq.Writer([c.tcp], **{**c.over, "auth_secret": "wrong"})
-        await asyncio.sleep(1)
+        refusals = []       # The Writer connects in the next turn of the loop, so it takes these handlers.
+        wrong._on_connection_error = wrong._on_connection_close = lambda **event: refusals.append(event)
         end = time.monotonic() + PATIENCE
-        while wrong.conns:
-            need(time.monotonic() < end, "a wrong secret stays connected")
+        while not (refusals or wrong.conns):
+            need(time.monotonic() < end, "a wrong secret gets no response")
             await asyncio.sleep(0.01)
+        need(not wrong.conns, "a wrong secret is accepted")
 
 
 async def ephemeral_channel(c):
