@@ -23,7 +23,6 @@ class Machine:
             pytest.skip("only root can act as other users")
         loopback_up()
         memory, self.root = workspace.folder / "memory", workspace.folder / "root"
-        # The size is only a limit. The example configuration of 0.16.0 keeps 10 GiB free.
         mount(workspace, memory, "-t", "tmpfs", "-o", "size=16g", "tmpfs")
         for name in ("changes", "work"):
             (memory / name).mkdir()
