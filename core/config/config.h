@@ -116,7 +116,7 @@ struct Config {
     std::uint64_t ephemeral_queue_messages = 10'000;  // then the newest is dropped
     bool ephemeral_channels_consume = false;
     bool bootstrap_window_yields = false;
-    bool http_consumers = false;  // on for a new installation (new_installation.h)
+    bool http_consumers = false;  // The default is chosen by new_installation.h.
   } queue;
 
   struct Tls {
@@ -227,7 +227,7 @@ struct Config {
 
   bool throwaway = false;         // `rustqueued --dev` (throwaway.h)
   bool in_pod = false;            // POD_NAME is set, so the Broker runs on Kubernetes.
-  bool new_installation = false;  // new_installation.h
+  bool new_installation = false;  // Its data has the marker of new_installation.h, or will get it.
 
   // No key sets these either. They hold when the Broker was started with the command line of nsqd.
   bool logs_listeners = false;

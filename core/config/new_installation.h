@@ -1,19 +1,17 @@
-// The defaults that only an installation made by 0.17.0 or later gets, because an upgrade must not open a route unasked.
+// Pulling is on by default, but an upgrade must not open a route unasked. This is the only place where a Broker looks at the age
+// of its data. On Kubernetes, the operator also turns pulling off for the empty volumes of an older cluster.
 //
-//  I1 Data that an earlier release has created never counts as new, whatever runs on it later.
-//  I2 In a Pod, an empty volume may belong to an old cluster that scales up. So there, only the operator can say what is new.
+//  I1 Data that was created before 0.17.0 never counts as new, whatever runs on it later.
 #pragma once
-
-#include <string_view>
 
 #include "core/config/config.h"
 
 namespace rq::broker {
 
-// The operator sets it to "true" in the StatefulSets that it creates.
-inline constexpr std::string_view kNewInstallationVariable = "RUSTQUEUE_OPERATOR_NEW_INSTALLATION";
-
 // `has_older_data` says that the data directory has FORMAT, but no storage::kNewInstallationMarker.
-void choose_installation_defaults(Config& config, const Environment& environment, bool has_older_data);
+inline void choose_installation_defaults(Config& config, bool has_older_data) {
+  config.new_installation = !has_older_data;
+  if (!config.gives("queue.http_consumers")) config.queue.http_consumers = !has_older_data;
+}
 
 }  // namespace rq::broker

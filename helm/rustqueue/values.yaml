@@ -143,7 +143,7 @@ queue:
   # Changing it restarts the Brokers. The Kodo profile ignores it.
   followOwners: true
   # Workers may receive messages over HTTP, on the port that takes publishes (docs/reference/pulling.md). It needs followOwners.
-  # null turns it on where that is possible, except in an installation from before 0.17.0.
+  # null turns it on where that is possible, but an upgrade never does.
   # Changing it restarts the Brokers. The Kodo profile refuses it.
   httpConsumers: null
   # Topics and Channels with their limits (docs/operations/topics.md). The first use restarts the Brokers, and later changes do not.
@@ -221,7 +221,7 @@ queue:
     # Creates NetworkPolicies for the queue and the operator. They admit only the peers in the next two values.
     enabled: true
     # The peers to admit, such as [{namespaceSelector: {matchLabels: {team: shop}}}]. The installation's own Pods stay admitted.
-    # Empty means the queue's namespace, or every Pod of the cluster in an installation from before 0.17.0.
+    # Empty means the queue's namespace, unless the RustQueue has the condition OpenToAllNamespaces.
     allowedFrom: []
     # Further peers to admit, such as Prometheus or another namespace, each with ipBlock, podSelector or namespaceSelector.
     extraFrom: []

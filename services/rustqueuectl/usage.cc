@@ -16,7 +16,7 @@ using ctl::Action;
 void add_rollout(UsageBuilder& usage, CLI::App& app, CtlWords& words) {
   CLI::App* rollout = app.add_subcommand("rollout", "Manage rolling updates of the Brokers");
   rollout->group("Commands")->require_subcommand(1);
-  usage.add_examples(rollout, "rollout status\nrollout restart --wait\nrollout rollback registry.example/rustqueue:0.16.0");
+  usage.add_examples(rollout, "rollout status\nrollout restart --wait\nrollout rollback registry.example/rustqueue:0.17.0");
   CLI::App* status =
       usage.command(rollout, "status", Action::rollout_status, "Watch the rollout until it finishes",
                     "rollout status\nrollout status --timeout=15m\nrollout status --watch=false   # print the progress once");
@@ -46,7 +46,7 @@ void add_rollout(UsageBuilder& usage, CLI::App& app, CtlWords& words) {
   }
   CLI::App* back =
       usage.command(rollout, "rollback", Action::rollout_rollback, "Run all Brokers on IMAGE until `rollout forward`",
-                    "rollout rollback registry.example/rustqueue:0.16.0 --wait");
+                    "rollout rollback registry.example/rustqueue:0.17.0 --wait");
   back->add_option("IMAGE", words.command.argument, "Image to roll back to")->type_name("")->required();
   usage.add_wait(back);
 }

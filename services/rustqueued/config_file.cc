@@ -53,7 +53,7 @@ std::expected<Loaded, std::string> load(const std::string& path, const broker::E
   if (FileProbe().exists(paths.format())) compatibility = read_text(paths.compatibility()).value_or("");
   broker::choose_level(out.config, environment, compatibility);
   const bool is_marked = FileProbe().exists(paths.in_root(storage::kNewInstallationMarker));
-  broker::choose_installation_defaults(out.config, environment, compatibility && !is_marked);
+  broker::choose_installation_defaults(out.config, compatibility && !is_marked);
   return out;
 }
 
@@ -97,12 +97,12 @@ broker::Environment config_environment() {
 }
 
 bool FileProbe::exists(const std::string& path) const {
-  struct stat facts {};
+  struct stat facts{};
   return ::stat(path.c_str(), &facts) == 0;
 }
 
 bool FileProbe::regular_file(const std::string& path) const {
-  struct stat facts {};
+  struct stat facts{};
   return ::stat(path.c_str(), &facts) == 0 && S_ISREG(facts.st_mode);
 }
 

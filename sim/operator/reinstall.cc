@@ -10,6 +10,8 @@
 #include <boost/json/serialize.hpp>
 #include <map>
 
+#include "core/storage/format/new_data.h"
+#include "core/storage/format/paths.h"
 #include "sim/operator/part.h"
 #include "sim/operator/pod_facts.h"
 
@@ -29,6 +31,7 @@ class Reinstall final : public Part {
     const Levels before = levels();
     const std::int64_t level = std::ranges::min_element(before, {}, &Levels::value_type::second)->second;
     const std::int64_t brokers = site_.replicas(), pulling = pulling_brokers();
+    if (plan.fresh == 0) remove_markers();
     if (!uninstall_and_install(queue->at("spec"))) return;
     const auto serves = [&] { return has_condition(*site_.queue(), "Ready") && site_.replicas() == brokers; };
     if (!holds(site_.wait(serves, kStepNs), "JR1: the cluster does not come back")) return;
@@ -63,6 +66,12 @@ class Reinstall final : public Part {
     return std::ranges::count_if(site_.broker_pods(), [this](const std::string& pod) {
       return site_.broker(pod) != nullptr && site_.broker(pod)->config().queue.http_consumers;
     });
+  }
+
+  // The volumes of a real installation of 0.16.0 have none, but this release has created those of the seed.
+  void remove_markers() {
+    for (const std::string& pod : site_.broker_pods())
+      site_.k8s().disk("data-" + pod)->remove(storage::DataPaths("/data").in_root(storage::kNewInstallationMarker));
   }
 
   bool holds(bool condition, std::string_view otherwise) {

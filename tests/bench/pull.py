@@ -29,8 +29,7 @@ def cluster_on_gp3(server: Path) -> Iterator[Cluster]:
     with contextlib.ExitStack() as stack:
         rigs = [stack.enter_context(Rig()) for _ in range(3)]
         cluster = Cluster(stack.enter_context(Workspace(server.parent)), brokers=0)
-        pulling = {"queue": {"http_consumers": True}}  # A baseline of 0.16.0 has it off by default.
-        cluster.brokers = [rig.workspace.broker(pulling, data=rig.directory("data"), program=server, base={}, node=node)
+        cluster.brokers = [rig.workspace.broker(data=rig.directory("data"), program=server, base={}, node=node)
                            .wait_healthy() for node, rig in enumerate(rigs, 1)]
         cluster.broker_list = ",".join(broker.address for broker in cluster.brokers)
         cluster.complete().create("t", "c")

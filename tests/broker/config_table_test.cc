@@ -154,7 +154,7 @@ constexpr Row kRows[] = {
 TEST(ConfigTable, HoldsEveryKeyWithItsDefaultAndItsVariable) {
   Config for_new_data;
   choose_level(for_new_data, {}, std::nullopt);
-  choose_installation_defaults(for_new_data, {}, false);
+  choose_installation_defaults(for_new_data, false);
   std::set<std::string_view> expected;
   for (const Row& row : kRows) {
     const ConfigKey* key = find_config_key(row.key);

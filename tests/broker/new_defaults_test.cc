@@ -42,18 +42,15 @@ TEST(Defaults, RequiredCertificatesRequireTls) {
   }
 }
 
-TEST(Defaults, PullingIsOnOnlyForANewInstallationUnlessItIsSet) {
+TEST(Defaults, PullingIsOnExceptForOlderDataUnlessItIsSet) {
   const auto pulls = [](const Environment& variables, bool has_older_data) {
     Config config = with_variables(variables);
-    choose_installation_defaults(config, variables, has_older_data);
+    choose_installation_defaults(config, has_older_data);
     return config.queue.http_consumers;
   };
-  const Environment marked_pod{{"POD_NAME", "q-0"}, {std::string(kNewInstallationVariable), "true"}};
   EXPECT_TRUE(pulls({}, false));
   EXPECT_FALSE(pulls({}, true));
-  EXPECT_FALSE(pulls({{"POD_NAME", "q-3"}}, false));
-  EXPECT_TRUE(pulls(marked_pod, false));
-  EXPECT_FALSE(pulls(marked_pod, true));
+  EXPECT_TRUE(pulls({{"POD_NAME", "q-3"}}, false));
   EXPECT_FALSE(pulls({{"RUSTQUEUE_QUEUE_HTTP_CONSUMERS", "false"}}, false));
   EXPECT_TRUE(pulls({{"RUSTQUEUE_QUEUE_HTTP_CONSUMERS", "true"}}, true));
 }

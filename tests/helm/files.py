@@ -100,7 +100,6 @@ def cases() -> Iterator[tuple[str, str | None]]:
     specs = [completed(each["spec"], chart.definition("rustqueues")["spec"]) for each in (plain, new["RustQueue/rustqueue"])]
     yield "k8s/rustqueue.yaml is what the chart installs", faults({}, difference(*specs))
 
-    yield "values-new.yaml can still be named, and changes nothing", None if chart.render({}, "-f", str(chart.CHART / "values-new.yaml")) == chart.render() else "it has values"
     yield from flux()
 
     dashboard = (chart.CHART / "dashboards" / "rustqueue.json").read_text()

@@ -62,7 +62,6 @@ def test_an_upgrade_from_the_previous_release_asks_for_nothing_new_with_either_C
         return spec.get("storageFeatureLevel", 1), pulls, spec["networkPolicy"]["allowedFrom"], spec["followOwners"], spec["storageClassName"]
     run("helm", "install", "q", RELEASED_CHART)
     before = asked()
-    assert "outdated CRD asks for storage feature level 1" in run("helm", "install", "r", CHART, "--set", "queue.name=r", "--dry-run=server")
     for _ in ("the old CRD", "the new CRD"):
         for reuse in ("--reuse-values", "--reset-then-reuse-values"):
             run("helm", "upgrade", "q", CHART, reuse)

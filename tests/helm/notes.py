@@ -17,7 +17,7 @@ NO_POD, NO_POLICIES = "It admits no Pod until console.allowedFrom lists one", {"
 TLS = {"clientTlsSecretName": "tls"}
 VERIFIED = {**TLS, "clientTls": {"clientAuth": "require-verify"}}
 CLEAR, HTTPS = "NOTE: these stay in clear text", "speaks NSQ, https://rustqueue-proxy.prod.svc:4152 HTTPS.\n"
-LEVEL, PULLING = "queue.storageFeatureLevel=3 restarts", "needs queue.httpConsumers=true"
+LEVEL, PULLING = "queue.storageFeatureLevel=3 restarts", "HTTP workers use the proxy"
 NAMESPACE, LISTING, PROMETHEUS = "admits only namespace prod ", "{networkPolicy: {extraFrom: [{namespaceSelector:", "List the namespace of Prometheus"
 
 
@@ -41,7 +41,7 @@ CASES: list[tuple[str, chart.Object, list[str], list[str]]] = [
     ("every way in", {"queue": {**VERIFIED, "requireCredentials": True, "usersSecretName": "users", "websocket": {"enabled": True}, "proxyService": {"type": "NodePort"},
                                 "externalAccess": {"enabled": True, "sourceRanges": ["203.0.113.0/24"]}}, "console": {"management": {"enabled": True}}}, [], ["WARNING"]),
     ("a fixed count needs no Nodes to be counted", {"rbac": {"clusterRead": False}, "queue": {"replicas": 2}}, [], ["WARNING", LONE]),
-    ("a trial", values_of("values-trial.yaml"), ["minute:\n  kubectl wait", "HTTP workers use the proxy"], [LEVEL, PULLING, "kubectl label", LONE]),
+    ("a trial", values_of("values-trial.yaml"), ["minute:\n  kubectl wait", PULLING], [LEVEL, "kubectl label", LONE]),
     ("the operator alone", {"queue": {"create": False}}, ["is in namespace prod"], ["Broker", "Console"]),
     ("without a Console", {"console": {"enabled": False}}, [], ["Console"]),
     ("a Console that changes things", {"console": {"management": {"enabled": True}}}, [CONSOLE, UNLOCK, "console.management.hosts"], [READS]),

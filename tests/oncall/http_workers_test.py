@@ -5,7 +5,7 @@ from tests.support.cluster import Cluster
 from tests.support.waiting import until
 from tests.support.web import exchange
 
-AGENT = "rustqueue-python/0.16.0 (mailer-1)"
+AGENT = "rustqueue-python/0.17.0 (mailer-1)"
 
 
 def test_a_worker_with_eight_jobs_on_three_brokers_is_one_row(workspace):

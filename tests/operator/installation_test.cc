@@ -1,5 +1,7 @@
 // What a new installation gets by default, and that an older one keeps what it has.
-#include "core/config/new_installation.h"
+#include "core/operator/pass/installation.h"
+
+#include "core/storage/format/new_data.h"
 #include "tests/operator/incident.h"
 #include "tests/operator/scene.h"
 
@@ -95,6 +97,17 @@ TEST_F(Installation, an_old_one_keeps_a_level_that_its_spec_no_longer_states) {
   EXPECT_EQ(uid("Pod", "q-0"), first);
 }
 
+TEST_F(Installation, an_old_one_pulls_only_if_its_spec_says_so_and_records_no_protection) {
+  begin(true);
+  EXPECT_EQ(kube::text_at(*k8s.find("StatefulSet", "q"), {"metadata", "annotations", "rustqueue.io/protections"}), "");
+  settle_on(R"({"podTemplate":{"broker":{"env":[{"name":"RUSTQUEUE_QUEUE_HTTP_CONSUMERS","value":"true"}]}}})");
+  EXPECT_EQ(brokers(), "1p 1p");
+  settle_on(R"({"podTemplate":null})");
+  EXPECT_EQ(brokers(), "1 1");
+  settle_on(R"({"brokerConfig":{"queue.http_consumers":"true"}})");
+  EXPECT_EQ(brokers(), "1p 1p");
+}
+
 TEST_F(Installation, an_old_one_says_that_it_admits_every_Pod_until_the_clients_are_stated) {
   begin(true);
   EXPECT_EQ(condition("OpenToAllNamespaces", "status"), "True");
@@ -145,6 +158,8 @@ TEST_F(Installation, large_messages_need_no_level_in_a_new_one) {
 
 TEST_F(Installation, a_reinstall_leaves_old_volumes_as_they_are_and_adds_Brokers_at_their_level) {
   begin(true);
+  for (const char* claim : {"data-q-0", "data-q-1"})  // 0.16.0 would have created them without it.
+    k8s.disk(claim)->remove(fmt::format("/data/{}", storage::kNewInstallationMarker));
   uninstall();
   begin(false);
   EXPECT_EQ(brokers(), "1 1");
@@ -174,7 +189,7 @@ TEST(NewInstallation, is_not_forgotten_while_a_foreign_StatefulSet_has_its_name)
   EXPECT_EQ(scene.condition("Stalled"), "True NameConflict");
   scene.objects.clear();
   scene.settle();
-  EXPECT_NE(boost::json::serialize(scene.object(kStatefulSets, "q")).find(broker::kNewInstallationVariable), std::string::npos);
+  EXPECT_NE(boost::json::serialize(scene.object(kStatefulSets, "q")).find(kNewInstallationVariable), std::string::npos);
 }
 
 }  // namespace

@@ -111,7 +111,7 @@ TEST(KodoDecommission, K_52_a_later_preflight_failure_creates_no_Gateway) {
   scene.migrate();
   decommission_completely(scene);
   scene.disable(false);
-  scene.ability = R"({"binary_version":"0.16.0","data_format":6})";
+  scene.ability = R"({"binary_version":"0.17.0","data_format":6})";
   scene.set("image", "rq:0");
   scene.objects.erase({kDeployments.plural, "q-discovery"});
   ASSERT_TRUE(scene.reaches("PreflightBlocked"));

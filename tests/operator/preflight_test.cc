@@ -37,7 +37,7 @@ TEST(Preflight, OP32_an_image_that_cannot_read_the_data_is_not_gone_back_to) {
   scene.level = 2;
   scene.settle();
   const std::string pod = scene.brokers.at(0).uid;
-  scene.ability = R"({"binary_version":"0.16.0","data_format":7,"minimum_reader_feature_level":1,"maximum_reader_feature_level":1,
+  scene.ability = R"({"binary_version":"0.17.0","data_format":7,"minimum_reader_feature_level":1,"maximum_reader_feature_level":1,
                       "maximum_writer_feature_level":1,"maximum_message_bytes":104857600,"maximum_batch_bytes":134217728})";
   scene.set("rollout", Object{{"rollbackToImage", "rq:0"}});
   scene.settle();
@@ -70,27 +70,27 @@ std::string go_to(Scene& scene, const char* version, int level) {
 
 TEST(Preflight, with_mixed_levels_an_image_must_open_the_highest) {
   Scene scene;
-  ASSERT_EQ(go_to(scene, "0.17.0", 3), "Ready");
+  ASSERT_EQ(go_to(scene, "0.18.0", 3), "Ready");
   scene.answers.at("q-1").level = 3;
-  ASSERT_EQ(go_to(scene, "0.17.0", 3), "Ready");
-  EXPECT_EQ(go_to(scene, "0.16.0", 2), "PreflightBlocked");
+  ASSERT_EQ(go_to(scene, "0.18.0", 3), "Ready");
+  EXPECT_EQ(go_to(scene, "0.17.0", 2), "PreflightBlocked");
   EXPECT_NE(scene.message().find("up to 2, but level 3"), std::string::npos) << scene.message();
-  EXPECT_EQ(scene.brokers.at(2).image, "rq:0.17.0");
-  EXPECT_EQ(go_to(scene, "0.16.1", 3), "Ready");
-  EXPECT_EQ(scene.brokers.at(2).image, "rq:0.16.1");
+  EXPECT_EQ(scene.brokers.at(2).image, "rq:0.18.0");
+  EXPECT_EQ(go_to(scene, "0.17.1", 3), "Ready");
+  EXPECT_EQ(scene.brokers.at(2).image, "rq:0.17.1");
 }
 
-TEST(Preflight, an_image_before_0_16_is_refused_as_a_target_but_its_Brokers_roll_forward) {
+TEST(Preflight, an_image_before_0_17_is_refused_as_a_target_but_its_Brokers_roll_forward) {
   Scene scene;
   scene.settle();
-  for (const char* version : {"0.9.0", "0.15.9"}) {
+  for (const char* version : {"0.9.0", "0.16.9"}) {
     EXPECT_EQ(go_to(scene, version, 3), "PreflightBlocked");
     EXPECT_EQ(scene.message(),
-              fmt::format("image rq:{0} is incompatible: it is version {0}, but this operator needs 0.16.0 or later", version));
+              fmt::format("image rq:{0} is incompatible: it is version {0}, but this operator needs 0.17.0 or later", version));
     EXPECT_EQ(scene.brokers.at(2).image, "rq:1");
   }
   for (auto& [pod, answer] : scene.answers) answer.binary.version = "0.15.0";
-  for (const char* version : {"0.16.0", "0.100.0", "1.0.0"}) {
+  for (const char* version : {"0.17.0", "0.100.0", "1.0.0"}) {
     EXPECT_EQ(go_to(scene, version, 3), "Ready") << scene.message();
     EXPECT_EQ(scene.brokers.at(0).image, fmt::format("rq:{}", version));
   }
@@ -159,7 +159,7 @@ TEST(Preflight, OP42_a_program_that_says_nothing_is_an_error) {
 TEST(Preflight, OP43_only_the_new_image_needs_the_live_feed) {
   Scene scene;
   const std::string able = scene.ability;
-  scene.ability = R"({"binary_version":"0.16.0","data_format":7,"minimum_reader_feature_level":1,"maximum_reader_feature_level":2,
+  scene.ability = R"({"binary_version":"0.17.0","data_format":7,"minimum_reader_feature_level":1,"maximum_reader_feature_level":2,
                       "maximum_writer_feature_level":2,"maximum_message_bytes":104857600,"maximum_batch_bytes":134217728})";
   scene.settle();
   scene.set("websocket", Object{{"enabled", true}});

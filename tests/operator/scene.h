@@ -180,7 +180,7 @@ class Scene {
   BrokerHistory history;
   bool probes_end = true, whole_cluster = true;
   std::string ability =
-      R"({"binary_version":"0.16.0","data_format":7,"minimum_reader_feature_level":1,"maximum_reader_feature_level":2,
+      R"({"binary_version":"0.17.0","data_format":7,"minimum_reader_feature_level":1,"maximum_reader_feature_level":2,
           "maximum_writer_feature_level":2,"maximum_message_bytes":104857600,"maximum_batch_bytes":134217728,"websocket_ttl_live_v1":true,
           "kodo_gateway_v1":true})";
   std::vector<std::string> done;  // "apply statefulsets/q", "delete pods/q-2", "drain q-2", "resume q-2"

@@ -16,9 +16,9 @@ TEST(Upgrade, restarts_no_Broker) {
   scene.settle();
   EXPECT_EQ(scene.operation("revision"), "99471fe0d4c2ddc45e7c270cd06ab720");
   const Json& set = scene.object(kStatefulSets, "q");
-  // Two variables and the policy are no part of the revision, so they reach a Pod only when something else replaces it.
+  // Three variables and the policy are no part of the revision, so they reach a Pod only when something else replaces it.
   Object& container = scene.object(kStatefulSets, "q").at("spec").at("template").at("spec").at("containers").at(0).as_object();
-  for (int i = 0; i < 2; ++i) container.at("env").as_array().pop_back();
+  for (int i = 0; i < 3; ++i) container.at("env").as_array().pop_back();
   container.stable_erase("terminationMessagePolicy");
   EXPECT_EQ(fingerprint(boost::json::serialize(set.at("spec").at("template"))), "43cae145c8285bd6dadbcfb2601ad2f8");
   // A server refuses another one for the set that is there.
@@ -28,13 +28,6 @@ TEST(Upgrade, restarts_no_Broker) {
   scene.pass();
   EXPECT_TRUE(scene.done.empty());
   EXPECT_EQ(boost::json::serialize(set).find("ADOPT_LEVEL"), std::string::npos);
-}
-
-TEST(Upgrade, removes_a_condition_that_only_0_16_maintains) {
-  Scene scene;
-  scene.set_status(R"({"conditions":[{"type":"UsersUnguarded","status":"True","reason":"CredentialsNotRequired"}]})");
-  scene.settle();
-  EXPECT_EQ(scene.condition("UsersUnguarded"), "");
 }
 
 }  // namespace

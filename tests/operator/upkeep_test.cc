@@ -184,7 +184,7 @@ TEST(Reconcile, OP78_a_lost_Node_costs_no_Broker_and_stops_no_growth) {
 
 TEST(Reconcile, OP33_OP34_a_level_comes_after_the_image_that_has_it) {
   Scene scene;
-  scene.ability = R"({"binary_version":"0.16.0","data_format":7,"minimum_reader_feature_level":1,"maximum_reader_feature_level":1,
+  scene.ability = R"({"binary_version":"0.17.0","data_format":7,"minimum_reader_feature_level":1,"maximum_reader_feature_level":1,
                       "maximum_writer_feature_level":1,"maximum_message_bytes":104857600,"maximum_batch_bytes":134217728})";
   scene.settle();
   const std::string old = scene.ability;

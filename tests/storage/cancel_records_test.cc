@@ -68,7 +68,6 @@ TEST(CancelRecords, AFrameHasItsGoldenBytes) {
   }
 }
 
-// These two functions are as in 0.16.0, so this is what a rollback relies on.
 TEST(CancelRecords, TheJournalTakesTheLogAndNobodyTakesItForALostChannel) {
   const DataPaths paths("data");
   const std::string path = paths.wal("t", kCancelLogChannel);

@@ -119,7 +119,7 @@ def test_how_it_looks(browser, workspace, pictures, width, language, theme):
     fail_all(world)
     for number in (0, 1, 1):
         world.publish(number)
-        world.receive(number, "rustqueue-python/0.16.0 (mailer-7f9c)")
+        world.receive(number, "rustqueue-python/0.17.0 (mailer-7f9c)")
     world.brokers[2].kill()
 
     def look(name):
@@ -242,10 +242,10 @@ def test_an_http_worker_is_one_row(browser, workspace):
     world = World(workspace)
     for number in range(8):
         world.publish(number % 3)
-        world.receive(number % 3, "rustqueue-python/0.16.0 (mailer-1)")
+        world.receive(number % 3, "rustqueue-python/0.17.0 (mailer-1)")
     with opened(browser, world.url, ADDRESS) as page:
         row = page.get_by_role("region", name="HTTP workers").locator("tbody tr")
         row.wait_for()
         *cells, held = row.locator("th, td").all_text_contents()
-        assert cells == ["127.0.0.1 rustqueue-python/0.16.0 (mailer-1)", "8"] and held != "–"
+        assert cells == ["127.0.0.1 rustqueue-python/0.17.0 (mailer-1)", "8"] and held != "–"
         assert tile(page, "HTTP workers") == "1" and page.get_by_text("RDY", exact=True).count() == 0

@@ -39,13 +39,6 @@ def test_older_data_keeps_pulling_off_until_it_is_set(workspace):
     assert broker.restart({"queue": {"http_consumers": True}}).post(RECEIVE)[1] == b"card 4111"
 
 
-@pytest.mark.parametrize("is_marked", [False, True])
-def test_in_a_pod_only_the_operator_says_what_is_new(workspace, is_marked):
-    broker = with_a_job(workspace, env={"POD_NAME": "q-0", "RUSTQUEUE_OPERATOR_NEW_INSTALLATION": str(is_marked).lower()})
-    broker.post(RECEIVE, want=200 if is_marked else 403)
-    assert (broker.data / MARKER).exists() == is_marked
-
-
 def test_other_users_can_open_nothing_of_new_data(workspace):
     data = with_a_job(workspace).data
     assert mode(data) == 0o700

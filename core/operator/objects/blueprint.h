@@ -30,10 +30,12 @@ struct Blueprint {
   std::string config;                   // of the Brokers
   std::optional<std::string> topics;    // their topics file, if they read one
   Array variables;                      // of the Brokers, from spec.brokerConfig
-  std::int64_t shutdown_seconds = 0;    // that these give a Broker; 0 without them
+  Array defaults;                       // more of them, which are no part of the revision (installation.h)
+  bool admits_all_namespaces = false;   // although the spec doesn't say so
+  bool has_had_brokers = false;         // whose level the status tells, if the StatefulSet is gone
+  std::int64_t shutdown_seconds = 0;    // that `variables` give a Broker; 0 without them
   bool adopts_level = false;            // Its Brokers open data of a higher level (storage_level.h).
   std::int64_t new_data_level = 0;      // They create data at this level, if `config` has a lower one.
-  bool is_new = false;                  // installation.h
   Object level_annotations;             // of the StatefulSet
   // `config` at the lower levels with which Brokers started before the queue adopted theirs. The revision is that of the first.
   std::vector<std::string> configs_before_adoption;
@@ -44,9 +46,6 @@ struct Blueprint {
   Topology topology;                    // where the Kodo cutover stands
 
   bool under_kodo() const { return spec.kodo.enabled || topology.profile; }
-  // A busy HTTP worker doesn't create its Channel on a new Broker, so pulling needs Brokers that follow the other owners.
-  bool pulls_by_default() const { return is_new && spec.follows_owners; }
-  bool admits_all_namespaces() const { return !is_new && spec.only_peers.empty(); }
   bool proxy_serves_https() const { return !spec.proxy_tls_secret.empty() && !under_kodo(); }
 };
 

@@ -4,7 +4,6 @@
 
 #include "core/config/config_keys.h"
 #include "core/config/level_choice.h"
-#include "core/config/new_installation.h"
 #include "core/config/start_drained.h"
 #include "core/operator/objects/blueprint.h"
 #include "core/operator/objects/protections.h"
@@ -31,15 +30,6 @@ Object port(std::string_view name, std::int64_t number) {
   return {{"name", to_json(name)}, {"containerPort", number}, {"protocol", "TCP"}};
 }
 
-// The mark turns pulling on, so it comes with the switch where that must stay off. spec.brokerConfig still has the last word.
-void mark_as_new(const Blueprint& from, Array& env) {
-  env.push_back(variable(broker::kNewInstallationVariable, "true"));
-  if (from.new_data_level > 1) env.push_back(variable(broker::kNewDataLevelVariable, fmt::format("{}", from.new_data_level)));
-  constexpr std::string_view kPulling = "queue.http_consumers";
-  if (!from.pulls_by_default() && !from.spec.broker_config.contains(to_json(kPulling)))
-    env.push_back(variable(broker::find_config_key(kPulling)->full_variable(), "false"));
-}
-
 Object broker_container(const Blueprint& from) {
   const std::string address = fmt::format("$(POD_NAME).{}.$(POD_NAMESPACE).svc", brokers_name(from.queue));
   Array mounts{mount("data", "/data", false), mount("config", "/etc/rustqueue", true),
@@ -54,7 +44,8 @@ Object broker_container(const Blueprint& from) {
     env.push_back(variable("RUSTQUEUE_BROKER_DISCOVERY_URLS", fmt::format("http://{}:4161", discovery_name(from.queue))));
   if (from.topics) env.push_back(variable("RUSTQUEUE_TOPICS_FILE", fmt::format("/etc/rustqueue/{}", kTopicsKey)));
   if (from.adopts_level) env.push_back(variable(broker::kAdoptLevelVariable, "true"));
-  if (from.is_new) mark_as_new(from, env);
+  if (from.new_data_level > 1) env.push_back(variable(broker::kNewDataLevelVariable, fmt::format("{}", from.new_data_level)));
+  env.insert(env.end(), from.defaults.begin(), from.defaults.end());
   if (from.spec.console_letters) env.push_back(variable("RUSTQUEUE_SECURITY_CONSOLE_DEAD_LETTERS", "true"));
   if (from.spec.console_errors) env.push_back(variable("RUSTQUEUE_SECURITY_CONSOLE_ERRORS", "true"));
   // A kubelet reads it at each start of the container, so neither a scale-down nor its end changes the template.

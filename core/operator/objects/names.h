@@ -40,7 +40,7 @@ inline constexpr std::string_view kSecuredAnnotation = "rustqueue.io/secured-con
 inline constexpr std::string_view kHeldAnnotation = "rustqueue.io/held-for";    // on the budget, while it refuses evictions
 inline constexpr std::string_view kEmptiedAnnotation = "rustqueue.io/emptied";  // on a retained PVC
 // On a RustQueue. With "IfPulling", the chart leaves spec.proxyPreferSameNode to the operator, which knows whether workers pull
-// by default. It is no field, because an upgrade may keep the CRDs of 0.16.0.
+// by default.
 inline constexpr std::string_view kSameNodeAnnotation = "rustqueue.io/prefer-same-node";
 // On a Pod of the chart that admits the same clients as the queue of this name.
 inline constexpr std::string_view kPeersLabel = "rustqueue.io/peers-of";

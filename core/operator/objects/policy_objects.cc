@@ -48,7 +48,7 @@ Object kodo_peer(const Spec::Kodo& kodo) {
 Array cluster_peers(const Blueprint& from) {
   const Spec& spec = from.spec;
   Array out;
-  if (from.admits_all_namespaces()) {
+  if (from.admits_all_namespaces) {
     out.push_back(Object{{"namespaceSelector", Object()}});
   } else {
     out.push_back(own_peer(from));

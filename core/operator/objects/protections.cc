@@ -12,8 +12,6 @@
 namespace rq::op {
 namespace {
 
-constexpr std::string_view kCredentials = "spec.requireCredentials";
-
 struct Protection {
   std::string_view field;
   bool (*is_in)(const Spec&);
@@ -22,7 +20,7 @@ struct Protection {
 
 // The chart has the same list in _upgrade.tpl. No name is a part of another one.
 constexpr Protection kProtections[] = {
-    {kCredentials, [](const Spec& spec) { return spec.requires_credentials; }},
+    {"spec.requireCredentials", [](const Spec& spec) { return spec.requires_credentials; }},
     {"spec.clientTlsSecretName", [](const Spec& spec) { return !spec.tls_secret.empty(); }, "security.tls.certificate_file"},
     {"spec.clientTls.required", [](const Spec& spec) { return spec.tls_required; }, "security.tls.required", "true"},
     {"spec.clientTls.clientAuth", [](const Spec& spec) { return spec.tls_client_auth == "require-verify"; },
@@ -39,11 +37,7 @@ const Json* own_object(const Observation& seen, const kube::Resource& resource, 
 
 std::string_view recorded_protections(const Observation& seen) {
   const Json* set = own_object(seen, kStatefulSets, kube::name_of(seen.queue));
-  if (set == nullptr) return {};
-  const std::string_view recorded = kube::text_at(*set, {"metadata", "annotations", kProtectionsAnnotation});
-  // 0.16.0 keeps no record, and marks the template only for requireCredentials.
-  const bool marked = !kube::text_at(*set, {"spec", "template", "metadata", "annotations", kSecuredAnnotation}).empty();
-  return recorded.empty() && marked ? kCredentials : recorded;
+  return set == nullptr ? std::string_view() : kube::text_at(*set, {"metadata", "annotations", kProtectionsAnnotation});
 }
 
 }  // namespace

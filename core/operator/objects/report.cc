@@ -69,7 +69,6 @@ Array conditions_of(const Json& was, const Report& report, std::int64_t generati
   if (auto degraded = degraded_condition(was, report)) now.push_back(std::move(*degraded));
   std::map<std::string, Json> by_type;
   for (const Json& old : kube::list_at(was, {"conditions"})) by_type[member_text(old, "type")] = old;
-  by_type.erase("UsersUnguarded");  // 0.16.0 writes it, and nothing else would ever clear it.
   for (const Condition& condition : now) by_type[std::string(condition.type)] = condition_of(was, condition, generation, time);
   Array out;
   for (auto& [type, condition] : by_type) out.push_back(std::move(condition));

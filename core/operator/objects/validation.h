@@ -25,8 +25,8 @@ std::string memory_limit_of(const Spec& spec);  // of its container; empty: none
 std::string defect_of(const Spec& spec, std::int64_t floor);
 std::string defect_of_kodo(const Spec& spec);  // the part of it that the Kodo profile adds
 
-// Why the Service NAME-external would admit anybody; empty: it would not. 0.16.0 allowed that, so it is no part of defect_of():
-// the operator refuses to create or change such a Service, but goes on with a queue that already runs.
+// Why the Service NAME-external would admit anybody; empty: it would not. A queue from 0.16.0 can have such a Service, so
+// this is no part of defect_of(): the operator refuses to create or change one, but goes on with a queue that already runs.
 std::string defect_of_proxy_service(const Spec& spec);
 // Without NetworkPolicies, only a load balancer enforces them.
 bool has_proxy_ranges(const Spec& spec);

@@ -91,7 +91,7 @@ std::string unmet_demand(const wire::Capabilities& has, const Spec& spec, std::i
 
 // What the target image lacks; empty: nothing. Running Brokers are held to less, so that a queue can always roll forward.
 std::string missing_ability(const wire::Capabilities& has, const Spec& spec, const Observation& seen) {
-  constexpr std::uint64_t kOldestMinor = 16;
+  constexpr std::uint64_t kOldestMinor = 17;
   const std::string_view version = has.version;
   if (version.starts_with("0.") && parse_decimal(version.substr(2, version.find('.', 2) - 2)).value_or(0) < kOldestMinor)
     return fmt::format("it is version {}, but this operator needs 0.{}.0 or later", version, kOldestMinor);

@@ -149,7 +149,7 @@ void Pass::apply_front(const Blueprint& from) {
   apply(kRoleBindings, runtime_binding(from));
   if (from.topology.profile) apply_topology(from, from.spec.has_policies, kPolicies, proxy_policy(from));
   apply_topology(from, from.spec.has_policies, kPolicies, front_policy(from));
-  apply_if(from.spec.has_policies && from.admits_all_namespaces(), kPolicies, all_namespaces_policy(from));
+  apply_if(from.spec.has_policies && from.admits_all_namespaces, kPolicies, all_namespaces_policy(from));
   apply(kServices, brokers_service(from));
   apply_topology(from, true, kServices, discovery_service(from));
   apply_topology(from, true, kServices, lookupd_service(from));
@@ -280,7 +280,7 @@ Plan Pass::conclude() {
   if (auto applied = topics_->condition(current_)) report_.conditions.push_back(std::move(*applied));
   if (auto applied = broker_config_.condition(seen_, current_)) report_.conditions.push_back(std::move(*applied));
   if (auto applied = level_->condition()) report_.conditions.push_back(std::move(*applied));
-  if (auto marked = installation_condition(seen_.queue, blueprint_)) report_.conditions.push_back(std::move(*marked));
+  if (auto marked = installation_condition(seen_.queue, set_)) report_.conditions.push_back(std::move(*marked));
   if (auto guarded = nodes_protected(seen_)) report_.conditions.push_back(std::move(*guarded));
   if (auto leaving = scaling_down(seen_, leaver_, only_scale_down_remains()); leaving && report_.phase)
     report_.conditions.push_back(std::move(*leaving));

@@ -40,10 +40,9 @@ StorageLevel::StorageLevel(const Observation& seen, const Json* set, const Bluep
   const std::int64_t reported = kube::number_at(seen.queue, {"status", "activeStorageFeatureLevel"}).value_or(1);
   floor_ = std::max({told_, reported, adopts_ && set != nullptr ? lowest_ : highest_});
 
-  if (blueprint.is_new && !is_stated_)
-    new_data_ = static_cast<std::int64_t>(
-        set == nullptr ? broker::highest_level()
-                       : parse_decimal(template_variable(*set, broker::kNewDataLevelVariable)).value_or(0));
+  if (!is_stated_ && set != nullptr)
+    new_data_ = static_cast<std::int64_t>(parse_decimal(template_variable(*set, broker::kNewDataLevelVariable)).value_or(0));
+  if (!is_stated_ && set == nullptr && !blueprint.has_had_brokers) new_data_ = static_cast<std::int64_t>(broker::highest_level());
   if (lowest_ > 0) new_data_ = std::min(new_data_, lowest_);
 
   const std::int64_t revised = annotation(kAdoptedAnnotation) == told_ ? annotation(kAdoptedFromAnnotation) : 0;

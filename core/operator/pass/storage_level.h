@@ -4,8 +4,8 @@
 //  I2 In a StatefulSet that adopts, a Broker opens data of a higher level at that level. The queue takes a level only if every
 //     Broker has it, so one retained volume raises no other. In an older StatefulSet it takes the highest.
 //  I3 Taking a level that every Broker has keeps the revision, and so replaces no Pod.
-//  I4 Unless the spec has a level, a new installation creates its data at the highest one, and then takes that by I2. The level
-//     for new data never rises afterwards, and falls to that of the Brokers if retained volumes have a lower one.
+//  I4 Unless the spec has a level, an empty volume gets that of the other Brokers, or the highest if there are none. The queue
+//     then takes it by I2. The level for new data never rises, and falls to that of retained volumes once they have answered.
 #pragma once
 
 #include <cstdint>
@@ -21,7 +21,7 @@ namespace rq::op {
 
 class StorageLevel {
  public:
-  // `set`: the Brokers' StatefulSet, or null. Of `blueprint` it reads the spec as it was given, and `is_new`.
+  // `set`: the Brokers' StatefulSet, or null. Of `blueprint` it reads the spec as it was given, and `has_had_brokers`.
   StorageLevel(const Observation& seen, const Json* set, const Blueprint& blueprint);
 
   std::int64_t floor() const { return floor_; }  // below which the Brokers are not configured, whatever the spec says

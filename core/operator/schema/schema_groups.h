@@ -254,7 +254,7 @@ inline constexpr Field kNetworkPolicy[] = {
      .preset = "true"},
     {.name = "allowedFrom",
      .type = Type::list,
-     .about = "Who may connect. Empty means the queue's namespace, or every Pod if the queue was created before 0.17.0. "
+     .about = "Who may connect. Empty means the queue's namespace, unless it has the condition OpenToAllNamespaces. "
               "The queue's own Pods and the operator always may.",
      .preset = "[]",
      .members = kPeer,

@@ -1,5 +1,5 @@
-// The file in which a clean stop saves the leases of HTTP workers. A Broker can do without it, and versions before 0.16.0 ignore
-// it. Numbers are big-endian, a text is a u8 size and its bytes, and times are signed milliseconds.
+// The file in which a clean stop saves the leases of HTTP workers. A Broker can do without it.
+// Numbers are big-endian, a text is a u8 size and its bytes, and times are signed milliseconds.
 //
 //   file   "RQL1", u64 registry revision of the stop, the leases, u32 CRC-32C of the bytes before
 //   lease  the texts topic, channel, address and user_agent; u64 start_id, number, began_unix, age_ms; u16 n; n jobs

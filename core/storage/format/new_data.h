@@ -12,7 +12,7 @@ namespace rq::storage {
 
 // An empty file, which is durable before FORMAT. Defaults that weaken a guarantee of 0.10.1 apply only to data that has it.
 inline constexpr std::string_view kNewDataMarker = "created-since-0.11";
-// The same for the defaults that would open a route on an upgrade. A new Broker of an old cluster doesn't get it.
+// The same for the defaults that would open a route on an upgrade.
 inline constexpr std::string_view kNewInstallationMarker = "installed-since-0.17";
 
 // 64 for each millisecond since 2026, so that a directory that replaces another one is unlikely to repeat its ids. Every later

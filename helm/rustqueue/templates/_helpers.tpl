@@ -91,19 +91,12 @@ readOnlyRootFilesystem: true
 capabilities: {drop: [ALL]}
 {{- end -}}
 
-{{- /* For the notes: what a low feature level costs. An installation also gets one from the default in the CRD of 0.16.0. */ -}}
+{{- /* For the notes: what a low feature level costs. */ -}}
 {{- define "rustqueue.lowLevel" -}}
-{{- $level := (include "rustqueue.values" . | fromJson).storageFeatureLevel -}}
-{{- $preset := "" -}}
-{{- if and (not $level) .Release.IsInstall .Values.rbac.clusterRead -}}
-  {{- range ((lookup "apiextensions.k8s.io/v1" "CustomResourceDefinition" "" "rustqueues.rustqueue.io").spec).versions -}}
-    {{- $preset = .schema.openAPIV3Schema.properties.spec.properties.storageFeatureLevel.default -}}
-  {{- end -}}
-{{- end -}}
-{{- with or $level $preset }}
+{{- with (include "rustqueue.values" . | fromJson).storageFeatureLevel }}
 {{- if lt (int .) 3 }}
 
-NOTE: {{ if $level }}these values ask{{ else }}the cluster's outdated CRD asks{{ end }} for storage feature level {{ . }}. Below level 3, each busy Topic and Channel needs its own
+NOTE: these values ask for storage feature level {{ . }}. Below level 3, each busy Topic and Channel needs its own
 fsyncs, which use up a cloud volume's IOPS, and a delayed message keeps later messages on disk. Raising the level with
 queue.storageFeatureLevel=3 restarts the Brokers, and cannot be undone.
 {{- end }}
@@ -117,8 +110,8 @@ queue.storageFeatureLevel=3 restarts the Brokers, and cannot be undone.
 {{ if $policies.allowedFrom }}
 NOTE: only the clients in queue.networkPolicy.allowedFrom and extraFrom can connect. Others time out until you list them:
 {{- else }}
-NOTE: a new installation admits only namespace {{ .Release.Namespace }} and queue.networkPolicy.extraFrom, while one from before 0.17.0
-admits every Pod until you set queue.networkPolicy.allowedFrom. Other clients time out until you list them:
+NOTE: the queue admits only namespace {{ .Release.Namespace }} and queue.networkPolicy.extraFrom{{ if .Release.IsUpgrade }}, unless it has the condition OpenToAllNamespaces{{ end }}.
+Other clients time out until you list them:
 {{- end }}
   queue: {networkPolicy: {extraFrom: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: NAMESPACE}}}]}}
 {{- if .Values.monitoring.serviceMonitor.enabled }}

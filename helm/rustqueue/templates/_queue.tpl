@@ -98,8 +98,7 @@ and does not say which came last, so they must agree. .seen has the values so fa
 {{- end -}}
 {{- end -}}
 
-{{- /* The values of the object: those below queue, what holds for every Pod, what the Console needs, and what the Kodo profile fixes. No storage class is the default one,
-which is not what the definition of 0.16.0 does without that field. */ -}}
+{{- /* The values of the object: those below queue, what holds for every Pod, what the Console needs, and what the Kodo profile fixes. */ -}}
 {{- define "rustqueue.values" -}}
 {{- $queue := .Values.queue -}}
 {{- $managed := eq "true" (include "rustqueue.managed" .) -}}
@@ -158,7 +157,7 @@ which is not what the definition of 0.16.0 does without that field. */ -}}
   {{- end -}}
   {{- $_ := set $all.brokerConfig "queue.http_consumers" "true" -}}
 {{- else if kindIs "bool" $queue.httpConsumers -}}
-  {{- /* --reuse-values brings the false of 0.16.0's values.yaml, which must not contradict the key or its variable. */ -}}
+  {{- /* The stored values of a Helm release from 0.16.0 can have the false of its values.yaml, which must not contradict the key or its variable. */ -}}
   {{- $variable := contains "\"RUSTQUEUE_QUEUE_HTTP_CONSUMERS\"" (toJson (($queue.podTemplate).broker).env) -}}
   {{- if not (or $variable (hasKey $all.brokerConfig "queue.http_consumers")) -}}
     {{- $_ := set $all.brokerConfig "queue.http_consumers" "false" -}}
@@ -175,8 +174,8 @@ which is not what the definition of 0.16.0 does without that field. */ -}}
 {{- if semverCompare ">=1.34.0-0" .Capabilities.KubeVersion.Version }}true{{ end -}}
 {{- end -}}
 
-{{- /* Not empty if workers can pull in a new installation, and not in an older one. Only the operator knows which this is. */ -}}
-{{- define "rustqueue.pullsIfNew" -}}
+{{- /* Not empty if the values leave pulling to the operator's default. */ -}}
+{{- define "rustqueue.pullsByDefault" -}}
 {{- $values := include "rustqueue.values" . | fromJson -}}
 {{- if and $values.followOwners (not ($values.kodoCompatibility).enabled) (not (hasKey $values.brokerConfig "queue.http_consumers")) }}true{{ end -}}
 {{- end -}}

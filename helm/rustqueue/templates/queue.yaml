@@ -9,7 +9,7 @@ metadata:
   {{- with include "rustqueue.losses" . }}
     {{- $_ := set $annotations "rustqueue.io/confirm-turn-off" . }}
   {{- end }}
-  {{- if and (kindIs "invalid" .Values.queue.proxyPreferSameNode) (include "rustqueue.knowsSameNode" .) (include "rustqueue.pullsIfNew" .) }}
+  {{- if and (kindIs "invalid" .Values.queue.proxyPreferSameNode) (include "rustqueue.knowsSameNode" .) (include "rustqueue.pullsByDefault" .) }}
     {{- $_ := set $annotations "rustqueue.io/prefer-same-node" "IfPulling" }}
   {{- end }}
   {{- with $annotations }}

@@ -132,7 +132,7 @@ std::unique_ptr<io::Program> make_broker(const Container& container, io::Host& h
     compatibility = container.disk->exists(data.compatibility()) ? container.disk->content(data.compatibility()) : "";
   broker::choose_level(*config, variables, compatibility);
   const bool is_marked = container.disk->exists(data.in_root(storage::kNewInstallationMarker));
-  broker::choose_installation_defaults(*config, variables, compatibility && !is_marked);
+  broker::choose_installation_defaults(*config, compatibility && !is_marked);
   const SimPaths paths(*container.disk);
   if (const auto wrong = broker::validate(*config, &paths)) return failing_program("invalid configuration: " + *wrong);
   // The few messages of a simulation must still take the journal round many laps, and fill segments for compaction.
