@@ -1,7 +1,7 @@
 # The toolchain of the Makefile and the release gate on a host that is not Linux, or with CONTAINER=1. scripts/container builds and runs it.
 FROM mambaorg/micromamba:2 AS micromamba
 
-FROM debian:12.11-slim
+FROM debian:bookworm-slim
 # scripts/setup gets GCC, CMake and the other languages from conda-forge, because Debian's are too old.
 COPY --from=micromamba /bin/micromamba /usr/local/bin/
 ENV RQ_LANGUAGES=/opt/languages

@@ -18,7 +18,7 @@ jobs:
     outputs:
       jobs: ${{ steps.plan.outputs.jobs }}
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
       - id: plan
         run: jobs=$(python3 scripts/suite/jobs.py "$GITHUB_EVENT_NAME") && echo "jobs=$jobs" >>"$GITHUB_OUTPUT"
   stages:
@@ -46,15 +46,15 @@ jobs:
       - run: find /unused -mindepth 2 -delete && df -h .
       # The cache is found only if zstd is there both when it is restored and when it is saved, or at neither time.
       - run: apt-get update && apt-get install --yes --no-install-recommends ca-certificates git zstd
-      - uses: mamba-org/setup-micromamba@v2  # for the compilers, Kubernetes and some stages
+      - uses: mamba-org/setup-micromamba@v3  # for the compilers, Kubernetes and some stages
         with:
           init-shell: none
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0  # The upgrade tests build the previous release.
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       # A first run of a pull request gets the cache of the job `suite` on main.
-      - uses: actions/cache@v5
+      - uses: actions/cache@v6
         with:
           path: |
             ~/.cache/ccache
@@ -64,7 +64,7 @@ jobs:
           restore-keys: compiler/${{ matrix.name }}/
       - run: scripts/setup all
       - run: scripts/release-gate.sh ${{ matrix.stages }}
-      - uses: actions/upload-artifact@v6
+      - uses: actions/upload-artifact@v7
         if: failure()
         with:
           name: logs-${{ strategy.job-index }}-${{ github.run_attempt }}

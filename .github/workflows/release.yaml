@@ -18,16 +18,16 @@ jobs:
     container: debian:12
     steps:
       - run: apt-get update && apt-get install --yes --no-install-recommends bzip2 ca-certificates git python3
-      - uses: mamba-org/setup-micromamba@v2  # for the compilers
+      - uses: mamba-org/setup-micromamba@v3  # for the compilers
         with:
           init-shell: none
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
       - run: |
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
           scripts/package binaries "${GITHUB_REF_NAME#v}" "$(uname -m)"
           scripts/package deb "${GITHUB_REF_NAME#v}" "$(uname -m)"
           scripts/package images "${GITHUB_REF_NAME#v}"
-      - uses: actions/upload-artifact@v6
+      - uses: actions/upload-artifact@v7
         with:
           name: ${{ matrix.runner }}
           path: build/assets/rustqueue*
@@ -40,10 +40,10 @@ jobs:
     env:
       GH_TOKEN: ${{ github.token }}
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0
-      - uses: actions/download-artifact@v7
+      - uses: actions/download-artifact@v8
         # Only the assets, and not the logs of a gate job that was repeated.
         with:
           path: build/assets

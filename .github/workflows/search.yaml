@@ -20,12 +20,12 @@ jobs:
     container: debian:12
     steps:
       - run: apt-get update && apt-get install --yes --no-install-recommends bzip2 ca-certificates git
-      - uses: mamba-org/setup-micromamba@v2  # for the compilers
+      - uses: mamba-org/setup-micromamba@v3  # for the compilers
         with:
           init-shell: none
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - uses: actions/cache/restore@v5
+      - uses: actions/cache/restore@v6
         with:
           path: build/search
           key: search-${{ github.run_id }}-${{ github.run_attempt }}
@@ -34,12 +34,12 @@ jobs:
         timeout-minutes: 340  # Before the job's own limit, so that the state is still saved.
         env:
           MINUTES: ${{ inputs.minutes || '180' }}
-      - uses: actions/cache/save@v5
+      - uses: actions/cache/save@v6
         if: always()
         with:
           path: build/search
           key: search-${{ github.run_id }}-${{ github.run_attempt }}
-      - uses: actions/upload-artifact@v6
+      - uses: actions/upload-artifact@v7
         if: always()
         with:
           name: failures-${{ github.run_attempt }}

@@ -13,7 +13,7 @@ OUT = ROOT / "build" / "compat"
 NSQ_PROGRAMS = ("nsqd", "nsqlookupd", "nsqadmin", "nsq_stat", "nsq_tail", "nsq_to_file", "nsq_to_nsq", "nsq_to_http", "to_nsq")
 LIBRARIES = ("go-nsq", "pynsq", "nsqjs", "nsq-j")
 MEMORY_LIMIT = ["prlimit", "--data=%d" % (4 << 30)]
-MAVEN_COPY = "org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy-dependencies"
+MAVEN_COPY = "org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies"
 
 
 def run(argv, cwd=None, env=None, tries=1):

@@ -1,4 +1,4 @@
-"""go-nsq 1.1.0, pynsq 0.9.1, nsqjs 0.13.0 and nsq-j 1.2 against one Broker. See also the options --as-nsqd and --nsqd."""
+"""go-nsq 1.2.0, pynsq 0.9.1, nsqjs 0.13.0 and nsq-j 1.2 against one Broker. See also the options --as-nsqd and --nsqd."""
 import collections, concurrent.futures
 
 import pytest

@@ -8,8 +8,8 @@ from tests.helm import chart
 
 Schema = dict[str, Any]
 
-PROMETHEUS_OPERATOR = "github.com/prometheus-operator/prometheus-operator@v0.92.1"
-KEDA = "github.com/kedacore/keda/v2@v2.17.2"
+PROMETHEUS_OPERATOR = "github.com/prometheus-operator/prometheus-operator@v0.96.0"
+KEDA = "github.com/kedacore/keda/v2@v2.21.2"
 LOCATION = "{{.Group}}-{{.ResourceAPIVersion}}-{{.ResourceKind}}.json"
 KEPT = ("type", "required", "enum", "minimum", "maximum", "minLength", "maxLength", "minItems", "maxItems", "pattern")
 EITHER: Schema = {"type": ["string", "integer"]}

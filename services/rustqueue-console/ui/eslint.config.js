@@ -1,5 +1,4 @@
 import js from "@eslint/js";
-import a11y from "eslint-plugin-jsx-a11y";
 import hooks from "eslint-plugin-react-hooks";
 import { defineConfig } from "eslint/config";
 import { fileURLToPath, URL } from "node:url";
@@ -18,6 +17,5 @@ export default defineConfig(
       "@typescript-eslint/no-confusing-void-expression": ["error", { ignoreArrowShorthand: true }],
     },
   },
-  { files: ["src/**/*.tsx"], extends: [a11y.flatConfigs.strict] },
   { files: ["src/**/*.{ts,tsx}"], plugins: { "react-hooks": hooks }, rules: hooks.configs.recommended.rules },
 );

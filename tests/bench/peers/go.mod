@@ -2,4 +2,4 @@ module rustqueue.test/bench/peers
 
 go 1.27
 
-require github.com/rabbitmq/amqp091-go v1.9.0
+require github.com/rabbitmq/amqp091-go v1.17.0

@@ -2,6 +2,9 @@ module rustqueue.test/compat
 
 go 1.27
 
-require github.com/nsqio/go-nsq v1.1.0
+require github.com/nsqio/go-nsq v1.2.0
 
-require github.com/golang/snappy v0.0.1 // indirect
+require (
+	github.com/golang/snappy v1.0.0 // indirect
+	golang.org/x/sync v0.11.0 // indirect
+)

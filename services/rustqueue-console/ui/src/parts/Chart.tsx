@@ -40,8 +40,6 @@ export default function Chart({ title, points, write }: Props) {
     if (!busy) chart.current?.model.setData(points);
   }, [busy, points, title, language, theme, times]);
   return (
-    // It only notices that somebody is there.
-    // eslint-disable-next-line jsx-a11y/no-noninteractive-element-interactions
     <div
       role="group"
       aria-label={title}

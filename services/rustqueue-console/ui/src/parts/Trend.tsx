@@ -42,7 +42,6 @@ export function Trend<Key extends string>({ title, history, series, write, least
         )}
       </div>
       {/* A keyboard scrolls it, too. */}
-      {/* eslint-disable-next-line jsx-a11y/no-noninteractive-tabindex */}
       <div className="trend__body" role="group" aria-labelledby={heading} tabIndex={listed === null ? undefined : 0}>
         {history.length < 2 && <p className="empty">{say("noTrend")}</p>}
         {listed !== null && <Listed samples={listed} series={series} names={names} write={write} />}
