@@ -258,22 +258,22 @@ def pod_deleted(test):
 
 @row("A9", "a lone Broker is not restarted for another image")
 def lone_broker(test):
-    before = test.queue.uids()
+    test.lone = test.queue.uids()
     if HELM_4:      # It reads the condition Stalled.
         test.note(test.queue.refusal("upgrade", {"queue": {"image": RENAMED}}, "--wait", "--timeout=60s"))
     else:
         test.queue.helm("upgrade", {"queue": {"image": RENAMED}})
     status = test.queue.wait("RolloutBlocked")
     need("rolling replacement needs at least two brokers" in status["message"], status["message"])
-    need(test.queue.uids() == before, "it was replaced")
 
 
-@row("A10", "the former image makes it ready again")
+@row("A10", "the former image makes it ready again, and it is still the same Pod")
 def back(test):
     test.queue.helm("upgrade", {"queue": {"image": NEWER}})
     test.queue.settled(1)
     test.rolled_out()
     healthy(test)
+    need(test.queue.uids() == test.lone, "it was replaced")
 
 
 @row("A11", "a lone Broker gets another image when its owner allows it, and helm rollback takes it back")

@@ -88,11 +88,11 @@ def load(test: Any, job_seconds: int) -> Iterator[None]:
         need(not (failed := [line for line in lines if not re.fullmatch(r"\d+ OK", line)]), f"publishes failed: {failed[:5]}")
         sent = {line.split()[0] for line in lines}
         until("every job is done", lambda: sent <= {name for name, in printed(test, "done")}, 120, 2)
+        until("no Broker has a job left", lambda: not any(channel(test, broker)[count] for broker in BROKERS[:2]
+                                                          for count in ("depth", "in_flight_count")), 15, 1)
         starts = printed(test, "start")
         need(len(starts) == len(sent), f"jobs started twice: {collections.Counter(name for name, _ in starts).most_common(5)}")
         need({attempts for _, attempts in starts} == {"1"} and not printed(test, "lost"), "a job lost an attempt or its lease")
-        until("no Broker has a job left", lambda: not any(channel(test, broker)[count] for broker in BROKERS[:2]
-                                                          for count in ("depth", "in_flight_count")), 15, 1)
         test.note(f"{len(sent)} jobs")
     finally:
         test.clients.run("touch", "stop")

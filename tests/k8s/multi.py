@@ -170,9 +170,9 @@ def level_refused(test):
     before = test.queue.uids()
     test.queue.set(storageFeatureLevel=3)
     test.note(test.queue.wait("PreflightBlocked")["message"])
-    need(test.queue.uids() == before, "Brokers were replaced")
     test.queue.set(storageFeatureLevel=None)
     test.queue.settled(3)
+    need(test.queue.uids() == before, "Brokers were replaced")
 
 
 @row("M11", "a new image reaches one Broker, and waits there for approval")
@@ -221,9 +221,9 @@ def rollback_refused(test):
     before = test.queue.uids()
     test.queue.ctl("rollout", "rollback", LEVEL_2)
     test.note(test.queue.wait("PreflightBlocked")["message"])
-    need(test.queue.uids() == before, "Brokers were replaced")
     test.queue.ctl("rollout", "forward")
     test.queue.settled(3)
+    need(test.queue.uids() == before, "Brokers were replaced")
 
 
 @row("M16", "the status remembers operations, and metrics are there")

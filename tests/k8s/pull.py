@@ -100,11 +100,11 @@ def jobs_that_run_once(test: Any, topic: str) -> Iterator[None]:
             yield
         test.kube.run("exec", topic, "--", "touch", "released")
         until("every job is done", lambda: {*sent, *long_jobs} <= {name for name, in printed("done")}, LONG_JOB_SECONDS + 120, 2)
+        until("no Broker has a job left", lambda: not any(map(depth, BROKERS)), 30, 1)
         starts = collections.Counter(name for name, _ in printed("start"))
         need(set(starts.values()) == {1}, f"jobs started twice: {starts.most_common(5)}")
         need(not (late := [start for start in printed("start") if start[1] != "1"]), f"jobs lost an attempt: {late}")
         need(not printed("lost"), f"leases ended: {printed('lost')}")
-        until("no Broker has a job left", lambda: not any(map(depth, BROKERS)), 30, 1)
         test.note(f"{len(starts)} jobs")
     finally:
         (test.folder / f"{topic}.log").write_text(test.kube.run("logs", topic, check=False))

@@ -195,7 +195,8 @@ def test_each_switch_that_is_off_is_named(browser, workspace):
     with opened(browser, world.url, ADDRESS) as page:
         unlock(page)
         panel_of(page).get_by_text("security.console_errors").wait_for()
-        until("the unlocked page has asked for errors", lambda: world.wire().count(b'"first_id"') >= 3)
+        before = world.wire().count(b'"first_id"')
+        until("the unlocked page has asked for errors", lambda: world.wire().count(b'"first_id"') > before)
     assert b"a-private-error" not in world.wire()
     world.console.kill()
     world.console.argv.remove("--dead-letters")
