@@ -99,7 +99,9 @@ TEST(BenchScripted, L_16_AfterADuplicateTheReportIsPrintedAndTheStatusIsOne) {
   // An exit would end the stream too, a moment before it shows. Nothing else happens until Phase::kStopNsMax.
   std::this_thread::sleep_for(std::chrono::milliseconds(200));
   EXPECT_TRUE(run.running());
-  { const Peer gone = std::move(consumer); }
+  {
+    const Peer gone = std::move(consumer);
+  }
   EXPECT_EQ(run.wait(), 1);
   EXPECT_EQ(run.err(), "");
   boost::system::error_code failed;

@@ -505,7 +505,7 @@ spec:
                       default: true
                     allowedFrom:
                       type: array
-                      description: "Who may connect. Empty means the queue's namespace, or every Pod if the queue was created before 0.17.0. The queue's own Pods and the operator always may."
+                      description: "Who may connect. Empty means the queue's namespace, unless it has the condition OpenToAllNamespaces. The queue's own Pods and the operator always may."
                       default: []
                       items:
                         type: object
