@@ -9,7 +9,7 @@ spec:
   interval: 1h
   url: https://git.example/rustqueue.git
   ref:
-    tag: v0.17.0
+    tag: v0.18.0
 ---
 apiVersion: helm.toolkit.fluxcd.io/v2
 kind: HelmRelease
@@ -41,5 +41,5 @@ spec:
     remediation: {retries: 0, remediateLastFailure: false}
   values:
     queue:
-      image: registry.example/rustqueue:0.17.0
+      image: registry.example/rustqueue:0.18.0
       replicas: 3

@@ -80,7 +80,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: operator
-          image: rustqueue-operator:0.17.0
+          image: rustqueue-operator:0.18.0
           command: [rustqueue-operator]
           env:
             - name: POD_NAME

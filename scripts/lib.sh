@@ -141,7 +141,6 @@ build_released() (
   flock 7
   for program; do [ -x "$cache/$program" ] || missing+=("$program"); done
   if [ ${#missing[@]} -gt 0 ]; then
-    [ "$RQ_TOOLCHAIN" != apt ] || install_packages libexpected-dev
     mkdir -p "$folder/source"
     git archive "$commit" | tar -x -C "$folder/source"
     RQ_WERROR=OFF bash -c '. "$1/scripts/lib.sh"; shift; build release "$@"' - "$folder/source" "${missing[@]}"
@@ -151,7 +150,7 @@ build_released() (
     mv "$cache/partial" "$cache/$program"
   done
   for program; do cmp -s "$cache/$program" "$folder/$program" || cp "$cache/$program" "$folder/"; done
-  # Its programs look for libraries in ../lib/rustqueue, but its build doesn't put the compiler's libstdc++ there.
+  # The cache has only the programs, which look for libstdc++ in ../lib/rustqueue.
   [ -e build/released/lib/rustqueue/libstdc++.so.6 ] ||
     install -Ds "$("${CXX:-c++}" -print-file-name=libstdc++.so)" build/released/lib/rustqueue/libstdc++.so.6
 )

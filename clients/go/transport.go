@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	version       = "0.17.0"
+	version       = "0.18.0"
 	urlAdvice     = "Check that the URL names the HTTP port of a running proxy or Broker, or for https:// the proxy's HTTPS port"
 	timeoutAdvice = "The proxy may be waiting for a Broker, or the URL may be unreachable. " +
 		"Run rustqueuectl doctor to find out. The request may still have succeeded"

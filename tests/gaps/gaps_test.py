@@ -116,7 +116,7 @@ def test_growth(plan):
 def test_requeue_until_paused(plan):
     messages, notes = 2_000_000 if plan.full else 70_000, []
     for every in (1, 2) if plan.full else (1,):
-        with fresh(plan.program, level=3 if plan.older else None) as broker:  # The previous release reads no higher one.
+        with fresh(plan.program) as broker:
             broker.fill(messages)
             consumer = Consumer(broker, messages, every)
             consumer.take_until_paused()

@@ -6,9 +6,9 @@ metadata:
   labels:
     app.kubernetes.io/name: rustqueue
     app.kubernetes.io/instance: try
-    app.kubernetes.io/version: 0.17.0
+    app.kubernetes.io/version: 0.18.0
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: rustqueue-0.17.0
+    helm.sh/chart: rustqueue-0.18.0
   annotations:
     helm.sh/hook: pre-upgrade
     helm.sh/hook-weight: '-1'
@@ -39,9 +39,9 @@ metadata:
   labels:
     app.kubernetes.io/name: rustqueue
     app.kubernetes.io/instance: try
-    app.kubernetes.io/version: 0.17.0
+    app.kubernetes.io/version: 0.18.0
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: rustqueue-0.17.0
+    helm.sh/chart: rustqueue-0.18.0
 rules:
 - apiGroups:
   - ''
@@ -76,9 +76,9 @@ metadata:
   labels:
     app.kubernetes.io/name: rustqueue
     app.kubernetes.io/instance: try
-    app.kubernetes.io/version: 0.17.0
+    app.kubernetes.io/version: 0.18.0
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: rustqueue-0.17.0
+    helm.sh/chart: rustqueue-0.18.0
   annotations:
     helm.sh/hook: pre-upgrade
     helm.sh/hook-weight: '-1'
@@ -99,9 +99,9 @@ metadata:
   labels:
     app.kubernetes.io/name: rustqueue
     app.kubernetes.io/instance: try
-    app.kubernetes.io/version: 0.17.0
+    app.kubernetes.io/version: 0.18.0
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: rustqueue-0.17.0
+    helm.sh/chart: rustqueue-0.18.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -120,9 +120,9 @@ metadata:
     app.kubernetes.io/instance: try
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: rustqueue
-    app.kubernetes.io/version: 0.17.0
+    app.kubernetes.io/version: 0.18.0
     grafana_dashboard: '1'
-    helm.sh/chart: rustqueue-0.17.0
+    helm.sh/chart: rustqueue-0.18.0
 data: (dashboards/rustqueue.json)
 ---
 apiVersion: apps/v1
@@ -164,7 +164,7 @@ spec:
           type: RuntimeDefault
       containers:
       - name: console
-        image: rustqueue:0.17.0
+        image: rustqueue:0.18.0
         imagePullPolicy: IfNotPresent
         command:
         - rustqueue-console
@@ -240,9 +240,9 @@ metadata:
   labels:
     app.kubernetes.io/name: rustqueue
     app.kubernetes.io/instance: try
-    app.kubernetes.io/version: 0.17.0
+    app.kubernetes.io/version: 0.18.0
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: rustqueue-0.17.0
+    helm.sh/chart: rustqueue-0.18.0
     app.kubernetes.io/component: operator
 spec:
   replicas: 2
@@ -260,9 +260,9 @@ spec:
       labels:
         app.kubernetes.io/name: rustqueue
         app.kubernetes.io/instance: try
-        app.kubernetes.io/version: 0.17.0
+        app.kubernetes.io/version: 0.18.0
         app.kubernetes.io/managed-by: Helm
-        helm.sh/chart: rustqueue-0.17.0
+        helm.sh/chart: rustqueue-0.18.0
         app.kubernetes.io/component: operator
         rustqueue.io/peers-of: rustqueue
       annotations:
@@ -290,7 +290,7 @@ spec:
           type: RuntimeDefault
       containers:
       - name: operator
-        image: rustqueue-operator:0.17.0
+        image: rustqueue-operator:0.18.0
         imagePullPolicy: IfNotPresent
         env:
         - name: POD_NAME
@@ -337,9 +337,9 @@ metadata:
   labels:
     app.kubernetes.io/name: rustqueue
     app.kubernetes.io/instance: try
-    app.kubernetes.io/version: 0.17.0
+    app.kubernetes.io/version: 0.18.0
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: rustqueue-0.17.0
+    helm.sh/chart: rustqueue-0.18.0
   annotations:
     helm.sh/hook: pre-upgrade
     helm.sh/hook-weight: '0'
@@ -352,9 +352,9 @@ spec:
       labels:
         app.kubernetes.io/name: rustqueue
         app.kubernetes.io/instance: try
-        app.kubernetes.io/version: 0.17.0
+        app.kubernetes.io/version: 0.18.0
         app.kubernetes.io/managed-by: Helm
-        helm.sh/chart: rustqueue-0.17.0
+        helm.sh/chart: rustqueue-0.18.0
     spec:
       serviceAccountName: try-rustqueue-crds
       restartPolicy: Never
@@ -366,7 +366,7 @@ spec:
           type: RuntimeDefault
       containers:
       - name: crds
-        image: rustqueue-operator:0.17.0
+        image: rustqueue-operator:0.18.0
         imagePullPolicy: IfNotPresent
         args:
         - crd
@@ -416,9 +416,9 @@ metadata:
   labels:
     app.kubernetes.io/name: rustqueue
     app.kubernetes.io/instance: try
-    app.kubernetes.io/version: 0.17.0
+    app.kubernetes.io/version: 0.18.0
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: rustqueue-0.17.0
+    helm.sh/chart: rustqueue-0.18.0
     app.kubernetes.io/component: operator
 spec:
   podSelector:
@@ -442,9 +442,9 @@ metadata:
   labels:
     app.kubernetes.io/name: rustqueue
     app.kubernetes.io/instance: try
-    app.kubernetes.io/version: 0.17.0
+    app.kubernetes.io/version: 0.18.0
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: rustqueue-0.17.0
+    helm.sh/chart: rustqueue-0.18.0
 spec:
   minAvailable: 1
   selector:
@@ -460,8 +460,8 @@ metadata:
     app.kubernetes.io/instance: try
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: rustqueue
-    app.kubernetes.io/version: 0.17.0
-    helm.sh/chart: rustqueue-0.17.0
+    app.kubernetes.io/version: 0.18.0
+    helm.sh/chart: rustqueue-0.18.0
 spec:
   groups:
   - name: rustqueue.production
@@ -920,9 +920,9 @@ metadata:
   labels:
     app.kubernetes.io/name: rustqueue
     app.kubernetes.io/instance: try
-    app.kubernetes.io/version: 0.17.0
+    app.kubernetes.io/version: 0.18.0
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: rustqueue-0.17.0
+    helm.sh/chart: rustqueue-0.18.0
 rules:
 - apiGroups:
   - rustqueue.io
@@ -1095,9 +1095,9 @@ metadata:
   labels:
     app.kubernetes.io/name: rustqueue
     app.kubernetes.io/instance: try
-    app.kubernetes.io/version: 0.17.0
+    app.kubernetes.io/version: 0.18.0
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: rustqueue-0.17.0
+    helm.sh/chart: rustqueue-0.18.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -1114,9 +1114,9 @@ metadata:
   labels:
     app.kubernetes.io/name: rustqueue
     app.kubernetes.io/instance: try
-    app.kubernetes.io/version: 0.17.0
+    app.kubernetes.io/version: 0.18.0
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: rustqueue-0.17.0
+    helm.sh/chart: rustqueue-0.18.0
 spec:
   bootstrapRetentionSeconds: 90
   brokerResources:
@@ -1133,7 +1133,7 @@ spec:
   diskPressureGraceSeconds: 60
   eligibleNodeSelector: rustqueue.io/eligible=true
   followOwners: true
-  image: rustqueue:0.17.0
+  image: rustqueue:0.18.0
   imagePullPolicy: IfNotPresent
   maintenanceStartupDelaySeconds: 30
   maxBrokers: 500
@@ -1190,9 +1190,9 @@ metadata:
   labels:
     app.kubernetes.io/name: rustqueue
     app.kubernetes.io/instance: try
-    app.kubernetes.io/version: 0.17.0
+    app.kubernetes.io/version: 0.18.0
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: rustqueue-0.17.0
+    helm.sh/chart: rustqueue-0.18.0
     app.kubernetes.io/component: operator
 spec:
   selector:
@@ -1220,9 +1220,9 @@ metadata:
   labels:
     app.kubernetes.io/name: rustqueue
     app.kubernetes.io/instance: try
-    app.kubernetes.io/version: 0.17.0
+    app.kubernetes.io/version: 0.18.0
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: rustqueue-0.17.0
+    helm.sh/chart: rustqueue-0.18.0
   annotations:
     helm.sh/hook: pre-upgrade
     helm.sh/hook-weight: '-1'
@@ -1235,9 +1235,9 @@ metadata:
   labels:
     app.kubernetes.io/name: rustqueue
     app.kubernetes.io/instance: try
-    app.kubernetes.io/version: 0.17.0
+    app.kubernetes.io/version: 0.18.0
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: rustqueue-0.17.0
+    helm.sh/chart: rustqueue-0.18.0
 ---
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
@@ -1247,8 +1247,8 @@ metadata:
     app.kubernetes.io/instance: try
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: rustqueue
-    app.kubernetes.io/version: 0.17.0
-    helm.sh/chart: rustqueue-0.17.0
+    app.kubernetes.io/version: 0.18.0
+    helm.sh/chart: rustqueue-0.18.0
 spec:
   selector:
     matchLabels:
@@ -1268,8 +1268,8 @@ metadata:
     app.kubernetes.io/instance: try
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: rustqueue
-    app.kubernetes.io/version: 0.17.0
-    helm.sh/chart: rustqueue-0.17.0
+    app.kubernetes.io/version: 0.18.0
+    helm.sh/chart: rustqueue-0.18.0
 spec:
   selector:
     matchLabels:
@@ -1288,8 +1288,8 @@ metadata:
     app.kubernetes.io/instance: try
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: rustqueue
-    app.kubernetes.io/version: 0.17.0
-    helm.sh/chart: rustqueue-0.17.0
+    app.kubernetes.io/version: 0.18.0
+    helm.sh/chart: rustqueue-0.18.0
 spec:
   selector:
     matchExpressions:

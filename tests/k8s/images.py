@@ -82,7 +82,4 @@ class Images:
                     (programs / program.name).unlink(missing_ok=True)
                     (programs / program.name).symlink_to(program)
                 run(ROOT / "k8s" / "images" / "build", "--programs", programs, "--into", folder, "--tag", "released")
-            # The images of 0.16.0 lack this variable, and its Broker would warn of it.
-            for archive in archives:
-                run(ARCHIVE, archive, archive.stem + ":released", "--base", archive, "--env", "RUSTQUEUE_LISTEN_EVERYWHERE=")
         return archives

@@ -1,4 +1,4 @@
-"""Two installations of the previous release are upgraded under load and scaled up: one with the chart's defaults, and a secured one.
+"""Two installations with the objects of 0.16.0 are upgraded from the previous release under load, and scaled up. One is secured.
 
 Neither gets a higher storage feature level or pulling, and neither loses a job, a client or a protection.
 The secured one is then raised to level 4, still under load.
@@ -16,7 +16,7 @@ from tests.k8s.multi import ELIGIBLE, url
 from tests.k8s.pods import Ledger
 from tests.k8s.policies import NEAR, PODS, PORTS, Callers
 from tests.k8s.rows import row
-from tests.k8s.upgrade import add_backlog, install_release, paste, rolled_back, runs, start_load
+from tests.k8s.upgrade import add_backlog, install_release, paste, policies, rolled_back, runs, start_load
 
 # Short connections take the ledger's publishes to a new Broker soon.
 SHORT_CONNECTIONS = {"proxyTcpMaxConnectionAgeSeconds": 5}
@@ -41,9 +41,10 @@ def leave_a_volume(test: Any) -> None:
     test.queue.wait("Ready", orphanedPvcs=["data-rustqueue-2"])
 
 
-@row("V1", "the previous release runs two Brokers at its default level", machine=True)
+@row("V1", "the previous release runs two Brokers with the defaults that it has kept", machine=True)
 def install(test: Any) -> None:
-    install_release(test, 2, SHORT_CONNECTIONS)
+    install_release(test, 2, SHORT_CONNECTIONS, is_older=True)
+    test.policies_before = policies(test)
     start_load(test)
     test.callers = Callers(test.kube)
     test.callers.start()
@@ -65,6 +66,7 @@ def upgraded(test: Any) -> None:
     reasons = watch.communicate()[0].split()
     need(len(reasons) > 5 and set(reasons) == {"None"}, "Stalled had the reasons %s" % reasons)
     need("data-rustqueue-2" in test.queue.status()["message"], "the status does not name the volume")
+    need(policies(test) == test.policies_before, "the policies have changed")
     need_old_defaults(test, 2)
 
 
@@ -112,7 +114,7 @@ def install_secured(test: Any) -> None:
     secrets = [line for line in (secure + helm_test).splitlines(keepends=True) if line.startswith("kubectl create secret")]
     manual.paste(test, "".join([users, new_user.splitlines(keepends=True)[0], certificates, *secrets]))
     install_release(test, 2, {**SHORT_CONNECTIONS, "requireCredentials": True, "usersSecretName": "rustqueue-users",
-                              "clientTlsSecretName": "rustqueue-tls", "proxyTlsSecretName": "rustqueue-proxy-tls"})
+                              "clientTlsSecretName": "rustqueue-tls", "proxyTlsSecretName": "rustqueue-proxy-tls"}, is_older=True)
     test.ledger = Ledger(test.kube, "secured-ledger", rate=200)
     test.ledger.start(secret="rustqueue-test", flags=["--tls-ca=/secret/ca.crt", "--auth-secret-file=/secret/auth"])
 
@@ -144,11 +146,9 @@ def raised(test: Any) -> None:
     test.note("%(acknowledged)d acknowledged, %(missing)d missing" % test.ledger.finish())
 
 
-@row("V8", "a rollback to the previous release is then refused, and no Broker is touched", machine=True)
-def rollback_refused(test: Any) -> None:
-    before = test.queue.uids()
+@row("V8", "the previous release takes that level back", machine=True)
+def back_at_level_4(test: Any) -> None:
     test.queue.ctl("rollout", "rollback", RELEASED)
-    test.note(test.queue.wait("PreflightBlocked")["message"])
-    need(test.queue.uids() == before, "Brokers were replaced")
-    test.queue.ctl("rollout", "forward")
-    test.queue.settled(3)
+    runs(test, RELEASED)
+    need_keyed_publishes(test, 200)
+    need_pulling(test, False)

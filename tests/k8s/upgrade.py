@@ -39,7 +39,11 @@ def need_long_delay(test: Any, status: int) -> None:
     need(found == [status] * 3, "a delay of two days gets %s" % found)
 
 
-def install_release(test: Any, brokers: int, values: dict[str, Any], *flags: str) -> None:
+def install_release(test: Any, brokers: int, values: dict[str, Any], is_older: bool = False) -> None:
+    """`is_older` gives it the unmarked StatefulSet and volumes of an installation that the previous release has only upgraded.
+
+    Its operator creates those for a RustQueue that already has a status, so it must not start before the status is there.
+    """
     chart = released_chart(test.folder)
     for node in test.nodes:
         test.machine.load(node, *test.images.released())
@@ -48,8 +52,17 @@ def install_release(test: Any, brokers: int, values: dict[str, Any], *flags: str
     apply_definitions(test, chart)
     test.kube.wait_for_crds(chart / "crds")
     test.queue.values = {"queue": {**SMALL, "image": RELEASED, **values}, "operator": {"image": {"tag": "released"}}}
-    test.queue.run_helm("install", "rustqueue", str(chart), "-f", test.queue.values_file(), "--skip-crds", *flags)
+    if is_older:
+        test.kube.run("cordon", *test.nodes)
+    test.queue.run_helm("install", "rustqueue", str(chart), "-f", test.queue.values_file(), "--skip-crds")
+    if is_older:
+        test.kube.run("patch", "rustqueue/rustqueue", "--subresource=status", "--type=merge", "-p", '{"status":{"observedGeneration":0}}')
+        test.kube.run("uncordon", *test.nodes)
     runs(test, RELEASED, brokers)
+
+
+def policies(test: Any) -> dict[str, Any]:
+    return {each["metadata"]["name"]: each["spec"] for each in test.kube.list("networkpolicies")}
 
 
 def start_load(test: Any) -> None:
@@ -61,7 +74,8 @@ def start_load(test: Any) -> None:
 @row("U1", "the previous release runs two Brokers with the settings of its README, and a backlog", machine=True)
 def install(test: Any) -> None:
     # Labels give the count instead of queue.replicas, so that the rollback need not wait for a scale-down.
-    install_release(test, 2, {"httpConsumers": True}, "-f", str(released_chart(test.folder) / "values-new.yaml"))
+    install_release(test, 2, {})
+    test.policies_before = policies(test)
     start_load(test)
 
 
@@ -77,14 +91,13 @@ def upgraded(test: Any) -> None:
     need(counts() == before, "%s, and before %s" % (counts(), before))
 
 
-@row("U2b", "it keeps its level without the value of values-new.yaml, and a third Broker gets that level and pulling", machine=True)
+@row("U2b", "it keeps its policies, its level and pulling, and a third Broker gets the same", machine=True)
 def scaled_up(test: Any) -> None:
-    test.queue.run_helm("upgrade", "rustqueue", str(test.chart), "--reset-then-reuse-values", "--set", "queue.storageFeatureLevel=null")
-    need("storageFeatureLevel" not in test.queue.object()["spec"], "the spec still has a level")
+    need(policies(test) == test.policies_before, "the policies have changed")
     test.label(test.nodes[2], ELIGIBLE + "=true")
     runs(test, NEWER)
     add_backlog(test, "new-")
-    need_level(test, 3, 3)
+    need_level(test, 4, 3)
     need_pulling(test, True)
 
 

@@ -25,9 +25,9 @@ def rewind(server, channel):
     server.post(f"/v1/channels/rewind?topic=t&channel={channel}&since_ms=0&create=true")
 
 
-# After a kill at level 3, the older release replays a journal that has entries for the log.
-@pytest.mark.parametrize("level", [1, 3])
-def test_a_rollback_loses_no_job_and_the_next_upgrade_knows_the_cancellations(versions, workspace, level):
+# After a kill at level 4, the other version replays a journal that has entries for the log.
+@pytest.mark.parametrize("level", [1, 4])
+def test_a_rollback_and_the_next_upgrade_keep_the_cancellations(versions, workspace, level):
     with start(workspace, versions.new / "rustqueued", level) as server:
         server.create("t", "c", "d")
         ids = publish(server, b"for all", b"for c", b"stays")
@@ -39,7 +39,7 @@ def test_a_rollback_loses_no_job_and_the_next_upgrade_knows_the_cancellations(ve
         publish(server, b"rolled back")
         assert backlog(server, "c") == [b"rolled back", b"stays"]
         rewind(server, "c")
-        assert server.channel("t", "c")["depth"] == 4 and "storage_damage" not in server.output()
+        assert server.channel("t", "c")["depth"] == 2 and "storage_damage" not in server.output()
         server.kill()
     with start(workspace, versions.new / "rustqueued", level) as server:
         assert backlog(server, "c") == [b"rolled back", b"stays"]

@@ -29,18 +29,21 @@ def up(machine, read, programs, shell):
                    env={name: str(value).lower() if isinstance(value, bool) else value for name, value in variables.items()})
 
 
-@pytest.mark.parametrize("level, pulling", [(3, True), (3, False), (1, True)])
+# A volume below level 4 stands for one that an older release has created, so it loses the marker of a new installation.
+@pytest.mark.parametrize("level, pulling", [(4, True), (3, False), (1, True)])
 def test_a_volume_keeps_its_jobs_its_level_and_pulling(versions, workspace, monkeypatch, level, pulling):
     machine, shell = Machine(workspace), {} if pulling else {"RUSTQUEUE_QUEUE_HTTP_CONSUMERS": "false"}
     machine.run("install -d -m 755 -o 65532 -g 65532 /data")
     with monkeypatch.context() as older:
-        if level == 1:
-            older.setenv("RUSTQUEUE_STORAGE_FEATURE_LEVEL", "1")  # like a volume that is older still
+        if level < 4:
+            older.setenv("RUSTQUEUE_STORAGE_FEATURE_LEVEL", str(level))
         with up(machine, old_file, versions.old, shell) as broker:
             wait_healthy()
             publish_jobs()
             assert (machine.level("/data"), pulls()) == (level, pulling)
             broker.stop()
+    if level < 4:
+        machine.path("/data/installed-since-0.17").unlink()
     with up(machine, lambda name: (ROOT / name).read_text(), versions.new, shell) as broker:
         wait_healthy()
         assert (machine.level("/data"), pulls()) == (level, pulling) and has_all_jobs()

@@ -5,10 +5,9 @@ import pytest
 
 from tests.support import ROOT
 from tests.support.ports import reachable
-from tests.support.waiting import until
-from tests.upgrade.machine import (LOCAL, NAMESPACES, REMOTE, Machine, has_all_jobs, post, publish_jobs, pulls, running_version,
+from tests.upgrade.machine import (NAMESPACES, REMOTE, Machine, has_all_jobs, post, publish_jobs, pulls, running_version,
                                    wait_healthy)
-from tests.upgrade.versions import old_file, old_files
+from tests.upgrade.versions import old_files
 
 pytestmark = pytest.mark.namespaces(*NAMESPACES)
 
@@ -20,10 +19,8 @@ PACK = """
 import pathlib, sys, debian, libraries
 version, architecture, *programs = sys.argv[1:]
 contents = {path.name: path.read_bytes() for path in map(pathlib.Path, programs)}
-own = []
-if hasattr(libraries, "own_folder"):  # The previous release brings no libstdc++.
-    own = [{path.name: path.read_bytes() for path in libraries.own_folder(pathlib.Path(programs[0]).parent).iterdir()}]
-sys.stdout.buffer.write(debian.package(version, architecture, contents, *own, {}, "0"))
+own = {path.name: path.read_bytes() for path in libraries.own_folder(pathlib.Path(programs[0]).parent).iterdir()}
+sys.stdout.buffer.write(debian.package(version, architecture, contents, own, {}, "0"))
 """
 
 
@@ -83,7 +80,7 @@ def open_ports():
 
 def test_a_new_installation_is_private_and_stays_so(machine):
     machine.run("dpkg --install new.deb")
-    assert not reachable(4151, LOCAL), "the package has started the Broker"
+    assert machine.run("systemctl show --property MainPID --value rustqueued.service") == "0\n", "the package has started the Broker"
     restart(machine)
     publish_jobs()
     upgrade(machine)
@@ -91,23 +88,22 @@ def test_a_new_installation_is_private_and_stays_so(machine):
     assert machine.run(f"stat -c '%U %a' {DATA}; find {DATA} -perm /007") == "rustqueue 700\n"
 
 
-def test_an_unedited_configuration_is_replaced_and_nothing_changes(machine):
+def test_an_unedited_configuration_changes_nothing(machine):
     start_old(machine)
-    before = machine.level(DATA)
-    assert DROP_IN in upgrade(machine)
+    upgrade(machine)
     assert re.findall(r"^\w+ = .*", machine.path(CONFIG).read_text(), re.M) == [f'data_path = "{DATA}"']
-    assert running_version() == NEW and open_ports() == [4150, 4151]
-    assert not pulls() and machine.level(DATA) == before and has_all_jobs()
+    assert running_version() == NEW and open_ports() == []
+    assert pulls() and machine.level(DATA) == 4 and has_all_jobs()
 
 
 def test_an_edited_configuration_keeps_its_addresses_token_and_level(machine):
-    start_old(machine, network='tcp_address = "127.0.0.1:4150"', storage="feature_level = 1",
+    start_old(machine, network='http_address = "0.0.0.0:4151"', storage="feature_level = 1",
               security='admin_token_file = "/etc/rustqueue/admin.token"')
     machine.run(f"sed -i '/^feature_level/d' {CONFIG}")  # Now only the data has the level.
     assert "[default=N]" in upgrade(machine, "\n")
     assert running_version() == NEW and open_ports() == [4151]
     assert (post("/topic/create?topic=new"), post("/topic/create?topic=new", token="secret")) == (401, 200)
-    assert not pulls() and machine.level(DATA) == 1 and has_all_jobs()
+    assert machine.level(DATA) == 1 and has_all_jobs()
 
 
 def test_accepting_the_new_configuration_opens_nothing(machine):
@@ -129,38 +125,23 @@ def test_a_broker_that_could_not_start_again_keeps_running(machine):
     assert "was not restarted" in said and "admin_token_file" in said and running_version() == old
     machine.run("mv /etc/rustqueue/moved /etc/rustqueue/admin.token")
     restart(machine)
-    assert running_version() == NEW and open_ports() == [4150, 4151] and has_all_jobs()
+    assert running_version() == NEW and has_all_jobs()
 
 
-def test_discovery_keeps_its_address_under_the_unit_of_the_manual(machine):
-    machine.write(UNITS + "/rustqueue@.service", old_file("docs/operations/rustqueue@.service"))
-    machine.write("/etc/rustqueue/cluster.env", "RUSTQUEUE_BROKERS=127.0.0.1:4151\n")
-    start_old(machine)
-    assert "rustqueue@.service keeps its addresses" in upgrade(machine)
-    machine.run("systemctl restart rustqueue@discovery.service")
-    until("discovery listens", lambda: reachable(4161, LOCAL))
-    assert open_ports() == [4150, 4151, 4161]
-    machine.run("dpkg --purge rustqueue")
-    assert [path.name for path in machine.path(UNITS).glob("rustqueue*")] == ["rustqueue@.service"]
-    assert machine.path(DATA + "/FORMAT").exists()
-
-
-def test_the_drop_in_outlasts_a_removal_and_stays_away_once_it_is_deleted(machine):
-    start_old(machine)
-    upgrade(machine)
-    machine.run("dpkg --remove rustqueue; dpkg --install new.deb")
+def test_what_the_upgrade_from_0_16_has_kept_lasts_until_a_purge(machine):
+    """That upgrade has left a drop-in, and data at level 3 without the marker of a new installation."""
+    def is_as_before(version):
+        wait_healthy()
+        return (running_version(), open_ports(), pulls(), machine.level(DATA)) == (version, [4150, 4151], False, 3)
+    machine.write(DROP_IN, "[Service]\nEnvironment=RUSTQUEUE_LISTEN_EVERYWHERE=true\n")
+    old = start_old(machine, storage="feature_level = 3")
+    machine.run(f"sed -i '/^feature_level = 3/d' {CONFIG}; rm {DATA}/installed-since-0.17")
     restart(machine)
-    assert open_ports() == [4150, 4151]
-    machine.path(DROP_IN).unlink()
-    assert DROP_IN not in upgrade(machine)
-    assert open_ports() == [] and has_all_jobs()
-
-
-def test_a_rollback_and_a_second_upgrade_keep_the_addresses(machine):
-    old = start_old(machine)
-    upgrade(machine)
-    machine.run("dpkg --install old.deb")
-    wait_healthy()
-    assert running_version() == old and open_ports() == [4150, 4151] and not machine.path(DROP_IN).exists()
-    upgrade(machine)
-    assert running_version() == NEW and open_ports() == [4150, 4151] and has_all_jobs()
+    for package, version in ("new.deb", NEW), ("old.deb", old), ("new.deb", NEW):
+        machine.run("dpkg --force-confold --install " + package)
+        assert is_as_before(version)
+    machine.run("dpkg --remove rustqueue; dpkg --force-confold --install new.deb")
+    restart(machine)
+    assert is_as_before(NEW) and has_all_jobs()
+    machine.run("dpkg --purge rustqueue")
+    assert not list(machine.path(UNITS).glob("rustqueue*")) and machine.path(DATA + "/FORMAT").exists()

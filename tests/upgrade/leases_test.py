@@ -6,7 +6,7 @@ from tests.pull.lost_leases import CONFIG, take_restored_and_new_jobs
 from tests.support.waiting import until
 
 
-@pytest.mark.parametrize("level", [1, 3])
+@pytest.mark.parametrize("level", [1, 4])
 def test_running_jobs_keep_their_leases_in_a_rollback_and_the_next_upgrade(versions, workspace, level):
     broker = workspace.broker(CONFIG, level=level).wait_healthy()
     jobs = take_restored_and_new_jobs(broker)

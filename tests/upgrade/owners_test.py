@@ -1,31 +1,28 @@
 """Following discovery and a handed-over replay window, beside the previous release and across a rollback."""
 import json
 
+import pytest
+
 from tests.support.cluster import Cluster
 from tests.support.consumer import consume
 from tests.support.waiting import until
 from tests.support.web import get
 
 
-def test_the_versions_poll_each_other_and_the_previous_one_opens_the_data_of_a_follower(versions, workspace):
-    cluster = Cluster(workspace, brokers=2, program=versions.old / "rustqueued")
-    old, new = cluster.brokers
-    old.create("orders", "billing")
-    new.stop()
-    new.argv[0] = str(versions.new / "rustqueued")
-    new.restart()
-    earlier = cluster.add_discovery(programs=versions.old).wait_healthy()
-    until("the old discovery lists both", lambda: len(earlier.listed("/nodes")) == 2)
-    assert "learns_channels" not in get(new.address, "/info")
+@pytest.mark.parametrize("broker, discovery", [("new", "old"), ("old", "new")])
+def test_a_broker_follows_the_discovery_of_the_other_version(versions, workspace, broker, discovery):
+    cluster = Cluster(workspace, brokers=2, program=getattr(versions, broker) / "rustqueued")
+    owner, follower = cluster.brokers
+    owner.create("orders", "billing")
+    polling = cluster.add_discovery(programs=getattr(versions, discovery)).wait_healthy()
+    until("discovery lists both", lambda: len(polling.listed("/nodes")) == 2)
+    follower.publish("orders", ["order"])
+    until("the follower learns of the Channel", lambda: "billing" in follower.topic("orders")["channels"])
+    assert [message.body for message in consume(follower.tcp, "orders", "billing", 1)] == [b"order"]
 
-    later = cluster.add_discovery(programs=versions.new).wait_healthy()
-    until("the new discovery lists both", lambda: len(later.listed("/nodes")) == 2)
-    new.publish("orders", ["order"])
-    until("the new Broker learns of the Channel", lambda: "billing" in new.topic("orders")["channels"])
-    new.stop()
-    assert (new.data / "follows-discovery").exists()
-    new.argv[0] = str(versions.old / "rustqueued")
-    assert [message.body for message in consume(new.restart().tcp, "orders", "billing", 1)] == [b"order"]
+    owner.create("paused", "c")
+    owner.post("/channel/pause?topic=paused&channel=c")
+    until("discovery has the pause", lambda: b'"paused_channels":["c"]' in polling.get("/v1/owners")[1])
 
 
 def test_the_previous_release_opens_a_retained_volume_with_its_replay_window(versions, workspace):

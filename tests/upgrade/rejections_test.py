@@ -63,7 +63,7 @@ def reject_while_frozen(server, bodies):
 
 # A crash leaves the rejections in the WAL, and a clean stop in the checkpoint.
 @pytest.mark.parametrize("crashes", [False, True])
-@pytest.mark.parametrize("level", [1, 3])
+@pytest.mark.parametrize("level", [1, 4])
 def test_rejections_and_copies_lose_no_job_in_a_rollback_and_the_next_upgrade(versions, workspace, level, crashes):
     def run(programs):
         server = start(workspace, programs / "rustqueued", level, CONFIG)

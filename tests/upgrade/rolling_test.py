@@ -1,14 +1,13 @@
 """A cluster of the previous release is upgraded and rolled back under load. No publish fails, and no job is lost.
 
-The same holds for the raise to feature level 4, after which there is no way back.
+The same holds for the raise to feature level 4.
 """
 import collections, contextlib, time
 
 import pytest
 
 from tests.cluster.steady import Producer
-from tests.fixtures.catalog import snapshot
-from tests.pull.attributes import TRACE, Sent, listed, publish, publish_batch
+from tests.pull.attributes import TRACE, Sent, listed, publish
 from tests.pull.jobs import CONFIG
 from tests.pull.patient import PatientWorkers
 from tests.support.broker import merge
@@ -108,7 +107,7 @@ class Site(Cluster):
         self.all_goes_on()
 
 
-@pytest.mark.parametrize("level", [1, 3])
+@pytest.mark.parametrize("level", [1, 4])
 def test_an_upgrade_and_a_rollback_lose_no_job_and_fail_no_publish(versions, workspace, level):
     """The Brokers go first both ways, so the Brokers of each version serve the discovery and the proxy of the other."""
     site = Site(workspace, versions.old, level)
@@ -119,11 +118,10 @@ def test_an_upgrade_and_a_rollback_lose_no_job_and_fail_no_publish(versions, wor
     nothing_is_lost(site)
 
 
-@pytest.mark.parametrize("level", LEVELS)
-def test_a_raise_to_level_4_loses_no_job_and_keeps_the_previous_release_out(versions, workspace, level):
+@pytest.mark.parametrize("level", LEVELS[:-1])
+def test_a_raise_to_level_4_and_a_rollback_lose_no_job_and_no_key(versions, workspace, level):
     site, keyed = Site(workspace, versions.old, level), Sent(b"keyed", "customer 42", TRACE)
     site.create("keyed", "billing")
-    publish_batch(site.brokers[0], [keyed], "keyed", want=413)  # The previous release must not store the attributes as a body.
     site.replace_brokers(versions.new)
     publish(site.proxy, keyed, "keyed", want=409)
     for broker in site.brokers:
@@ -131,16 +129,9 @@ def test_a_raise_to_level_4_loses_no_job_and_keeps_the_previous_release_out(vers
     site.replace_brokers(versions.new)
     for broker in site.brokers:
         publish(broker, keyed, "keyed")
-        assert listed(broker, "v1/peek", topic="keyed") == [keyed]
+    site.replace_brokers(versions.old)
+    assert [listed(broker, "v1/peek", topic="keyed") for broker in site.brokers] == [[keyed]] * 3
     nothing_is_lost(site)
-
-    for broker, end, asked in zip(site.brokers, ("stop", "kill", "kill"), (level, level, None), strict=True):
-        getattr(broker, end)()
-        before = snapshot(broker.data)
-        old = workspace.broker(Site.CONFIG, program=versions.old / "rustqueued", data=broker.data, name="old",
-                               node=broker.config["node"]["id"], level=asked)
-        assert old.wait() == 1 and "readers need feature level 4" in old.output(), old.tail()
-        assert snapshot(broker.data) == before
 
 
 def nothing_is_lost(site):

@@ -1,5 +1,5 @@
 """What one version stored opens whole in the other, and in the first again afterwards."""
-import json, re, subprocess
+import json, subprocess
 
 from tests.support import letter_storm
 from tests.support.client import Nsq
@@ -101,7 +101,7 @@ def test_compacted_tails(versions, workspace):
 
 
 def test_kills_in_a_storm_of_dead_letters(versions, workspace):
-    for level in LEVELS[::2]:
+    for level in (1, 4):
         for number, programs in enumerate([versions.new, versions.old] * 3 + [versions.new]):
             with start(workspace, programs / "rustqueued", level, letter_storm.STORMY, f"data{level}") as server:
                 if number == 0:
@@ -111,9 +111,7 @@ def test_kills_in_a_storm_of_dead_letters(versions, workspace):
 
 
 def contents(program, data):
-    """The previous release doesn't read the log of cancellations, whose messages are finished to it."""
-    report = re.sub(r", \d+ cancelled for [^,\n]+", "", output(program, "--verify", data))
-    return [line for line in report.splitlines() if line.startswith(("topic ", "channel "))]
+    return [line for line in output(program, "--verify", data).splitlines() if line.startswith(("topic ", "channel "))]
 
 
 def test_directories_of_seeds(versions, workspace):
@@ -125,7 +123,7 @@ def test_directories_of_seeds(versions, workspace):
 
 def seeds_at(level, versions, workspace):
     old, new = versions.old / "rustqueued", versions.new / "rustqueued"
-    plan = "rot_ms=0 damages=0 policy_gap_ms=0 feature_level=2 keyed=0 journal=%d" % (level == 3)
+    plan = "rot_ms=0 damages=0 policy_gap_ms=0 feature_level=2 keyed=%d journal=%d" % (level == 4, level >= 3)
     subprocess.run([versions.new / "rustqueue-sim", "--seeds", "1..20", "--set", plan, "--export", workspace.folder], stdout=subprocess.DEVNULL, check=True)
     directories = sorted(workspace.folder.glob("*/data"))
     assert len(directories) == 40, "the simulator exported %d directories" % len(directories)

@@ -5,7 +5,7 @@ from tests.support import PREVIOUS_RELEASE, ROOT
 from tests.support.broker import merge
 from tests.support.waiting import need
 
-LEVELS = (1, 2, 3)  # Those that the previous release opens.
+LEVELS = (1, 2, 3, 4)  # Those that the previous release opens.
 
 
 @dataclasses.dataclass(frozen=True)

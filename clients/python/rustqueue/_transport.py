@@ -16,7 +16,7 @@ from typing import NamedTuple
 from ._connections import Connections
 from ._errors import Error
 
-VERSION = "0.17.0"
+VERSION = "0.18.0"
 URL_ADVICE = (
     "Check that the URL names the HTTP port of a running proxy or Broker, or for https:// the proxy's HTTPS port"
 )

@@ -10,7 +10,7 @@ const { urlToHttpOptions } = require('node:url');
 const { Timeout, agentFor, limitConnecting } = require('./connections.js');
 const { QueueError } = require('./errors.js');
 
-const VERSION = '0.17.0';
+const VERSION = '0.18.0';
 // Node can't tell a slow server from a connection whose other end has vanished, so a kept one gets only this long.
 const REUSED_TIMEOUT_MS = 15_000;
 const URL_ADVICE =
