@@ -8,6 +8,7 @@ import subprocess
 import sys
 
 import catalogue
+import sample
 
 SEED_CPU_SECONDS = 600
 
@@ -58,8 +59,10 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("bugs", nargs="*", metavar="BUG", help="names from sim/plants (all)")
     parser.add_argument("--program", default=str(catalogue.ROOT / "build/dev/bin/rustqueue-sim"))
+    parser.add_argument("--sample", type=int, metavar="SEED", help="only those that recent changes affect, and a tenth of the rest")
     args = parser.parse_args()
-    trials = [(bug, catch) for bug in catalogue.read() for catch in bug.catches if not args.bugs or bug.name in args.bugs]
+    bugs = catalogue.read() if args.sample is None else sample.for_this_commit(catalogue.read(), args.sample)
+    trials = [(bug, catch) for bug in bugs for catch in bug.catches if not args.bugs or bug.name in args.bugs]
     if unknown := set(args.bugs) - {bug.name for bug, _ in trials}:
         parser.error("the catalogue names no simulation for " + ", ".join(sorted(unknown)))
     if not os.access(args.program, os.X_OK):

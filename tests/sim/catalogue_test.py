@@ -1,7 +1,7 @@
 """How the catalogue of planted bugs is read, applied and proved."""
 import dataclasses, os, subprocess
 
-import catalogue, prove, pytest
+import catalogue, prove, pytest, sample
 
 from tests.support import ROOT
 
@@ -49,3 +49,15 @@ def test_only_the_expected_failure_counts():
     assert prove.prove(program, planted, planted.catches[0])[0]
     caught, detail = prove.prove(program, planted, dataclasses.replace(planted.catches[0], failure="something else", seeds_max=3))
     assert not caught and "but seed" in detail
+
+
+def test_a_commit_proves_the_bugs_that_it_can_affect_and_ten_commits_prove_all():
+    bugs = [catalogue.Bug(f"b{number}", "", [catalogue.Change(f"{number}.cc", "", "")], [catalogue.Catch("broker", "", f"^R{number}: ", 5)])
+            for number in range(30)]
+
+    def chosen(before=bugs, files=(), rules=(), seed=0):
+        return {each.name for each in sample.choose(bugs, before, files, rules, seed)}
+    assert chosen() == {"b0", "b10", "b20"}
+    assert chosen(files={"3.cc"}, rules={"R1"}) - chosen() == {"b3", "b1"}
+    assert chosen([*bugs[:28], dataclasses.replace(bugs[28], catches=[])]) - chosen() == {"b28", "b29"}
+    assert set().union(*(chosen(seed=seed) for seed in range(10))) == {each.name for each in bugs}
