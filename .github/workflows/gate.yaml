@@ -58,7 +58,6 @@ jobs:
         with:
           path: |
             ~/.cache/ccache
-            ~/.cache/rustqueue-clang-syntax
             ~/.cache/rustqueue-clang-tidy
           key: compiler/${{ matrix.name }}/${{ github.sha }}
           restore-keys: compiler/${{ matrix.name }}/

@@ -29,8 +29,16 @@ class Tidy:
 
     def __init__(self, build, new):
         self.new, self.folder, self.flags = new, build / "tidy", flags_of(build)
+        self.pch = self.folder / "libraries.pch"
         self.passed = Passed(build, "clang-tidy", [*self.flags, text(".clang-tidy")])
         self.filter = json.dumps([{"name": str(ROOT / n)} for n in new])
+
+    def precompile(self):
+        """Most units are small, and would spend half of their time on the libraries' headers."""
+        headers = re.findall(r"^#include <.*>$", (self.folder.parent / "CMakeFiles/cases_base.dir/cmake_pch.hxx").read_text(), re.M)
+        self.folder.mkdir(exist_ok=True)
+        (source := self.folder / "libraries.h").write_text("\n".join([*headers, "#include <CLI/CLI.hpp>\n"]))
+        return findings(["clang++-22", *self.flags, "-w", "-fpch-instantiate-templates", "-xc++-header", str(source), "-o", str(self.pch)])
 
     def units(self):
         """The new sources, and the new headers that none of them includes, in as few translation units as possible: most of clang-tidy's time
@@ -47,7 +55,7 @@ class Tidy:
         name, members = unit
         found = self.passed.findings(members, lambda: findings([
             "clang-tidy-22", "--quiet", "--config-file=.clang-tidy", "--header-filter=.*", "--line-filter=" + self.filter,
-            str(write_unit(self.folder, name, members)), "--", "-xc++", *self.flags, "-w"]))
+            str(write_unit(self.folder, name, members)), "--", "-xc++", *self.flags, "-w", "-include-pch", str(self.pch)]))
         return [f.replace(str(ROOT) + "/", "") for f in found if re.search(r": (warning|error): |^no ", f)] or ["%s: %s" % (name, f) for f in found]
 
 
@@ -86,6 +94,7 @@ else:
     if (build / "compile_commands.json").exists():
         tidy = Tidy(build, [n for n in cpp() if n in set(new)])
         sources = tidy.units()
+        report.check("clang reads the libraries' headers", tidy.precompile())
         # Each check walks a syntax tree of hundreds of megabytes, which is faster in huge pages.
         os.environ.setdefault("GLIBC_TUNABLES", "glibc.malloc.hugetlb=1:glibc.malloc.top_pad=%d" % (64 << 20))
         with concurrent.futures.ThreadPoolExecutor(int(os.environ.get("JOBS", os.cpu_count() or 2))) as pool:

@@ -1,4 +1,4 @@
-"""What the checks with clang share: few and large translation units, the build's flags, and a cache of the units that have passed."""
+"""What clang-tidy reads: few and large translation units, the build's flags, and a cache of the units that have passed."""
 import hashlib, json, os, pathlib, re, shlex, subprocess, time
 
 from tests.lint.common import text
