@@ -12,6 +12,7 @@ from stages import Stage
 # These stages share a job, because they need the same builds. Every other stage gets a job of its own.
 SHARED = {
     "suite": (*(stage.name for stage in stages.SUITE), "as-nsqd", "screenshots", "workflows"),
+    "long": ("kubernetes", "ui-long", "compat-long", "cluster-load", "library-install", "dashboard", "bench", "release", "plants-all"),
     "load": ("soak", "sick-broker", "volume-long", "applications-long", "oncall-scale", "migration-scale", "pull-long",
              "https-storm"),
     "releases": ("gaps-full", "channel-cuts", "producers", "upgrade", "library-trials"),

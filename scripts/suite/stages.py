@@ -36,6 +36,9 @@ RELEASE = "--programs build/release/bin"
 OLDER = "--older build/released/$(previous_release)"
 BUILD_OLDER = "build_released $(previous_release)"
 API_SERVER = "k8s/cluster/build kubernetes"
+PROVE = "JOBS=$JOBS python3 scripts/plants/prove.py"
+# The tests of tests/cluster that keep up a heavy load. Those of sick_broker_test.py have their own stage.
+UNDER_LOAD = "tests/cluster/{ledgers,limits,tls_storm,discovery_memory}_test.py"
 
 
 def pytest(*runs: str) -> tuple[str, ...]:
@@ -56,20 +59,14 @@ def fresh_seeds(count: int) -> str:
 SUITE = (
     Stage("check", Load.ALONE, ("scripts/check --static",), needs="lint"),
     Stage("build", Load.ALONE, ("build dev",), essential=True),
-    Stage("k8s-tools", Load.UNBLOCKS, ("k8s/cluster/build",), needs="go"),
-    # A real API server, changes through the Console's page over one, and then a whole cluster with the chart installed.
-    Stage("kubernetes", Load.WAITS,
-          ("scripts/kube-conformance", "scripts/ui manage", f"python3 -m tests.k8s.run base --programs {DEV}"),
-          prepare="build dev rustqueued rustqueuectl rustqueue-{discovery,proxy,console,operator,ledger,bench}",
-          after=("k8s-tools",), needs="nodes browser"),
+    Stage("k8s-tools", Load.UNBLOCKS, ("k8s/cluster/build tools",), needs="go"),
     Stage("ui", Load.WAITS, ("scripts/ui",), needs="browser"),
     Stage("unit", Load.WAITS, (f"scripts/suite/unit {seeds.PROPERTIES}",), prepare="build dev"),
     Stage("client", Load.WAITS, pytest("tests/compat/clients_test.py -k pynsq"), prepare="build dev rustqueued"),
     # Four clients start at once for each transport, and nsqjs gives up a handshake after 5 s.
     Stage("compat", Load.WAITS, ("scripts/compat",), urgent=True, needs="clients debian-12"),
-    Stage("applications", Load.WAITS, pytest("tests/compat/applications --seed $(commit_seed)"),
-          prepare="build dev rustqueued", needs="go"),
-    Stage("cluster", Load.WAITS, pytest("tests/cluster -m 'not gate' --ignore tests/cluster/kubernetes_test.py"),
+    Stage("cluster", Load.WAITS,
+          pytest(f"tests/cluster -m 'not gate' --ignore=tests/cluster/{{kubernetes,sick_broker}}_test.py --ignore={UNDER_LOAD}"),
           prepare="build dev rustqueued rustqueue-discovery rustqueue-proxy rustqueue-ledger rustqueue-bench", needs="clients"),
     Stage("pull", Load.WAITS, pytest("tests/pull -m 'not gate'"),
           prepare="build dev rustqueued rustqueue-discovery rustqueue-proxy rustqueuectl", needs="clients"),
@@ -78,7 +75,8 @@ SUITE = (
     Stage("python-library", Load.WAITS, pytest("tests/clients -m 'not gate' -k python --ignore tests/clients/install_test.py"),
           prepare="build dev rustqueued rustqueue-discovery rustqueue-proxy"),
     Stage("libraries", Load.WAITS,
-          ("python3 -m tests.lint.libraries", *pytest("tests/clients -m 'not gate' -k 'install_test or not python' --ignore tests/clients/recipes_test.py")),
+          ("python3 -m tests.lint.libraries",
+           *pytest("tests/clients -m 'not gate' -k 'not python' --ignore=tests/clients/{install,recipes}_test.py")),
           prepare="build dev rustqueued rustqueue-discovery rustqueue-proxy", needs="go node"),
     Stage("recipes", Load.WAITS, pytest("tests/clients/recipes_test.py"), prepare="build dev rustqueued", needs="postgres"),
     Stage("oncall", Load.WAITS, pytest("tests/oncall -m 'not gate'"),
@@ -89,9 +87,6 @@ SUITE = (
     Stage("schedules", Load.WAITS, pytest_with("tests/schedules -m 'not gate'", "tests/schedules/requirements.txt"),
           prepare="build dev rustqueued"),
     Stage("observe", Load.WAITS, ("scripts/observe",), needs="browser prometheus"),
-    Stage("dashboard", Load.WAITS, pytest("tests/observe/dashboard_test.py"),
-          prepare="build dev rustqueued rustqueuectl rustqueue-{discovery,proxy,operator} && " + API_SERVER,
-          after=("k8s-tools",), needs="api-server prometheus namespaces"),
     Stage("scaling", Load.WAITS, pytest_with("tests/observe/scaling_test.py", "tests/openapi/requirements.txt"),
           prepare="build dev rustqueued rustqueue-discovery rustqueuectl", needs="prometheus"),
     Stage("openapi", Load.WAITS, pytest_with("tests/openapi", "tests/openapi/requirements.txt"),
@@ -105,7 +100,6 @@ SUITE = (
     Stage("volume", Load.WAITS, pytest("tests/volume -m 'not gate'", "tests/volume/power_loss_test.py -k ext4 --level 1 --rounds 10"),
           prepare="build dev rustqueued", needs="volumes"),
     Stage("gaps", Load.WAITS, pytest("tests/gaps -m 'not gate'"), prepare="build dev rustqueued"),
-    Stage("bench", Load.WAITS, ("scripts/bench smoke",), needs="bench go"),
     Stage("docs", Load.WAITS, pytest("tests/docs"),
           prepare="build dev rustqueued rustqueue-discovery rustqueue-proxy rustqueue-console rustqueuectl "
                   "rustqueue-bench rustqueue-ledger", needs="docs"),
@@ -113,15 +107,12 @@ SUITE = (
     Stage("runner", Load.WAITS, pytest("tests/suite"), prepare="build dev rustqueued rustqueue-{discovery,proxy,sim}"),
     Stage("chart", Load.WAITS, ("scripts/helm-lint",), after=("k8s-tools",), needs="go prometheus"),
     Stage("alerts", Load.WAITS, ("scripts/alerts",), prepare="build dev alert_faults", after=("k8s-tools",), needs="go prometheus"),
-    Stage("release", Load.COMPUTES, (f"python3 -m tests.lint.fault_injection build/release/bin --control {DEV}",
-                                     "python3 -m tests.lint.hardening build/release"),
-          prepare="build dev rustqueue-sim rustqueuectl rustqueued-crash && build release"),
-    Stage("image", Load.WAITS,
-          ("python3 -m tests.image.verify --program build/release/bin/rustqueued",
-           *pytest("tests/image", f"tests/package {RELEASE}")),
-          prepare="build release", after=("release", "ui"), needs="images"),
+    Stage("image", Load.WAITS, (f"python3 -m tests.image.verify --program {DEV}/rustqueued", *pytest("tests/image")),
+          prepare="build dev", needs="images"),
+    # The program that scripts/run builds. The others, and their warnings at -O2, are left to the gate's stage `release`.
+    Stage("run", Load.COMPUTES, ("python3 -m tests.lint.hardening build/release",), prepare="build release rustqueued"),
     Stage("built", Load.COMPUTES, ("scripts/check --built",), needs="llvm go"),
-    Stage("plants", Load.COMPUTES, ("JOBS=$JOBS python3 scripts/plants/prove.py",), prepare="build dev rustqueue-sim"),
+    Stage("plants", Load.COMPUTES, (PROVE + " --sample $(commit_seed)",), prepare="build dev rustqueue-sim"),
     Stage("sim", Load.COMPUTES, ("scripts/sim",)),
     Stage("fresh", Load.COMPUTES, ("scripts/sim --fresh --report-timing", "scripts/suite/unit $(commit_seed) properties"),
           prepare="build dev"),
@@ -144,6 +135,25 @@ UNIT_QUICK = Stage("unit-quick", Load.WAITS, (f"scripts/suite/unit {seeds.PROPER
 QUICK = ("check", "build", UNIT_QUICK.name, "fixtures", "verify")
 
 GATE = (
+    # A real API server, changes through the Console's page over one, and then a whole cluster with the chart installed.
+    Stage("kubernetes", Load.WAITS,
+          ("scripts/kube-conformance", "scripts/ui manage", f"python3 -m tests.k8s.run base --programs {DEV}"),
+          prepare="build dev rustqueued rustqueuectl rustqueue-{discovery,proxy,console,operator,ledger,bench} && k8s/cluster/build",
+          after=("k8s-tools",), needs="nodes browser"),
+    Stage("ui-long", Load.WAITS, ("scripts/ui long",), after=("ui",), needs="browser"),
+    Stage("compat-long", Load.WAITS, ("scripts/compat --long",), after=("compat",), urgent=True, needs="clients debian-12"),
+    Stage("cluster-load", Load.WAITS, pytest(UNDER_LOAD),
+          prepare="build dev rustqueued rustqueuectl rustqueue-{discovery,proxy,ledger,bench}", needs="clients"),
+    Stage("library-install", Load.WAITS, pytest("tests/clients/install_test.py"),
+          prepare="build dev rustqueued rustqueue-discovery rustqueue-proxy", needs="go node"),
+    Stage("dashboard", Load.WAITS, pytest("tests/observe/dashboard_test.py"),
+          prepare="build dev rustqueued rustqueuectl rustqueue-{discovery,proxy,operator} && " + API_SERVER,
+          after=("k8s-tools",), needs="api-server prometheus namespaces"),
+    Stage("bench", Load.WAITS, ("scripts/bench smoke",), needs="bench go"),
+    Stage("release", Load.COMPUTES, (f"python3 -m tests.lint.fault_injection build/release/bin --control {DEV}",
+                                     "python3 -m tests.lint.hardening build/release", *pytest(f"tests/package {RELEASE}")),
+          prepare="build dev rustqueue-sim rustqueuectl rustqueued-crash && build release", after=("ui",), needs="images"),
+    Stage("plants-all", Load.COMPUTES, (PROVE,), prepare="build dev rustqueue-sim"),
     Stage("install", Load.WAITS, ("scripts/release/rehearse",), after=("ui",), needs="chroots images node go micromamba"),
     Stage("fuzz-build", Load.COMPUTES, ("build_fuzzers",), needs="llvm"),
     # The fuzzers stop by the wall clock, so they must not be left with the CPU that nothing else wants.

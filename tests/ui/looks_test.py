@@ -1,6 +1,6 @@
 """Every page, as wide as a desk, a tablet and a phone, in both languages and both themes: axe finds nothing, and nothing stands
 out of the window."""
-import pathlib
+import itertools, pathlib
 
 import pytest
 
@@ -27,6 +27,7 @@ IN_KUBERNETES = {
     "kubernetes-operations": ("#operations", "tbody tr"),
     "kubernetes-configuration": ("#configuration", ".facts"),
 }
+IN_CI = {(1440, "en", "light"), (390, "zh", "dark")}
 # As a link does, until the page is drawn anew.
 GO = """address => new Promise(drawn => {
   if (location.hash === address) return drawn();
@@ -56,14 +57,15 @@ def look(browser, url, pages, width, language, theme, pictures):
     return wrong
 
 
-@pytest.mark.parametrize("theme", ["light", "dark"])
-@pytest.mark.parametrize("language", ["en", "zh"])
-@pytest.mark.parametrize("width", [1440, 1024, 390])
+@pytest.mark.parametrize("width, language, theme", [
+    pytest.param(*each, marks=() if each in IN_CI else pytest.mark.gate)
+    for each in itertools.product([1440, 1024, 390], ["en", "zh"], ["light", "dark"])])
 def test_every_page(browser, world, pictures, width, language, theme):
     wrong = look(browser, world.url, PAGES, width, language, theme, pictures)
     assert not wrong, wrong
 
 
+@pytest.mark.gate
 def test_in_kubernetes(browser, world, pictures):
     """what Kubernetes adds to the pages, at each width"""
     with rollout.console(world) as url:
