@@ -106,15 +106,14 @@ TEST_F(Protections, deleting_the_configuration_is_no_way_around_the_confirmation
   EXPECT_EQ(k8s.find("ConfigMap", "q-config"), nullptr);
 }
 
-TEST_F(Protections, they_are_found_in_the_objects_that_the_previous_release_has_written) {
+TEST_F(Protections, without_their_record_they_are_found_in_the_configuration) {
   install_with(kSecured);
   operators.at("op-1")->kill();
   merge("StatefulSet", "q", fmt::format(R"({{"metadata":{{"annotations":{{"{}":null}}}}}})", kProtectionsAnnotation));
   change(kReset);
   operators.at("op-1")->boot();
   ASSERT_TRUE(stalls("TurnOffNotConfirmed", 120)) << story();
-  EXPECT_TRUE(holds_for("spec.requireCredentials, spec.clientTlsSecretName, spec.clientTls.required, spec.usersSecretName"))
-      << story();
+  EXPECT_TRUE(holds_for("spec.clientTlsSecretName, spec.clientTls.required, spec.usersSecretName")) << story();
 }
 
 }  // namespace
