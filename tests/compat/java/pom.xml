@@ -15,6 +15,12 @@
       <artifactId>snappy-java</artifactId>
       <version>1.1.10.13</version>
     </dependency>
+    <!-- nsq-j asks for 1.7, which doesn't find the logger below. -->
+    <dependency>
+      <groupId>org.slf4j</groupId>
+      <artifactId>slf4j-api</artifactId>
+      <version>2.0.20</version>
+    </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-nop</artifactId>
