@@ -193,10 +193,10 @@ def test_each_switch_that_is_off_is_named(browser, workspace):
     world = World(workspace, errors=False)
     world.fail(0, b"a-private-error")
     with opened(browser, world.url, ADDRESS) as page:
-        unlock(page)
         panel_of(page).get_by_text("security.console_errors").wait_for()
-        before = world.wire().count(b'"first_id"')
-        until("the unlocked page has asked for errors", lambda: world.wire().count(b'"first_id"') > before)
+        with page.expect_response(lambda response: "/dead-letters?" in response.url and "errors=false" not in response.url) as reload:
+            unlock(page)
+        assert reload.value.ok
     assert b"a-private-error" not in world.wire()
     world.console.kill()
     world.console.argv.remove("--dead-letters")
