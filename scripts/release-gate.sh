@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # What a commit must pass before it is released: `scripts/test all`, and then the checks that take long and rarely fail.
-#   scripts/release-gate.sh                     needs no Kubernetes beyond what that tries
+#   scripts/release-gate.sh                     tries Kubernetes only with one Broker
 #   K8S_ACCEPTANCE=1 scripts/release-gate.sh    also runs the Kubernetes acceptances with the optimised programs, and skips nothing
 #   KODO_ACCEPTANCE=1 scripts/release-gate.sh   also tests the Kodo profile: on Kubernetes if K8S_ACCEPTANCE=1, and with Kodo's own code if
 #                                               KODO_SOURCE_DIR names its source

@@ -179,7 +179,7 @@ def phases_of(names: Sequence[str], acceptance: bool, kodo: bool = False, kodo_s
     optional = (stages.UNIT_QUICK, *stages.K8S_ACCEPTANCE, stages.KODO, stages.KODO_REPLAY, stages.KODO_K8S)
     known = {stage.name: stage for stage in stages.SUITE + optional + stages.GATE}
     suite = tuple(stage.name for stage in stages.SUITE)
-    rest = ("build", *(name for name in suite if name not in (*stages.DEFAULT, "check")))
+    rest = ("build", *(name for name in suite if name not in stages.DEFAULT))
     groups = {"quick": stages.QUICK, "all": suite, "rest": rest, "setup": (), "probes": ("sim",)}
     wanted = {each for name in names or stages.DEFAULT for each in groups.get(name, (name,))}
     for name in sorted(wanted - known.keys()):
@@ -249,7 +249,7 @@ def main() -> int:
     if set(stages.DEFAULT) <= run.cpu_seconds.keys() and not os.environ.get("SIM_SECONDS"):
         print(seeds.digest_line())
     if not sys.argv[1:]:
-        print("== Left out: the linters, the other clients, clusters, real volumes, the browser and Kubernetes.\n"
+        print("== Left out: the linters, the other clients, clusters, real volumes, the browser and the chart.\n"
               "   `scripts/test all` adds: "
               + " ".join(stage.name for stage in stages.SUITE if stage.name not in stages.DEFAULT))
     if acceptance and run.total.skipped:

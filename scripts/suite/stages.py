@@ -57,8 +57,8 @@ def fresh_seeds(count: int) -> str:
 
 
 SUITE = (
-    Stage("check", Load.ALONE, ("scripts/check --static",), needs="lint"),
     Stage("build", Load.ALONE, ("build dev",), essential=True),
+    Stage("check", Load.WAITS, ("scripts/check --static",), needs="lint"),
     Stage("k8s-tools", Load.UNBLOCKS, ("k8s/cluster/build tools",), needs="go"),
     Stage("ui", Load.WAITS, ("scripts/ui",), needs="browser"),
     Stage("unit", Load.WAITS, (f"scripts/suite/unit {seeds.PROPERTIES}",), prepare="build dev"),

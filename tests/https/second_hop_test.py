@@ -109,7 +109,8 @@ def test_new_certificates_and_restarts_under_load_fail_no_publish_and_repeat_no_
     assert collections.Counter(job.body for job in workers.started) == collections.Counter(published) and workers.lost == []
 
 
-@pytest.mark.parametrize("at_once", [100, pytest.param(1_000, marks=pytest.mark.gate)])
+@pytest.mark.gate
+@pytest.mark.parametrize("at_once", [100, 1_000])
 def test_a_restart_under_a_thousand_watches_costs_the_other_broker_nothing(workspace, at_once):
     """Each new worker costs the proxy three handshakes, and has 30 s for its own. On a busy machine a thousand take longer."""
     cluster = Secured(workspace, [{}, {}])

@@ -80,8 +80,8 @@ class Runner(unittest.TestCase):
         self.assertEqual(chosen(False, True, False), ["kodo"])
         self.assertEqual(chosen(True, True, True), ["kodo", "kodo-replay", "kodo-k8s"])
 
-    def test_the_three_runs_of_CI_cover_the_suite_and_share_only_the_build(self):
-        names = [stage.name for words in (["check"], [], ["rest"]) for stage in phases_of(words, acceptance=False)[0]]
+    def test_the_two_runs_of_CI_cover_the_suite_and_share_only_the_build(self):
+        names = [stage.name for words in ([], ["rest"]) for stage in phases_of(words, acceptance=False)[0]]
         self.assertCountEqual(names, ["build", *(stage.name for stage in stages.SUITE)])
 
     def test_the_default_stages_and_quick_need_no_apt(self):
