@@ -324,6 +324,7 @@ func (s *sender) build(l *line, f *flight) (calls []*pending, r request) {
 		r = calls[0].request()
 	default:
 		r = publishRequest(l.topic, jobs, 0)
+		r.shared = true
 	}
 	r.timeout = time.Until(calls[len(calls)-1].deadline)
 	return calls, r

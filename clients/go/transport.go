@@ -49,6 +49,7 @@ type request struct {
 	query   url.Values
 	body    []byte
 	timeout time.Duration // how long the server may be silent
+	shared  bool          // Any of its callers may cancel, so it must wait for a Broker here, and not in the proxy.
 }
 
 type response struct {
@@ -138,6 +139,10 @@ func (t *transport) roundTrip(ctx context.Context, r request, onProgress func())
 		return nil, err
 	}
 	post.Header = t.header
+	if r.shared {
+		post.Header = t.header.Clone()
+		post.Header.Set("Prefer", "wait=0")
+	}
 	reply, err := t.pool.RoundTrip(post)
 	if err != nil {
 		return nil, err

@@ -145,6 +145,8 @@ void Forwarder::begin(http::ExchangeId id) {
   }
   exchange.route = route_of(request.method, path);
   if (exchange.route == HttpRoute::publish) exchange.topic = topic_of(exchange.target);
+  // A library that puts several callers' publishes into one request does its own waiting, because any of them may cancel.
+  exchange.patient = exchange.route == HttpRoute::publish && !request.headers.lists("Prefer", "wait=0");
   exchange.safe = is_safe(request.method) || is_pull(exchange.route);
   exchange.wants_json = exchange.wants_json || is_pull(exchange.route) || exchange.route == HttpRoute::find;
   if (exchange.route == HttpRoute::own) return;

@@ -5,6 +5,7 @@
 //  I1 A request that a Broker may have acted on is never sent again, unless its method is safe. The client can tell the cases
 //     apart: after the proxy's 503 nothing has happened, and after its 502 the outcome is unknown.
 //  I2 retry.h decides whether a publish goes to another Broker. A round tries each Broker once, and rounds go on for kPatienceNs.
+//     With `Prefer: wait=0` there is only one.
 //  I3 A declared body length is charged before the body is read, and a chunked body as it arrives. A response is charged from its
 //     first byte until it is written. Large responses get half of the budget, so that slow readers cannot stop publishing.
 //  I4 At most kAttemptsPerBrokerMax requests are in flight to one Broker. Further ones wait, the oldest first, for any Broker.
@@ -100,6 +101,7 @@ class Forwarder {
     bool safe = false;
     bool tls = false;         // on both hops
     bool wants_json = false;  // for the errors of the proxy itself
+    bool patient = false;     // It's a publish that may wait for another round.
     Slice body;
     std::uint64_t charge = 0;  // for the body
     Instant began{};           // when the request was complete

@@ -91,7 +91,7 @@ bool Forwarder::may_try(Exchange& exchange, bool has_broker, Instant now) {
                                     .caller_left = has_waited && server_.client_left(exchange.id),
                                     .has_broker = has_broker,
                                     .needs_home = home != 0,
-                                    .has_time = publishes && now < give_up_at});
+                                    .has_time = exchange.patient && now < give_up_at});
   switch (retry) {
     case Retry::next_broker:
       return true;

@@ -42,6 +42,17 @@ def test_rule_15_a_cancelled_publish_holds_no_thread_and_is_not_stored_later(sta
     assert rig.total("depth") == 1
 
 
+@pytest.mark.parametrize("language", ["python-asyncio"])
+def test_rule_15_a_cancelled_publish_is_not_stored_with_those_that_share_its_request(start):
+    rig = start()
+    producer = rig.producer(url="http://" + rig.proxy.address)
+    rig.broker.stop()
+    producer.send("cancel_every_other", bodies=[b"job"] * 40)
+    producer.wait_for("cancelled")
+    rig.broker.start().wait_ready()
+    assert len(producer.wait_for("result")[0]["value"]) == rig.total("depth") == 20
+
+
 @pytest.mark.parametrize("language", ["typescript"])
 def test_rule_8_a_web_server_does_not_outlive_its_worker_at_sigterm(start):
     rig = start(proxy=False)

@@ -41,6 +41,17 @@ def test_rule_15_each_caller_of_a_shared_request_gets_its_own_id_and_key(start):
     assert not [each for each in rig.relay.log if b"plain" in each.body and b"keyed" in each.body]
 
 
+def test_rule_15_only_a_shared_request_asks_the_proxy_not_to_wait(start):
+    rig = start()
+    slow_down(rig)
+    producer = rig.producer()
+    producer.value("publish_at_once", jobs=jobs_of(["shared"] * 40))
+    producer.value("publish", bodies=[b"single"])
+    producer.value("publish_many", bodies=[b"batch"] * 2)
+    asked = {(each.body.count(b"shared") > 1, each.headers["Prefer"]) for each in rig.relay.log}
+    assert asked == {(True, "wait=0"), (False, None)}
+
+
 def test_rule_15_a_bad_job_fails_alone(start):
     rig = start(max_message_bytes=1000)
     slow_down(rig)

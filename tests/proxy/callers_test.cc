@@ -29,6 +29,21 @@ TEST_F(HttpCallers, OnlyThePublishWhoseCallerStillWaitsReachesABrokerThatReturns
   EXPECT_EQ(forwarder().budget_used(), 0u);
 }
 
+TEST_F(HttpCallers, APublishThatPrefersNotToWaitTriesEveryBrokerOnce) {
+  const auto impatient = [&]() -> test::Caller& {
+    return begin_request(sim::http_request("POST", "/pub?topic=t", "m", {{"Prefer", "respond-async, wait=0"}}));
+  };
+  begin(2, stores);
+  servers[0]->stop();
+  for (int i = 0; i < 8; ++i) EXPECT_EQ(impatient().reply().status, 200);
+  servers[1]->stop();
+  test::Caller& refused = impatient();
+  world.run_for(Forwarder::kPauseNs / 2);
+  servers[1]->start();
+  EXPECT_EQ(refused.reply().status, 503);
+  EXPECT_EQ(asked(), 8u);
+}
+
 TEST_F(HttpCallers, APublishThatWaitsForAFreeConnectionIsDroppedToo) {
   limits.connections_max = 2 * Forwarder::kAttemptsPerBrokerMax;
   begin(1, [](std::size_t) { return ""; });

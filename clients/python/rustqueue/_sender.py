@@ -223,6 +223,8 @@ class Sender:
     def _exchange(self, lane: Lane, flight: Flight, calls: list[Call[Any]]) -> None:
         jobs = [call.job for call in calls if call.job]
         request = _requests.publish(calls[0].topic, jobs) if jobs else calls[0].request()
+        if len(calls) > 1:
+            request = request._replace(shared=True)
         timeout = max(max(call.deadline for call in calls) - time.monotonic(), 0.001)
         response = self._transport.send(request, timeout, flight.abort)
         with self._transport.decoding():

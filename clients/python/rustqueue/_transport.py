@@ -42,6 +42,7 @@ class Request(NamedTuple):
     query: Mapping[str, str | int]
     body: bytes = b""
     method: str = "POST"
+    shared: bool = False  # Any of its callers may cancel, so it must wait for a Broker here, and not in the proxy.
 
     def failed(self) -> str:
         return f'{self.path.rpartition("/")[2]} failed for the Topic "{self.query["topic"]}"'
@@ -133,6 +134,8 @@ class Transport:
     ) -> Response:
         target = f"{self._prefix}{request.path}?{urllib.parse.urlencode(request.query, safe=',')}"
         headers = {"User-Agent": _user_agent(self._name, os.getpid()), "Accept": "application/json"}
+        if request.shared:
+            headers["Prefer"] = "wait=0"
         try:
             abort.watch(connection.sock)
             connection.sock.settimeout(timeout)

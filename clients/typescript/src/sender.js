@@ -219,6 +219,7 @@ class Sender {
     const last = /** @type {Call} */ (calls.at(-1));
     const jobs = last.job && calls.map((call) => /** @type {Encoded} */ (call.job));
     const request = jobs ? publish(lane.topic, jobs) : last.request();
+    request.shared = calls.length > 1;
     const response = await this.#transport.send(request, Math.max(last.deadline - performance.now(), 1), flight.abort);
     const results = this.#transport.decoding(() => (jobs ? ids(response, jobs.length) : [last.decode(response)]));
     lane.error = undefined;

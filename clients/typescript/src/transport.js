@@ -30,7 +30,11 @@ const ADVICE = new Map([
 ]);
 
 /** @typedef {{ topic: string } & Record<string, string | undefined>} Query */
-/** @typedef {{ method?: string, path: string, query: Query, body?: Uint8Array | string }} Request */
+/**
+ * Any caller of a `shared` request may give up, so it must wait for a Broker here, and not in the proxy.
+ *
+ * @typedef {{ method?: string, path: string, query: Query, body?: Uint8Array | string, shared?: boolean }} Request
+ */
 /** @typedef {{ status: number, headers: http.IncomingHttpHeaders, body: Buffer }} Response */
 
 class StaleConnection extends Error {}
@@ -123,13 +127,14 @@ class Transport {
    * @param {Abort} [abort]
    * @returns {Promise<Response>}
    */
-  #exchange({ method = 'POST', path, query, body }, timeoutMs, abort) {
+  #exchange({ method = 'POST', path, query, body, shared }, timeoutMs, abort) {
     const { host, port } = this.#server;
     const target = `${this.#prefix}${path}?${queryText(query)}`;
     return new Promise((resolve, reject) => {
       // Some tracers add their headers to this object, so each request gets its own.
-      const options = { host, port, method, path: target, agent: this.#agent, headers: { ...this.#headers } };
-      const request = this.#protocol.request(options);
+      const headers = { ...this.#headers };
+      if (shared) headers.Prefer = 'wait=0';
+      const request = this.#protocol.request({ host, port, method, path: target, agent: this.#agent, headers });
       if (abort) abort.request = request;
       const isShortened = request.reusedSocket && timeoutMs > REUSED_TIMEOUT_MS;
       request.setTimeout(isShortened ? REUSED_TIMEOUT_MS : timeoutMs, () => {

@@ -227,6 +227,17 @@ async def abandon(queue, topic, bodies):
     return free
 
 
+async def cancel_every_other(queue, topic, bodies):
+    """Returns the IDs of the remaining publishes."""
+    tasks = [asyncio.create_task(queue.publish(topic, body)) for body in bodies]
+    await asyncio.sleep(0.5)
+    for task in tasks[1::2]:
+        task.cancel()
+    await asyncio.wait(tasks[1::2])
+    emit(event="cancelled")
+    return await asyncio.gather(*tasks[::2])
+
+
 def call(queue, op, topic, bodies=(), delay=0, value=None, id="", channel=None, keys=None, jobs=(), callers=0, **attributes):
     bodies = [base64.b64decode(body) for body in bodies]
     if op == "publish":
@@ -250,6 +261,8 @@ def call(queue, op, topic, bodies=(), delay=0, value=None, id="", channel=None, 
         return [rustqueue.Client(queue.url).publish(topic, body) for body in bodies]
     if op == "abandon":
         return abandon(queue, topic, bodies)
+    if op == "cancel_every_other":
+        return cancel_every_other(queue, topic, bodies)
     if op == "close":
         return queue.close()
     return getattr(queue, op)(topic, id, channel=channel)
