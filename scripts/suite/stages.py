@@ -118,14 +118,13 @@ SUITE = (
           prepare="build dev"),
 )
 
-# The budget of each stage: its seconds of CPU in one .ci/run of a fresh clone, on two cores of a 2 GHz Xeon. The caches had Go's
-# packages and a few of the objects of `build`. The figure of `k8s-tools` is that of its first run, with micromamba.
+# The budget of each stage: its seconds of CPU in one .ci/run of a fresh clone with empty caches, on two cores.
 CPU_SECONDS = {
-    "build": 1284, "release": 756, "ui": 386, "built": 505, "unit": 393, "kubernetes": 322, "compat": 262, "plants": 480,
-    "fresh": 140, "sim": 189, "k8s-tools": 147, "cluster": 132, "check": 85, "kill": 81, "chart": 77, "bench": 90, "volume": 62,
-    "corpus": 58, "oncall": 50, "image": 38, "fixtures": 34, "applications": 31, "docs": 50, "scaling": 23, "alerts": 23,
-    "roundtrip": 21, "search": 17, "runner": 16, "observe": 14, "client": 10, "migration": 10, "disks": 50, "dashboard": 9,
-    "libraries": 150, "python-library": 80, "recipes": 25, "pull": 60, "https": 60, "verify": 7, "openapi": 4, "schedules": 15, "gaps": 4,
+    "build": 1424, "built": 573, "run": 488, "unit": 278, "ui": 222, "libraries": 179, "cluster": 165, "compat": 143, "sim": 135,
+    "fresh": 128, "python-library": 108, "plants": 88, "check": 84, "chart": 84, "corpus": 76, "pull": 74, "oncall": 69,
+    "volume": 67, "kill": 62, "docs": 61, "https": 60, "k8s-tools": 60, "fixtures": 35, "runner": 28, "alerts": 27, "recipes": 18,
+    "image": 17, "roundtrip": 15, "search": 15, "scaling": 14, "client": 12, "observe": 11, "schedules": 10, "disks": 9,
+    "migration": 7, "verify": 5, "openapi": 5, "gaps": 4,
 }
 
 # What plain scripts/test runs. These stages need no more than scripts/setup gives an ordinary user on any Linux.
