@@ -16,7 +16,7 @@ from tests.k8s.multi import ELIGIBLE, url
 from tests.k8s.pods import Ledger
 from tests.k8s.policies import NEAR, PODS, PORTS, Callers
 from tests.k8s.rows import row
-from tests.k8s.upgrade import add_backlog, install_release, paste, policies, rolled_back, runs, start_load
+from tests.k8s.upgrade import add_backlog, install_release, need_rolled_back, paste, policies, runs, start_load
 
 # Short connections take the ledger's publishes to a new Broker soon.
 SHORT_CONNECTIONS = {"proxyTcpMaxConnectionAgeSeconds": 5}
@@ -89,9 +89,14 @@ def stated(test: Any) -> None:
     need(test.queue.condition("OpenToAllNamespaces")["status"] == "False", "the condition stays")
 
 
-@row("V4", "the manual's commands roll all three back, and nothing is missing", machine=True)
+@row("V4", "the manual's commands roll all three back, once losing allowedFrom is confirmed, and nothing is missing", machine=True)
 def back(test: Any) -> None:
-    rolled_back(test)
+    paste(test, "Roll back on Kubernetes")
+    refusal = test.queue.wait("ReconcileError", 120)["message"]
+    need("turns off spec.networkPolicy.allowedFrom" in refusal, refusal)
+    generation = test.queue.object()["metadata"]["generation"]
+    test.kube.run("annotate", "--overwrite", "rustqueue/rustqueue", f"rustqueue.io/confirm-turn-off={generation}")
+    need_rolled_back(test)
     need_old_defaults(test, 3)
     need_admitted(test, PODS)
 

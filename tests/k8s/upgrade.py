@@ -125,6 +125,10 @@ def right_key(test: Any) -> None:
 @row("U5", "the manual's commands roll it back, and nothing is missing", machine=True)
 def rolled_back(test: Any) -> None:
     paste(test, "Roll back on Kubernetes")
+    need_rolled_back(test)
+
+
+def need_rolled_back(test: Any) -> None:
     runs(test, RELEASED)
     report = test.ledger.finish()
     test.note("%d acknowledged, %d missing" % (report["acknowledged"], report["missing"]))
