@@ -45,7 +45,8 @@ def test_neither_a_new_channel_nor_a_rewind_delivers_it_also_from_a_backup(works
     verified = subprocess.run([workspace.programs / "rustqueued", "--verify", backup], capture_output=True, text=True, check=True)
     assert "1 cancelled for all Channels, 1 cancelled for c" in verified.stdout
 
-    restored = workspace.broker(data=backup).wait_healthy()
+    # The new Channel must reach back to the publish, however long the restart takes.
+    restored = workspace.broker({"queue": {"bootstrap_retention_seconds": 3600}}, data=backup).wait_healthy()
     restored.create("jobs", "sms")
     for channel, bodies in ("sms", [b"1", b"2"]), ("c", [b"2"]), ("d", [b"1", b"2"]):
         assert [message.body for message in consume(restored.tcp, "jobs", channel, len(bodies))] == bodies
