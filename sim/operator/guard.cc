@@ -80,9 +80,8 @@ void Guard::judge(const Deed& deed) {
 
 void Guard::judge_deletion(const Deed& deed) {
   const std::string& pod = deed.asked.place.name;
-  const bool may = std::ranges::any_of(deed.pass.queues, [](const Object& queue) {
-    return kube::flag_at(*queue, {"spec", "rollout", "allowLoneBrokerRestart"});
-  });
+  const bool may = std::ranges::any_of(
+      deed.pass.queues, [](const Object& queue) { return kube::flag_at(*queue, {"spec", "rollout", "allowLoneBrokerRestart"}); });
   broker::Broker* broker = known_to(deed.pass, pod);
   // One that is not ready, has ended again and again and misses a question cannot be told from one that hangs.
   const bool serves = broker != nullptr && !fails_to_start(*site_.k8s().find("Pod", pod));
@@ -94,7 +93,9 @@ void Guard::judge_deletion(const Deed& deed) {
         !(was_leaving(state) && (may || site_.replicas() > 2)))
       site_.fail(fmt::format("JG2: it deletes {} while {} is not ready", pod, other));
   if (serves && !broker->draining()) site_.fail(fmt::format("JG2: it deletes {}, which takes messages", pod));
-  const std::int64_t quiesce_ns = site_.plan().quiesce_s * kSecond;
+  const bool is_home = site_.plan().home != 0 && pod == op::broker_name(kQueueName, 0);
+  const std::int64_t quiesce_ns =
+      (is_home ? std::min(site_.plan().quiesce_s, kHomeWaitSeconds) : site_.plan().quiesce_s) * kSecond;
   const bool waited = quiesce_ns > 0 && site_.world().now() - own.drained >= quiesce_ns - kSecond;
   if (serves && held_by(*broker) > 0 && waited) site_.count("Brokers replaced with messages in flight");
   if (serves && held_by(*broker) > 0 && !waited)

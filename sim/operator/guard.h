@@ -3,7 +3,7 @@
 //  JG1 Only the operator that holds the Lease changes anything.
 //  JG2 It deletes a Broker only while every other one serves, and after that Broker has let go of its messages; the only one
 //     never, unless it may. A Broker that was unready before its drain may go first, and one whose wait for in-flight messages
-//     is over may go with them.
+//     is over may go with them. For a Topic's home that wait is at most 5 s.
 //  JG3 It takes one Broker away at a time, never more, and only one whose acknowledged messages are all finished.
 //  JG4 It never deletes a claim, and asks for less only to correct an expansion that failed.
 //  JG5 The level of the data format in the configuration never goes down within one installation.
@@ -25,6 +25,7 @@ namespace rq::sim::ops {
 class Guard {
  public:
   static constexpr std::int64_t kGraceNs = 15 * kSecond;  // a whole pass with slow answers
+  static constexpr std::int64_t kHomeWaitSeconds = 5;
 
   explicit Guard(Site& site) : site_(site) {}
   void begin();  // looks every half second from now on
