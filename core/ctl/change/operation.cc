@@ -57,7 +57,6 @@ void Operation::send(const Share& share, Question request, Now now) {
 }
 
 void Operation::on_answer(Answer answer, Now now) {
-  if (spread_) return spread_->on_answer(answer);
   --busy_;
   Share& share = *std::ranges::find(shares_, answer.broker, [](const Share& each) { return each.holding.broker; });
   if (step_ == Step::reading) {
@@ -69,7 +68,7 @@ void Operation::on_answer(Answer answer, Now now) {
     if (busy_ == 0) finish();
   } else {
     take_result(share, answer, now);
-    if (busy_ == 0) end_changes(now);
+    if (busy_ == 0 && !recount(now)) finish();
   }
 }
 
@@ -146,7 +145,6 @@ void Operation::make_plan(Now now) {
 }
 
 void Operation::settle(Now now) {
-  if (spread_ && spread_->settle(now)) return finish();
   if (step_ != Step::confirming || session_.terminal.wanted() != Terminal::Input::none) return;
   const std::string answer = lower(trimmed(session_.terminal.take_input(), " \t\r\n"));
   if (answer != "y" && answer != "yes") return session_.end(1, "cancelled; nothing was changed");
@@ -219,18 +217,7 @@ bool Operation::recount(Now now) {
   return busy_ > 0;
 }
 
-// A new Channel and a TTL are sent to every Broker, so only a pause depends on discovery.
-void Operation::end_changes(Now now) {
-  if (recount(now)) return;
-  if (command_.action != Action::pause || std::ranges::any_of(shares_, &Share::failed)) return finish();
-  std::set<std::string> others;
-  for (const Share& share : shares_)
-    if (share.requests.empty()) others.insert(share.holding.broker);
-  spread_.emplace(session_, std::move(others), now);
-}
-
 std::string Operation::progress(Now) const {
-  if (spread_) return "waiting for the other Brokers to learn of the pause";
   if (step_ == Step::confirming) return {};
   const std::string waiting = "waiting for " + session_.calls.awaited();
   if (step_ != Step::changing || command_.action != Action::letters_redrive) return waiting;

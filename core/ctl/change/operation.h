@@ -13,7 +13,6 @@
 #include <vector>
 
 #include "core/ctl/change/plan.h"
-#include "core/ctl/change/spread.h"
 #include "core/ctl/common/task.h"
 
 namespace rq::ctl {
@@ -26,7 +25,6 @@ class Operation final : public Task {
   void on_answer(Answer answer, Now now) override;
   void on_brokers(Now now) override { session_.find_brokers_at = now.mono + kRefreshNs; }
   void settle(Now now) override;
-  Instant next_deadline() const override { return spread_ ? spread_->next_deadline() : Instant::never(); }
   std::string progress(Now now) const override;
   void interrupt() override;
 
@@ -56,7 +54,6 @@ class Operation final : public Task {
   void take_result(Share& share, const Answer& answer, Now now);
   void fail(Share& share, std::string why);
   void note_missing(const Answer& answer, const Question& request);
-  void end_changes(Now now);
   bool recount(Now now);
   void finish();
   std::uint64_t messages_of(const Share& share) const;
@@ -70,8 +67,7 @@ class Operation final : public Task {
 
   Step step_ = Step::reading;
   Instant wait_until_{};
-  std::int64_t since_ms_ = 0;     // of a rewind
-  std::optional<Spread> spread_;  // after a pause
+  std::int64_t since_ms_ = 0;  // of a rewind
   std::vector<Share> shares_;
   std::vector<std::string> not_found_;  // the ids of which Brokers have said so
   std::size_t busy_ = 0;                // shares with a request in flight

@@ -4,12 +4,14 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <map>
 #include <set>
 #include <utility>
 
 #include "core/base/utc.h"
 #include "core/ctl/change/rewind.h"
 #include "core/ctl/common/table.h"
+#include "core/nsq/names.h"
 #include "core/wire/message_ids.h"
 
 namespace rq::ctl {
@@ -35,8 +37,15 @@ struct Owners {
   bool has_limit = false, share_node_id = false;
   std::vector<DeliveryPolicy> policies;  // that are final on some owner, each once
   std::set<std::string> channels;
-  bool declared = false, declared_otherwise = false;  // The topics file names the target, or sets another policy.
-  std::set<bool> pauses;                              // of the Topic, on the owners whose pause is final
+  bool declared = false, declared_otherwise = false;     // The topics file names the target, or sets another policy.
+  std::set<bool> pauses;                                 // of the Topic, on the owners whose pause is final
+  std::map<std::string, std::set<bool>> channel_pauses;  // likewise, of each durable Channel of the Topic
+  std::uint64_t home = 0;
+
+  bool has_paused(const std::string& channel) const {
+    const auto found = channel_pauses.find(channel);
+    return found != channel_pauses.end() && found->second == std::set{true};
+  }
 
   Owners(const Command& command, std::span<const Holding> holdings) {
     for (const Holding& each : holdings) {
@@ -57,6 +66,11 @@ struct Owners {
       channels.insert(each.channels.begin(), each.channels.end());
       if (!each.policy_pending && std::ranges::count(policies, each.policy) == 0) policies.push_back(each.policy);
       if (!each.pause_pending) pauses.insert(each.topic_paused);
+      home = std::max(home, each.home);
+      for (const Holding::DurableChannel& channel : each.durable_channels) {
+        std::set<bool>& states = channel_pauses[channel.name];
+        if (channel.paused) states.insert(*channel.paused);
+      }
     }
   }
 };
@@ -72,6 +86,30 @@ std::vector<Question> creation(const Command& command, const Holding& holding, c
   }
   if (!holding.has_topic && owners.pauses == std::set{true}) out.push_back(post(change_target(Change::pause, topic)));
   if (out.empty() || !command.channel.empty()) out.push_back(post_to_target(command, Change::create));
+  if (!holding.has_target && owners.has_paused(command.channel)) out.push_back(post_to_target(command, Change::pause));
+  return out;
+}
+
+// A Broker that lacks the target would deliver as soon as a client created it there, so it gets the target now. A target that is
+// provisional counts as present.
+std::vector<Question> pausing(const Command& command, const Holding& holding, const Owners& owners) {
+  const std::string& topic = command.argument;
+  std::vector<Question> out;
+  if (!holding.has_target && (nsq::ephemeral_name(topic) || nsq::ephemeral_name(command.channel))) return out;
+  if (!holding.has_topic) {
+    if (owners.home != 0 && owners.home != holding.node_id) return out;
+    const bool has_ttl = owners.policies.size() == 1 && owners.policies.front().ttl_discard;
+    out.push_back(post(has_ttl ? admin::policy_target(topic, owners.policies.front()) : change_target(Change::create, topic)));
+    if (!command.channel.empty() && owners.pauses == std::set{true}) out.push_back(post(change_target(Change::pause, topic)));
+    // Once a Topic has one durable Channel, it no longer keeps its messages for the others.
+    for (const auto& [channel, pauses] : owners.channel_pauses) {
+      if (channel == command.channel) continue;
+      out.push_back(post(change_target(Change::create, topic, channel)));
+      if (owners.has_paused(channel)) out.push_back(post(change_target(Change::pause, topic, channel)));
+    }
+  }
+  if (!holding.has_target && !command.channel.empty()) out.push_back(post_to_target(command, Change::create));
+  out.push_back(post_to_target(command, Change::pause));
   return out;
 }
 
@@ -118,8 +156,8 @@ std::vector<Question> requests_for(const Command& command, const Holding& holdin
       return creation(command, holding, owners);
     case Action::configure:  // a publish would create a TTL Topic as a reliable one on a Broker that lacks it
       return holding.has_topic || command.policy->ttl_discard ? creation(command, holding, owners) : std::vector<Question>{};
-    case Action::pause:  // A target that is provisional, or held by the pause of other owners, counts as present.
-      return when(holding.has_target, post_to_target(command, Change::pause));
+    case Action::pause:
+      return pausing(command, holding, owners);
     case Action::unpause:
       return when(holding.has_target, post_to_target(command, Change::unpause));
     case Action::empty:

@@ -37,7 +37,10 @@ Holding holding_of(const Command& command, std::string broker, const kube::Json&
   out.declared = command.channel.empty() && topic->declared && topic->declared->exact();
   if (topic->declared && topic->declared->ttl_seconds)
     out.declared_policy = DeliveryPolicy::of_ttl(*topic->declared->ttl_seconds);
+  if (topic->declared) out.home = topic->declared->home;
   for (const wire::ChannelCounts& channel : topic->channels) {
+    if (!channel.ephemeral && !channel.provisional)
+      out.durable_channels.push_back({channel.name, channel.pause_pending ? std::nullopt : std::optional(channel.paused)});
     if (!command.channel.empty() && channel.name != command.channel) continue;
     out.channels.push_back(channel.name);
     out.messages += channel.depth;

@@ -22,6 +22,12 @@ struct Holding {
   bool policy_pending = false, pause_pending = false;  // the Topic is new here, and may still get them from its other owners
   DeliveryPolicy policy{};
   std::vector<std::string> channels{};  // of the target
+  struct DurableChannel {
+    std::string name;
+    std::optional<bool> paused;  // empty while it may still get that from its other owners
+  };
+  std::vector<DurableChannel> durable_channels{};  // of the Topic, without the provisional ones
+  std::uint64_t home = 0;                          // a node ID; 0 if the Topic has none
   // The target's unfinished messages, counted once per Channel. For the dead-letter commands, the messages that they would
   // affect.
   std::uint64_t messages = 0;
