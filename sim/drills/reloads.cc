@@ -154,7 +154,7 @@ void the_topics_file_applies_in_both_directions(BrokerScene& s) {
           row("overflow", "drops", "max_backlog_bytes = 1000\noverflow = 'drop_oldest'", "max_backlog_bytes = 1000",
               [&] { return !overflows("drops"); }),
           row("keep_finished_seconds", "kept", "keep_finished_seconds = 77", "", keeps),
-          row("ttl_seconds", "ttl", "ttl_seconds = 1", "ttl_seconds = 0", expires),
+          row("ttl_seconds", "ttl", "ttl_seconds = 1", "", expires),
           row("max_defer_seconds", "far", "max_defer_seconds = '30d'", "",
               [&] { return succeeds("/pub?topic=far&defer=86400000"); }),
           row("max_lease_seconds", "slow", "max_lease_seconds = '2h'", "", takes_a_long_lease),

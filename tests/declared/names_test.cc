@@ -48,7 +48,7 @@ TEST(DeclaredNames, WhatContradictsTheFileIsRefusedAndEverythingElseWorks) {
 
   b.rewrite("");
   EXPECT_EQ(b.channels("orders"), (Bodies{"audit", "billing"})) << "removing an entry deletes nothing";
-  EXPECT_EQ(b.topic("orders").policy, DeliveryPolicy::of_ttl(3'600));
+  EXPECT_EQ(b.topic("orders").policy, DeliveryPolicy{});
   EXPECT_EQ(b.post("/topic/delete?topic=orders"), "200");
 }
 

@@ -3,14 +3,21 @@
 #include <algorithm>
 
 namespace rq::queue {
+namespace {
+
+bool needs_visit(const DeclaredTopic& declared) {
+  return declared.entry() != nullptr || declared.lacks_lost_channel() || declared.owes_policy();
+}
+
+}  // namespace
 
 void DeclaredSweep::restart() {
   entry_ = 0;
   after_.clear();
   told_limit_ = false;
   over_limit_ = lost_ = shared_.metrics.declared_over_limit = shared_.metrics.declared_lost = 0;
-  const auto lacks_channel = [](const auto& each) { return each.second->declared.lacks_lost_channel(); };
-  const bool has_work = !shared_.declarations.entries().empty() || std::any_of(topics_.begin(), topics_.end(), lacks_channel);
+  const auto is_behind = [](const auto& each) { return needs_visit(each.second->declared); };
+  const bool has_work = !shared_.declarations.entries().empty() || std::any_of(topics_.begin(), topics_.end(), is_behind);
   next_at_ = has_work ? Instant{} : Instant::never();
 }
 
@@ -44,7 +51,7 @@ bool DeclaredSweep::complete_next() {
   if (at == topics_.end()) return false;
   after_ = at->first;
   Topic& topic = *at->second;
-  if (!topic.live() || (topic.declared.entry() == nullptr && !topic.declared.lacks_lost_channel())) return true;
+  if (!topic.live() || !needs_visit(topic.declared)) return true;
   const bool was_idle = topic.operations.idle();
   topic.declared.want_channels();
   topic.declared.want_policy();

@@ -73,12 +73,9 @@ void OtherOwners::keep_channels(Topic& topic, const ListedTopic& listed, const O
 void OtherOwners::inherit_policy(Topic& topic, const std::optional<DeliveryPolicy>& policy, Instant dated, Now now) {
   if (!topic.inheritance.policy.stable(policy, dated, now.mono) || shared_.access.check(topic.name(), now.wall) != Code::ok)
     return;
-  if (policy && policy->ttl_discard) {
-    shared_.host.log.log(io::Level::info, "policy_inherited", "topic=" + topic.name() + " " + policy->log_fields());
-    topic.operations.add({.action = Admin::configure_topic, .policy = *policy});
-  }
-  topic.inheritance.policy_pending = false;
-  shared_.meta->bump_revision();
+  const bool inherits = policy && policy->ttl_discard;
+  if (inherits) shared_.host.log.log(io::Level::info, "policy_inherited", "topic=" + topic.name() + " " + policy->log_fields());
+  topic.operations.add({.action = Admin::configure_topic, .policy = inherits ? *policy : topic.policy()});
 }
 
 void OtherOwners::inherit_pause(Topic& topic, Instant dated, Now now) {

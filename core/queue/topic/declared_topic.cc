@@ -41,9 +41,32 @@ bool DeclaredTopic::forbids(const Operation& operation) const {
   return operation.action == Admin::configure_topic && contradicts_ttl(entry_, operation.policy);
 }
 
+ManifestEdit DeclaredTopic::edit_for(const DeliveryPolicy& wanted) const {
+  return {.policy = wanted, .ttl_declared = wanted.ttl_discard && wanted == policy()};
+}
+
+std::optional<DeliveryPolicy> DeclaredTopic::wanted_policy() const {
+  if (const std::optional<DeliveryPolicy> declared = policy()) return declared;
+  if (topic_.manifest->ttl_declared) return DeliveryPolicy{};
+  return topic_.manifest.has_unsaved_policy() ? std::optional(topic_.policy()) : std::nullopt;
+}
+
+void DeclaredTopic::lift_stored_ttl() {
+  entry_ = shared_.entry_of(topic_.name());
+  const std::optional<DeliveryPolicy> wanted = wanted_policy();
+  if (!wanted || !topic_.policy().expires_sooner_than(*wanted)) return;
+  shared_.host.log.log(io::Level::info, "policy_declared", "topic=" + topic_.name() + " " + wanted->log_fields());
+  topic_.manifest.apply_policy_lazily(edit_for(*wanted));
+}
+
+bool DeclaredTopic::owes_policy() const {
+  const std::optional<DeliveryPolicy> wanted = wanted_policy();
+  return wanted && topic_.manifest.file_lacks(edit_for(*wanted));
+}
+
 void DeclaredTopic::want_policy() {
-  const std::optional<DeliveryPolicy> wanted = policy();
-  if (!wanted || (*wanted == topic_.policy() && !topic_.inheritance.policy_pending) || topic_.operations.configuring()) return;
+  const std::optional<DeliveryPolicy> wanted = wanted_policy();
+  if (!wanted || !owes_policy() || topic_.operations.configuring()) return;
   if (shared_.access.check(topic_.name(), shared_.host.clock.wall()) != Code::ok) return;
   if (*wanted != topic_.policy())
     shared_.host.log.log(io::Level::info, "policy_declared", "topic=" + topic_.name() + " " + wanted->log_fields());

@@ -7,6 +7,8 @@
 //     finished nothing (I1), and the others start where they stand.
 //  I4 A Channel that has lost its checkpoint is created like a declared one, whether it is declared or not. It gets every
 //     stored message, also those between holes, and also during a drain.
+//  I5 A TTL that the file has set ends with its line. If the file has lifted or lengthened it while the Broker was down, the
+//     start expires nothing under the old one.
 #pragma once
 
 #include <optional>
@@ -16,6 +18,7 @@
 
 #include "core/declared/declarations.h"
 #include "core/queue/node/shared.h"
+#include "core/queue/topic/manifest_store.h"
 
 namespace rq::queue {
 
@@ -29,6 +32,9 @@ class DeclaredTopic {
   const declared::Entry* entry() const { return entry_; }
   const declared::Channel* channel(std::string_view name) const { return entry_ != nullptr ? entry_->channel(name) : nullptr; }
   std::optional<DeliveryPolicy> policy() const;
+  ManifestEdit edit_for(const DeliveryPolicy& policy) const;
+  void lift_stored_ttl();    // I5. Call it before anything depends on the policy.
+  bool owes_policy() const;  // The manifest has yet to follow the file.
   bool forbids(const Operation& operation) const;
 
   // --- what is missing
@@ -53,6 +59,7 @@ class DeclaredTopic {
   void add_stats(TopicStats& stats) const;
 
  private:
+  std::optional<DeliveryPolicy> wanted_policy() const;
   std::vector<std::string> wanted_channels() const;
 
   Shared& shared_;

@@ -18,6 +18,11 @@ void ManifestStore::pass_lazily(Position through) {
   unsaved_boundary_ = true;
 }
 
+void ManifestStore::apply_policy_lazily(const ManifestEdit& edit) {
+  manifest_ = edited(edit);
+  unsaved_policy_ = true;
+}
+
 void ManifestStore::apply_and_write(storage::Script& script, const ManifestEdit& edit) {
   manifest_ = edited(edit);
   write(script);
@@ -47,7 +52,7 @@ void ManifestStore::add_write(storage::Script& script, storage::Manifest manifes
   if (topic_.disk() != nullptr && topic_.disk()->active_messages() == 0)
     manifest.last_timestamp_ns = topic_.disk()->last_timestamp_ns();
   manifest_.last_timestamp_ns = manifest.last_timestamp_ns;
-  unsaved_boundary_ = false;
+  unsaved_boundary_ = unsaved_policy_ = false;
   if (has_file_) script.replace_file(paths_.manifest(manifest.name), storage::encode_manifest(manifest));
 }
 
@@ -55,7 +60,11 @@ storage::Manifest ManifestStore::edited(const ManifestEdit& edit) const {
   storage::Manifest next = manifest_;
   next.paused = edit.paused.value_or(next.paused);
   next.deleted = edit.deleted;
-  next.policy = edit.policy.value_or(next.policy);
+  if (edit.policy) {
+    next.policy = *edit.policy;
+    next.ttl_declared = edit.ttl_declared;
+    next.policy_pending = false;
+  }
   if (edit.unrouted_from || edit.routed) next.unrouted_from = edit.unrouted_from;
   if (next.unrouted_from) next.unrouted_from = std::max(*next.unrouted_from, edit.removed_through + 1);
   if (edit.expired_messages > 0) next.expired_through = edit.removed_through;

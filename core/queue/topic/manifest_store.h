@@ -15,7 +15,8 @@ namespace rq::queue {
 
 struct ManifestEdit {
   std::optional<bool> paused{};
-  std::optional<DeliveryPolicy> policy{};
+  std::optional<DeliveryPolicy> policy{};   // It ends the wait for an inherited one.
+  bool ttl_declared = false;                // with `policy`
   std::optional<Position> unrouted_from{};  // sets the unrouted boundary
   bool routed = false;                      // removes it
   Position removed_through = 0;             // moves it behind this position, if there is one
@@ -36,6 +37,10 @@ class ManifestStore {
   // Moves the unrouted boundary behind `through`. The next write saves that.
   void pass_lazily(Position through);
   bool has_unsaved_boundary() const { return unsaved_boundary_; }
+  // Applies an edit of the policy that every start would repeat. The next write saves it.
+  void apply_policy_lazily(const ManifestEdit& edit);
+  bool has_unsaved_policy() const { return unsaved_policy_; }
+  bool file_lacks(const ManifestEdit& edit) const { return unsaved_policy_ || edited(edit) != manifest_; }
 
   // The edit takes effect before its fsync.
   void apply_and_write(storage::Script& script, const ManifestEdit& edit);
@@ -53,7 +58,7 @@ class ManifestStore {
   const bool has_file_;
   storage::Manifest manifest_;  // its next position is that of the last write
   std::optional<ManifestEdit> unconfirmed_;
-  bool unsaved_boundary_ = false;
+  bool unsaved_boundary_ = false, unsaved_policy_ = false;
 };
 
 }  // namespace rq::queue

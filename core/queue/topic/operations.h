@@ -33,6 +33,8 @@ struct Operation {
   bool declared = false;              // The topics file asks for it. As create_channel, it stands for all declared Channels.
   bool managed = false;               // It has passed the fences and the declarations, and has a revision of its own.
   std::unique_ptr<Rewind> rewind{};   // rewind_channel
+  bool keeps_policy = false;          // configure_topic: the manifest only records where the policy comes from
+  std::optional<std::uint64_t> owners_change{};  // An unpause waits until this one of Shared::owners_changes is saved.
 
   void answer(Events& events, const Outcome& outcome) const {
     subscribe ? reply.answer(events.subscribed, outcome) : reply.answer(events.admin, outcome);
@@ -80,7 +82,7 @@ class Operations {
   Progress begin_empty_topic(Operation& operation);
   Progress begin_pause_topic(const Operation& operation);
   Progress finish_pause_topic(const Operation& operation);
-  Progress begin_configure(const Operation& operation, Now now);
+  Progress begin_configure(Operation& operation, Now now);
   Progress finish_configure(Operation& operation, Now now);
   Progress answer_configure(const Operation& operation, Now now);
 

@@ -78,17 +78,25 @@ Operations::Progress Operations::finish_pause_topic(const Operation& operation) 
 }
 
 // A new policy is in force only once it is durable.
-Operations::Progress Operations::begin_configure(const Operation& operation, Now now) {
+Operations::Progress Operations::begin_configure(Operation& operation, Now now) {
   const DeliveryPolicy policy = operation.policy;
-  if (policy == topic_.policy()) return answer_configure(operation, now);
+  const ManifestEdit edit = topic_.declared.edit_for(policy);
+  operation.keeps_policy = policy == topic_.policy();
+  if (operation.keeps_policy) {
+    if (!topic_.manifest.file_lacks(edit)) return answer_configure(operation, now);
+    storage::Script& script = topic_.work.new_script(Work::operation);
+    topic_.manifest.apply_and_write(script, edit);
+    return start(script);
+  }
   if (!topic_.listeners().letters->begin_policy_change(topic_)) return Progress::waits;  // a dead letter is moving
   storage::Script& script = topic_.work.new_script(Work::operation);
-  topic_.manifest.write_then_apply(script, {.policy = policy});
+  topic_.manifest.write_then_apply(script, edit);
   if (policy.ttl_discard) topic_.listeners().letters->drop_intents_of(topic_, script);
   return start(script);
 }
 
 Operations::Progress Operations::finish_configure(Operation& operation, Now now) {
+  if (operation.keeps_policy) return answer_configure(operation, now);
   topic_.listeners().letters->end_policy_change();
   topic_.manifest.confirm();
   for (const auto& [name, lane] : topic_.lanes())

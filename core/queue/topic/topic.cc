@@ -17,6 +17,8 @@ Topic::Topic(Shared& shared, const Listeners& listeners, storage::TopicImage ima
       paused_at_(storage::next_position_of(image) - 1),
       manifest(*this, shared.paths, image, true),
       declared(shared, *this, true) {
+  declared.lift_stored_ttl();
+  inheritance.policy_pending = manifest->policy_pending && shared_.options.follows_owners;
   std::vector<storage::ChannelImage> channels = std::move(image.channels);
   use_disk(image);
   for (storage::ChannelImage& channel : channels) add_lane(std::exchange(channel, {}), false);
@@ -35,7 +37,10 @@ Topic::Topic(Shared& shared, const Listeners& listeners, std::string name)
     : shared_(shared),
       listeners_(listeners),
       name_(std::move(name)),
-      manifest(*this, shared.paths, {.name = name_, .unrouted_from = 1}, !nsq::ephemeral_name(name_)),
+      manifest(
+          *this, shared.paths,
+          {.name = name_, .unrouted_from = 1, .policy_pending = shared.options.follows_owners && !nsq::ephemeral_name(name_)},
+          !nsq::ephemeral_name(name_)),
       declared(shared, *this, false) {
   if (nsq::ephemeral_name(name_)) {
     log_ = memory.make_log();
@@ -244,7 +249,7 @@ void Topic::add_final_flush(storage::Script& script) {
   const bool hurried = shared_.lanes.size() > kManyChannels || io::buggify(shared_.host, "stop: as with many Channels");
   for (const auto& [name, lane] : lanes_)
     if (!hurried || !lane->wal_is_enough()) lane->add_checkpoint(script);
-  if (manifest.stale()) manifest.write(script);
+  if (manifest.stale() || manifest.has_unsaved_policy()) manifest.write(script);
 }
 
 void Topic::digest(Hasher& hasher) const {
