@@ -7,6 +7,7 @@
 #include "core/storage/format/manifest.h"
 #include "core/storage/format/origin_records.h"
 #include "core/storage/format/outbox.h"
+#include "core/storage/format/owners_file.h"
 #include "core/storage/format/retention_files.h"
 
 using namespace rq;
@@ -42,6 +43,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
       histories && decode_histories(bytes_of(encode_histories(*histories))) != histories)
     std::abort();
   if (const auto runs = decode_redriven(input); runs && decode_redriven(bytes_of(encode_redriven(*runs))) != runs) std::abort();
+  if (const auto owners = decode_owners(input); owners && decode_owners(bytes_of(encode_owners(*owners))) != owners) std::abort();
   std::string origins;
   for (const LetterOrigin& origin : decode_origins(input)) put_origin(origins, origin);
   if (decode_origins(bytes_of(origins)) != decode_origins(input)) std::abort();

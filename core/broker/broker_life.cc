@@ -304,7 +304,8 @@ void Broker::Impl::look_at_volume(Now at) {
   const std::uint64_t missing = engine.reserve_missing();
   if (!guard.failed()) engine.hold_reserve(at, guard.usage().available, guard.room_for_reserve(reserve));
   guard.set_aside(engine.reserve_missing() - missing);
-  if (disk_short && !guard.failed()) engine.release_space(lacking + 1, at);  // A failed reading says nothing about the space.
+  // A failed reading says nothing about the space.
+  if (disk_short && !guard.failed()) engine.release_space(lacking + 1, at, guard.pressure());
   if (guard.eviction_due(at)) engine.evict_oldest(at, at.mono - guard.pressure_since());
 }
 

@@ -59,8 +59,8 @@ queue::EngineOptions engine_options(const Config& config, const Process& process
   o.keeps_discards = !serves_kodo(config);
   o.console_management = config.security.console_management_enabled;
   o.follows_owners = !config.node.discovery_urls.empty();
-  o.may_follow_pollers =
-      config.heeds_pollers() && (config.security.registry_token_file || !config.security.asks_for_credentials());
+  o.may_follow_pollers = config.heeds_pollers();
+  o.trusts_discovery = config.trusts_discovery();
   o.ack_mode = config.queue.publish_ack_mode;
   o.relaxed_sync_messages = config.queue.relaxed_sync_messages;
   o.relaxed_sync_bytes = config.queue.relaxed_sync_bytes;

@@ -223,6 +223,8 @@ struct Config {
   bool gives(std::string_view key) const;
 
   // It follows a discovery that polls it, provided that it can trust the poll (core/broker/peers/owner_follower.h).
+  // Whoever can pose as a polling discovery must gain nothing that the Broker's credentials deny them.
+  bool trusts_discovery() const { return !heeds_pollers() || security.registry_token_file || !security.asks_for_credentials(); }
   bool heeds_pollers() const { return node.discovery_urls.empty() && !in_pod && !throwaway && !ignores_pollers; }
 
   bool throwaway = false;         // `rustqueued --dev` (throwaway.h)

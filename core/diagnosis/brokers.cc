@@ -105,9 +105,9 @@ std::optional<Finding> Diagnoser::judge_fences(const BrokerReport& broker) const
 std::optional<Finding> Diagnoser::judge_extension(const BrokerReport& broker) const {
   if (broker.health == nullptr || !broker.health->bootstrap_extension_ended) return std::nullopt;
   return about(broker, kWarning, "bootstrap_extension_ended",
-               say("it has had no complete response from discovery for too long, so a Channel that exists only on other Brokers "
-                   "may miss messages",
-                   "它长时间未得到发现服务的完整应答，只存在于其他 Broker 上的 Channel 可能会漏收消息"),
+               say("it has had no complete response from discovery for too long, so a Channel that it hasn't heard of may miss "
+                   "messages",
+                   "它长时间未得到发现服务的完整应答，它尚未获知的 Channel 可能会漏收消息"),
                options_.kubernetes ? "brokers" : "");
 }
 

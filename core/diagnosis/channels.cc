@@ -75,6 +75,23 @@ void Diagnoser::judge_channel_owners(const Topic& topic, const Channel& channel)
   }
 }
 
+void Diagnoser::judge_absent_owner(const Topic& topic, const Channel& channel) {
+  std::uint64_t kept = 0, age = 0;
+  for (std::size_t i = 0; i < channel.owners.size(); ++i) {
+    if (!channel.shares[i]->owner_absent) continue;
+    kept += channel.shares[i]->depth;
+    age = std::max(age, age_seconds(channel.owners[i], channel.shares[i]->oldest_unfinished_ms));
+  }
+  if (kept == 0 || age < options_.grace_seconds) return;
+  report("owner_absent", topic.name, channel.name, kept,
+         say("the Brokers keep {} for it, because it exists on a Broker that discovery can't reach; start its workers, or bring "
+             "that Broker back; removing that Broker from the cluster or deleting the Channel discards them",
+             "它存在于发现服务无法访问的 Broker 上，因此其他 Broker 为它保留了 {}；请启动它的消费者，或恢复该 Broker；"
+             "从集群中移除该 Broker 或删除此 Channel 会丢弃这些消息",
+             counted(kept, "message", "条消息")),
+         {"brokers", {}, age});
+}
+
 std::vector<Share> Diagnoser::shares_of(const Topic& topic, const Channel& channel) const {
   std::vector<Share> out;
   for (std::size_t i = 0; i < channel.owners.size(); ++i) {

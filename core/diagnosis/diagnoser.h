@@ -69,6 +69,7 @@ class Diagnoser {
   void judge_dead_letters(const DeadLetters& letters);
   void judge_topic(const Topic& topic);
   void judge_policies(const Topic& topic);
+  void judge_absent_owner(const Topic& topic, const Channel& channel);
   void judge_channel_owners(const Topic& topic, const Channel& channel);
   void judge_delivery(const Topic& topic, const Channel& channel);
   void judge_backlog(const Topic& topic, const Channel& channel, std::span<const Share> shares, const Flow& flow,

@@ -17,6 +17,7 @@ namespace {
 constexpr std::string_view kWarningsByHarm[] = {"history_shortened",
                                                 "bootstrap_extension_ended",
                                                 "discovery_unreachable",
+                                                "owner_absent",
                                                 "proxy_without_discovery",
                                                 "proxy_without_dns",
                                                 "certificate_lacks_name",
@@ -111,6 +112,7 @@ std::vector<Finding> Diagnoser::run(std::span<const ProxyReport> proxies) {
     for (const Channel& channel : topic.channels) {
       if (channel.owners.empty()) continue;
       judge_channel_owners(topic, channel);
+      judge_absent_owner(topic, channel);
       judge_gaps(topic, channel);
       judge_proxied(topic, channel);
       judge_refused_letters(topic, channel);

@@ -139,6 +139,7 @@ Catalog::Broker& Catalog::add(std::string_view endpoint, wire::Producer producer
   made->endpoint = endpoint;
   made->json = wire::open_producer_json(producer);
   if (is_pod_name(producer.address, service_domain_)) made->pod_ip = host_of(endpoint);
+  absent_.erase(producer.node_id);
   made->producer = std::move(producer);
   Broker& broker = *made;
   by_node_.insert(std::lower_bound(by_node_.begin(), by_node_.end(), &broker, &Catalog::before), &broker);
@@ -148,10 +149,39 @@ Catalog::Broker& Catalog::add(std::string_view endpoint, wire::Producer producer
 }
 
 void Catalog::remove(Broker& broker) {
+  remember(broker);
   set_topics(broker, {});
   by_node_.erase(std::lower_bound(by_node_.begin(), by_node_.end(), &broker, &Catalog::before));
   revision_ = 0;
   brokers_.erase(brokers_.find(broker.endpoint));
+}
+
+void Catalog::remember(const Broker& broker) {
+  const auto has_moved = [&](const Broker* other) {
+    return other != &broker && other->producer.node_id == broker.producer.node_id;
+  };
+  if (std::ranges::any_of(by_node_, has_moved)) return;
+  std::size_t at = 0;
+  for (const Broker::Held& held : broker.topics)
+    for (; at < held.channels_end; ++at)
+      if (!nsq::ephemeral_name(held.topic->first) && !nsq::ephemeral_name(broker.channels[at]->first))
+        absent_[broker.producer.node_id][held.topic->first].insert(broker.channels[at]->first);
+}
+
+Catalog::ChannelsByTopic Catalog::absent_channels() const {
+  ChannelsByTopic absent;
+  for (const auto& [node_id, topics] : absent_) {
+    for (const auto& [name, channels] : topics) {
+      const auto present = topics_.find(name);
+      for (const std::string& channel : channels)
+        if (present == topics_.end() || !present->second.channels.contains(channel)) absent[name].insert(channel);
+    }
+  }
+  return absent;
+}
+
+void Catalog::forget_absent() {
+  if (!std::exchange(absent_, {}).empty()) ++changes_;
 }
 
 void Catalog::set_head(Broker& broker, const wire::RegistryHead& head) {

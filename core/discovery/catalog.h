@@ -7,6 +7,7 @@
 //     that share only the node id are all listed, because each holds messages.
 //  I3 Replicas that know the same have the same revision() and give the same answers, in whatever order they learned it.
 //  I4 A stalled Broker is offered to proxies only while every publisher is stalled. It stays in every other answer.
+//  I5 The durable Channels of a Broker that has gone are remembered until it returns, or the cluster is complete without it.
 #pragma once
 
 #include <cstdint>
@@ -79,7 +80,10 @@ class Catalog {
   void for_each_topic(F&& f) const {
     for (const auto& [name, topic] : topics_) f(name, topic.channels, topic.settings);
   }
-  std::uint64_t changes() const { return changes_; }  // rises whenever for_each_topic() may give something else
+  using ChannelsByTopic = std::map<std::string, std::set<std::string>, std::less<>>;
+  ChannelsByTopic absent_channels() const;  // I5
+  void forget_absent();
+  std::uint64_t changes() const { return changes_; }  // rises whenever those two may give something else
   Instant oldest_poll() const;                        // never() without a Broker
   bool knows(std::string_view endpoint) const { return brokers_.contains(endpoint); }
   std::size_t endpoints() const { return brokers_.size(); }
@@ -105,6 +109,7 @@ class Catalog {
   Broker* find(std::string_view endpoint) const;
   Broker& add(std::string_view endpoint, wire::Producer producer);
   void remove(Broker& broker);
+  void remember(const Broker& broker);
   void set_head(Broker& broker, const wire::RegistryHead& head);
   void set_delivering(Broker& broker, bool delivering);
   void set_topics(Broker& broker, const wire::Registry& registry);
@@ -118,6 +123,7 @@ class Catalog {
   std::map<std::string, std::unique_ptr<Broker>, std::less<>> brokers_;  // by endpoint
   std::vector<Broker*> by_node_;                                         // by producer, then endpoint
   Topics topics_;
+  std::map<std::uint64_t, ChannelsByTopic> absent_;  // by node id
   std::string service_domain_;
   const bool heeds_stalls_;
   std::uint64_t changes_ = 0;

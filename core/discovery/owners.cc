@@ -24,19 +24,27 @@ void put_channels_where(JsonWriter& json, std::string_view key, const Channels& 
   if (begun) json.end_array();
 }
 
+void put_absent_channels(JsonWriter& json, const std::set<std::string>& names) {
+  json.key("absent_channels").begin_array();
+  for (const std::string& name : names) json.value(name);
+  json.end_array();
+}
+
 }  // namespace
 
-void Owners::refresh(const Catalog& catalog, const Coverage& coverage, Instant now) {
+void Owners::refresh(Catalog& catalog, const Coverage& coverage, Instant now) {
   expected_ = coverage.expected;
   complete_ = expected_ && catalog.endpoints() == coverage.endpoints &&
               (coverage.listed || catalog.count(Catalog::Who::all) >= *expected_);
   const std::size_t wanted = std::max(coverage.endpoints, expected_.value_or(0));
   unreachable_ = wanted - std::min(wanted, catalog.endpoints());
   dated_ = std::min(catalog.oldest_poll(), now);
+  if (complete_) catalog.forget_absent();
   if (std::exchange(catalog_changes_, catalog.changes()) == catalog.changes()) return;
   std::string topics;
   differ_ = 0;
   JsonWriter json(topics);
+  Catalog::ChannelsByTopic absent = catalog.absent_channels();
   json.begin_array();
   catalog.for_each_topic([&](const std::string& name, const auto& channels, const OwnerSettings& settings) {
     if (nsq::ephemeral_name(name)) return;
@@ -55,8 +63,15 @@ void Owners::refresh(const Catalog& catalog, const Coverage& coverage, Instant n
     put_channels_where(json, "paused_channels", channels, &ChannelPauses::paused);
     put_channels_where(json, "pause_pending_channels", channels, &ChannelPauses::pending);
     if (differ) json.key("owners_differ").value(true);
+    if (const auto gone = absent.extract(name)) put_absent_channels(json, gone.mapped());
     json.end_object();
   });
+  for (const auto& [name, channels] : absent) {
+    json.begin_object().key("name").value(name).key("channels").begin_array().end_array();
+    json.key("pause_pending").value(true);  // Otherwise this would say that an owner delivers.
+    put_absent_channels(json, channels);
+    json.end_object();
+  }
   json.end_array();
   too_long_ = topics.size() > kListBytesMax;
   if (too_long_) topics = "[]";

@@ -6,6 +6,7 @@
 //     incomplete.
 //  I3 The revision depends on the list alone, so replicas that know the same have the same revision.
 //  I4 All answers share one copy of the list. A list that no Broker would read is not made.
+//  I5 An incomplete answer also names the Channels that only absent Brokers had, so that a new owner keeps their jobs.
 #pragma once
 
 #include <cstdint>
@@ -27,7 +28,7 @@ class Owners {
     std::optional<std::size_t> expected;  // Brokers
     bool listed = false;                  // the endpoints are the configured list, so they are all the Brokers
   };
-  void refresh(const Catalog& catalog, const Coverage& coverage, Instant now);
+  void refresh(Catalog& catalog, const Coverage& coverage, Instant now);
 
   struct Text {
     std::string head;

@@ -55,11 +55,12 @@ bool Engine::is_empty(Now now) const {
          });
 }
 
-void Engine::release_space(std::uint64_t bytes, Now now) {
-  // A start has forgotten the provisional Channels, so discovery gets the maintenance delay to name them again.
+void Engine::release_space(std::uint64_t bytes, Now now, bool under_pressure) {
+  // Discovery gets the maintenance delay to name the Channels that were created while this Broker was down.
   if (!impl_->collection.begun() && impl_->shared.window.awaits_answer(now)) return;
-  if (impl_->shared.serving() && !impl_->shared.frozen)
-    queue::release_space(impl_->shared, impl_->topics, impl_->compaction, bytes, now);
+  if (!impl_->shared.serving() || impl_->shared.frozen) return;
+  if (queue::release_space(impl_->shared, impl_->topics, impl_->compaction, bytes, now) < bytes && under_pressure)
+    shorten_unverified_channels(impl_->topics);
 }
 
 void Engine::rewind(std::string_view topic, std::string_view channel, const RewindRequest& request, WaiterId waiter, Now now) {

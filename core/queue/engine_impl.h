@@ -18,6 +18,7 @@
 #include "core/queue/jobs/history_file.h"
 #include "core/queue/jobs/management.h"
 #include "core/queue/jobs/other_owners.h"
+#include "core/queue/jobs/owners_file.h"
 #include "core/queue/jobs/peeks.h"
 #include "core/queue/jobs/saved_leases.h"
 #include "core/queue/jobs/scrub.h"
@@ -48,6 +49,7 @@ struct Engine::Impl {
   DeadLetters dead_letters{shared, topics, origins};
   HistoryFile histories{shared, topics};
   FollowingMarker following{shared};
+  OwnersFile owners_file{shared, topics};
   SavedLeases leases{shared, topics};
   Peeks peeks{shared, topics, origins, errors};
   Transfers transfers{shared, topics, origins};
@@ -58,9 +60,9 @@ struct Engine::Impl {
   Management management{shared, topics, statistics};
   Administration administration{shared, topics};
   // Only Engine::advance names them again, since their order in a turn matters.
-  const std::array<Job*, 17> jobs{&origins,      &errors,     &cancels,        &finds,      &histories, &sweep,
+  const std::array<Job*, 18> jobs{&origins,      &errors,     &cancels,        &finds,      &histories, &sweep,
                                   &dead_letters, &peeks,      &transfers,      &compaction, &scrub,     &summaries,
-                                  &statistics,   &management, &administration, &leases,     &following};
+                                  &statistics,   &management, &administration, &leases,     &following, &owners_file};
 
   // --- calls
   bool well_formed(std::string_view topic, const Operation& operation);  // Otherwise it has been refused.

@@ -70,6 +70,9 @@ void Engine::follow_owners(const OwnersAnswer& answer, Now now) {
 void Engine::set_following(bool following, Now now) {
   RQ_CHECK(impl_->options.may_follow_pollers && !impl_->options.follows_owners);
   impl_->shared.window.set_extends(following, now.mono);
+  if (following) return;
+  impl_->shared.channels_elsewhere.clear();  // The provisional Channels stay, since they hold jobs.
+  ++impl_->shared.owners_changes;
 }
 
 bool Engine::following() const { return impl_->shared.window.extends(); }

@@ -84,6 +84,7 @@ void Engine::advance(Now now) {
   impl.serve_waiting(now);
   impl.histories.advance(now);
   impl.following.advance(now);
+  impl.owners_file.advance(now);
   impl.peeks.advance(now);
   impl.transfers.advance(now);
   impl.cancels.advance(now);
@@ -108,6 +109,7 @@ void Engine::evict_oldest(Now now, std::int64_t pressure_ns) {
   if (!impl.shared.serving() || impl.shared.frozen) return;
   if (now.mono >= impl.collection.next_at()) impl.collect(now);  // what nobody needs goes first
   if (queue::release_space(impl.shared, impl.topics, impl.compaction, 1, now) > 0 || impl.compaction.may_gain_space()) return;
+  if (shorten_unverified_channels(impl.topics)) return;
   if (window_delays_release(impl.shared, impl.topics, impl.compaction, pressure_ns, now)) return;
   Topic* oldest = nullptr;
   std::int64_t timestamp_ns = std::numeric_limits<std::int64_t>::max();
@@ -173,7 +175,7 @@ void Engine::Impl::discard(Now now) {
 // What expired while nobody looked goes before anybody can see it.
 void Engine::Impl::settle_opening(Now now) {
   if (!dead_letters.replayed() || !histories.loaded() || !origins.loaded() || !errors.loaded() || shared.fault) return;
-  if (!following.loaded()) return;
+  if (!following.loaded() || !owners_file.loaded()) return;
   std::erase_if(unsettled, [&](TopicId id) {
     Topic* topic = topics.find(id);
     if (topic == nullptr) return true;
@@ -189,6 +191,7 @@ void Engine::Impl::settle_opening(Now now) {
   collection.schedule(now.mono + delay * kSecond);
   scrub.schedule(collection.next_at());
   other_owners.open(now);
+  owners_file.restore(now);
   shared.state = EngineState::open;
   shared.reserve.set_patient(true);
 }
@@ -215,6 +218,7 @@ void Engine::Impl::recovered() {
   sweep.restart();
   histories.load();
   following.load();
+  owners_file.load();
   origins.load();
   errors.load();
   leases.load(opener->was_clean());

@@ -24,15 +24,17 @@ void put_in_order(List& list, NameOf name) {
 bool sort_topics(std::vector<RegistryTopic>& topics) {
   for (RegistryTopic& topic : topics) {
     if (!nsq::valid_name(topic.name)) return false;
-    for (std::vector<std::string>* names : {&topic.channels, &topic.paused_channels, &topic.pause_pending_channels}) {
+    for (std::vector<std::string>* names :
+         {&topic.channels, &topic.paused_channels, &topic.pause_pending_channels, &topic.absent_channels}) {
       if (!std::ranges::all_of(*names, nsq::valid_name)) return false;
       put_in_order(*names, std::identity());
     }
     for (std::vector<std::string>* some : {&topic.paused_channels, &topic.pause_pending_channels})
       std::erase_if(*some, [&](const std::string& name) { return !std::ranges::binary_search(topic.channels, name); });
+    std::erase_if(topic.absent_channels,
+                  [&](const std::string& name) { return std::ranges::binary_search(topic.channels, name); });
   }
-  put_in_order(
-      topics, [](const RegistryTopic& topic) -> const auto& { return topic.name; });
+  put_in_order(topics, [](const RegistryTopic& topic) -> const auto& { return topic.name; });
   return true;
 }
 

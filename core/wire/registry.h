@@ -48,6 +48,7 @@ struct RegistryTopic {
   bool policy_pending = false, pause_pending = false;  // the Broker may still inherit them from the other owners
   // Some of `channels`: those that are paused, and those that may still inherit a pause.
   std::vector<std::string> paused_channels{}, pause_pending_channels{};
+  std::vector<std::string> absent_channels{};  // Only discovery names these: no Broker has them, but one that is away did.
 };
 
 struct Registry {

@@ -13,6 +13,7 @@ constexpr Field<ChannelCounts> kChannelCountsFields[] = {
     field<&ChannelCounts::paused>("paused", kRequired),
     field<&ChannelCounts::ephemeral>("ephemeral"),
     field<&ChannelCounts::provisional>("provisional", kIfSet),
+    field<&ChannelCounts::owner_absent>("owner_absent", kIfSet),
     field<&ChannelCounts::pause_pending>("pause_pending", kIfSet),
     field<&ChannelCounts::ack_cursor>("ack_cursor"),
     field<&ChannelCounts::ack_gap>("ack_gap"),
@@ -174,6 +175,7 @@ constexpr Field<RegistryTopic> kRegistryTopicFields[] = {
     field<&RegistryTopic::pause_pending>("pause_pending", kIfSet),
     field<&RegistryTopic::paused_channels>("paused_channels", kIfSet),
     field<&RegistryTopic::pause_pending_channels>("pause_pending_channels", kIfSet),
+    field<&RegistryTopic::absent_channels>("absent_channels", kIfSet),
 };
 Fields<RegistryTopic> fields_of(const RegistryTopic&) { return kRegistryTopicFields; }
 

@@ -44,6 +44,7 @@ struct ChannelCounts {
   std::uint64_t requeues_since_finish = 0, requeuing_seconds = 0;
   bool paused = false, ephemeral = false;
   bool provisional = false;                // The Broker holds messages for it because another owner has it.
+  bool owner_absent = false;               // It is provisional, and discovery can't reach that owner.
   bool pause_pending = false;              // It is new here. If it is `paused`, that is because other owners have paused it.
   bool blocked_by_ack_window = false;      // The ack window stops the delivery of new messages.
   std::string dead_letters_refused{};      // why its dead letters cannot be stored at present

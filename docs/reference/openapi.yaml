@@ -1334,6 +1334,7 @@ components:
         paused: {type: boolean}
         ephemeral: {type: boolean}
         provisional: {type: boolean}
+        owner_absent: {type: boolean}
         pause_pending: {type: boolean}
         ack_cursor: {type: integer, format: int64, description: The position up to which everything is finished.}
         ack_gap: {type: integer, format: int64, description: The number of finished messages above `ack_cursor`.}
@@ -1572,8 +1573,6 @@ components:
         nsqlookupd: {type: array, items: {$ref: "#/components/schemas/Registration"}}
         committing_bytes: {type: integer, format: int64}
         stalled_ms: {type: integer, format: int64}
-        owners_age_ms: {type: integer, format: int64}
-        follows_owners: {type: boolean}
         learns_channels: {type: boolean}
     Registration:
       type: object

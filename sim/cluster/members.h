@@ -62,7 +62,8 @@ class Members {
   void cut(Random& draws);  // the way between two of them, for a while
   void cut(const std::string& from, const std::string& to);
   void list(const std::string& broker);  // at each discovery, from its next start on
-  void keep_down(Broker& broker);        // until heal()
+  bool lists_others() const { return !further_brokers_.empty(); }
+  void keep_down(Broker& broker);  // until heal()
   void keep_down(Program& program);
   void keep_drained(Broker& broker, bool freeze);
   void calm_the_network();                        // ends the cuts, the resets and the failures of requests to the API server

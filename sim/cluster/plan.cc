@@ -45,6 +45,7 @@ constexpr Plan::Key kPlanKeys[] = {
     {"auth_outage_ms", &Plan::auth_outage_ms},
     {"guests", &Plan::guests},
     {"newcomer", &Plan::newcomer},
+    {"owner_away_s", &Plan::owner_away_s},
     {"quitters", &Plan::quitters},
     {"notice_ms", &Plan::notice_ms},
     {"drained_ms", &Plan::drained_ms},
@@ -123,6 +124,7 @@ Plan Plan::draw(const Random& random) {
   plan.sync_error_ms = draws.maybe("sync_error_ms", 2, 3'000, 20'000);
   plan.guests = draws.maybe("guests", 5, 1, 1);
   plan.newcomer = draws.maybe("newcomer", 3, 1, 1);
+  plan.owner_away_s = draws.one_of("owner_away_s", {0, 0, 0, 60, 60, 60, 60, 8'000});
   plan.quitters = draws.maybe("quitters", 4, 1, 1);
   plan.sickness = draws.one_of("sickness", {0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11});
   plan.hang_ms = draws.maybe("hang_ms", 2, 8'000, 30'000);

@@ -37,6 +37,7 @@ struct Plan : WrittenPlan<Plan> {
   std::int64_t auth_outage_ms = 0;  // the mean pause between the failures of that server; 0: never
   std::int64_t guests = 0;          // 1: the run ends with guests.h
   std::int64_t newcomer = 0;        // 1: a Broker joins at the end (newcomer.h)
+  std::int64_t owner_away_s = 0;    // for how long the only owner of a Channel is down meanwhile
   std::int64_t quitters = 0;        // 1: the run ends with quitters.h
   std::int64_t safety_ms = 40'000;
   std::int64_t publishes = 150;  // of each producer

@@ -93,6 +93,7 @@ std::string Security::answer(const std::string& request) const {
 
 void Security::write_users() {
   std::string text = user_entry("application", secrets_, misspelt_ ? "topic*" : "*", "*");
+  if (stage_.plan.newcomer > 0) text += "admin = true\n";  // for the pause and the deletion in that trial
   text += user_entry("stranger", {*secret_of("stranger")}, "elsewhere", "elsewhere");
   if (has_leaver_) text += user_entry("leaver", {*stage_.leaver.secret}, "topic*", "topic*");
   for (Members::Broker& broker : members_.brokers()) broker.disk.put(kUsersFile, text);

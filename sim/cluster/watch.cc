@@ -33,9 +33,10 @@ void Watch::look() {
 void Watch::look_at(const discovery::Discovery& discovery, std::size_t number) {
   const Members::Program& program = members_.discoveries()[number];
   const auto& brokers = members_.brokers();
-  const bool somebody = std::any_of(brokers.begin(), brokers.end(), [&](const Members::Broker& broker) {
-    return broker.process->running() || stage_.world.now() - broker.since <= kSilenceNs;
-  });
+  const bool somebody =
+      members_.lists_others() || std::any_of(brokers.begin(), brokers.end(), [&](const Members::Broker& broker) {
+        return broker.process->running() || stage_.world.now() - broker.since <= kSilenceNs;
+      });
   // A Service whose Pods are all deleted has no endpoints, and then nobody is the right answer.
   const bool listed =
       stage_.plan.kube == 0 || std::any_of(brokers.begin(), brokers.end(), [](const auto& one) { return !one.leaving; });

@@ -179,7 +179,8 @@ def test_a_receive_creates_its_topic_only_with_a_grant_for_its_channel(guarded, 
         assert server.request("POST", target, None, guarded.bearer(credential))[0] == status
     assert "t" not in guarded.broker.stats()
     server.post(target, headers=guarded.bearer("all.token"), want=204)
-    assert list(guarded.broker.stats()["t"]["channels"]) == ["d"]
+    # For a moment, discovery may still list the Channels of the deleted Topic.
+    assert [name for name, row in guarded.broker.stats()["t"]["channels"].items() if not row.get("provisional")] == ["d"]
 
 
 def test_live_feed(guarded):

@@ -30,10 +30,11 @@ def await_collection(broker):
     until("the bootstrap window passes", lambda: broker.topic("canary")["message_count"] == 0)
 
 
-@pytest.mark.parametrize("secured", [False, True])
-def test_a_new_Broker_keeps_the_jobs_of_a_Channel_whose_workers_are_away(workspace, secured):
-    token = workspace.file("registry.token", "the registry")
-    cluster = Cluster(workspace, COLLECTS | ({"security": {"registry_token_file": token}} if secured else {}), brokers=2)
+@pytest.mark.parametrize("credential", [None, "registry", "admin"])
+def test_a_new_Broker_keeps_the_jobs_of_a_Channel_whose_workers_are_away(workspace, credential):
+    token, secured = workspace.file("registry.token", "the registry"), credential == "registry"
+    config = COLLECTS | ({"security": {"registry_token_file": token}} if secured else {})
+    cluster = Cluster(workspace, config, brokers=2, admin_token="the admin" if credential == "admin" else "")
     old, new = cluster.brokers
     old.create("orders", "billing", "shipping")
     cluster.add_discovery(*(["--registry-token-file", token] if secured else [])).wait_healthy()
@@ -87,13 +88,9 @@ def poll(server, listener, **headers):
     return server.request("GET", "/v1/registry/head", headers={PORT_HEADER: str(listener.server_port), **headers})[0]
 
 
-def test_a_secured_Broker_follows_only_the_registry_token(workspace, listener):
-    [broker] = Cluster(workspace, brokers=1, admin_token="the admin").brokers
-    assert poll(broker, listener) == poll(broker, listener, Authorization="Bearer the admin") == 200
-    assert not follows(broker)
-    until("it warns", lambda: "discovery_not_followed" in broker.output())
-
-    broker.restart({"security": {"registry_token_file": workspace.file("registry.token", "the registry")}})
+def test_a_Broker_with_a_registry_token_follows_only_that(workspace, listener):
+    secured = {"security": {"registry_token_file": workspace.file("registry.token", "the registry")}}
+    [broker] = Cluster(workspace, secured, brokers=1).brokers
     assert poll(broker, listener) == 401
     assert not follows(broker) and not listener.paths
     assert poll(broker, listener, Authorization="Bearer the registry") == 200

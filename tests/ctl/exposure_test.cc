@@ -67,6 +67,14 @@ TEST(Exposures, BrokersThatFollowNobodyAreNamedUnlessThatIsAllTheyCanDo) {
   EXPECT_EQ(exposure.warnings(boost::json::parse(R"({"spec":{"kodoCompatibility":{"enabled":true}}})")), Warnings{});
 }
 
+TEST(Exposures, BrokersThatCannotVerifyDiscoveryAreNamed) {
+  Exposure exposure;
+  const kube::Json closed = boost::json::parse(R"({"auth":true,"tls_required":true,"publish_token":true,"admin_token":true})");
+  exposure.add("a", boost::json::object{{"access", closed}, {"follows_names_only", true}});
+  exposure.add("b", boost::json::object{{"access", closed}});
+  EXPECT_TRUE(exposure.warnings({}).at(0).starts_with("a can't verify discovery, so a pause isn't inherited there"));
+}
+
 TEST(Exposures, WhatStaysInClearTextIsListedOnceABrokerHasACertificate) {
   Exposure exposure;
   exposure.add("plain", boost::json::parse(R"({"access":{"auth":true}})"));

@@ -35,10 +35,16 @@ class OtherOwners : public testing::Test {
     run(5);
   }
   void run(std::int64_t seconds) { h.run_for(seconds * 1'000); }
+  void restart(std::size_t broker) {
+    brokers[broker]->kill();
+    brokers[broker]->process().disk().power_loss();
+    brokers[broker]->boot();
+    EXPECT_TRUE(h.run_until([&] { return brokers[broker]->serving(); }));
+  }
   HttpReply ask(const std::string& address, std::string_view method, const std::string& target, std::string_view body = "") {
     Client& client = h.client();
     if (!client.connect(address, "")) return {};
-    client.send(http_request(method, target, body, {}));
+    client.send(http_request(method, target, body, {{"Authorization", "Bearer admin"}}));
     std::optional<HttpReply> reply;
     h.run_until([&] { return (reply = parse_reply(client.raw(), client.closed())).has_value(); });
     client.close();

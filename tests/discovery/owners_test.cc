@@ -37,7 +37,6 @@ TEST_F(OtherOwners, ARestartAndALongDowntimeLoseNothing) {
 }
 
 TEST_F(OtherOwners, WhileAnOwnerIsDownTheWindowIsExtendedForAnHourAndThenReported) {
-  create(0, "nightly");
   brokers[0]->kill();
   run(10);
   EXPECT_TRUE(has(of_discovery("/v1/owners"), R"("complete":false)"));
@@ -135,6 +134,18 @@ TEST_F(OtherOwners, ANewOwnerInheritsPolicyAndPauseOnceAndNeverOverALocalSetting
   EXPECT_EQ(topic(2).at("paused"), true);
   EXPECT_EQ(topic(1).at("delivery_mode"), "TTL_DISCARD");
   EXPECT_TRUE(has(of_discovery("/metrics"), "\nrustqueue_discovery_topics_owners_differ 1\n"));
+}
+
+TEST_F(OtherOwners, ARestartDecidesNothingAboutTheTtlAndUndoesNoDecision) {
+  post(0, "/v1/topics/policy?topic=t&create=true&delivery_mode=TTL_DISCARD&message_ttl_seconds=300");
+  post(1, "/pub?topic=t", "m");
+  restart(1);
+  run(20);
+  EXPECT_EQ(topic(1).at("message_ttl_seconds"), 300);
+  post(2, "/v1/topics/policy?topic=t&create=true&delivery_mode=RELIABLE");
+  restart(2);
+  run(20);
+  EXPECT_EQ(topic(2).at("delivery_mode"), "RELIABLE");
 }
 
 TEST_F(OtherOwners, NothingIsInheritedFromOwnersThatDifferOrFromAnIncompleteAnswer) {

@@ -26,11 +26,6 @@ class PausedElsewhere : public OtherOwners, public testing::WithParamInterface<s
     const boost::json::object row = GetParam() == "topic" ? topic(broker) : topic(broker).at("channels").at(0).as_object();
     return row.at("paused") == false ? "delivers" : row.contains("pause_pending") ? "held" : "paused";
   }
-  void restart(int broker) {
-    brokers[static_cast<std::size_t>(broker)]->kill();
-    brokers[static_cast<std::size_t>(broker)]->boot();
-    run(5);
-  }
 };
 
 TEST_P(PausedElsewhere, ANewOwnerDeliversNothingFromTheStartAndThenKeepsThePause) {
@@ -47,6 +42,27 @@ TEST_P(PausedElsewhere, ANewOwnerDeliversNothingFromTheStartAndThenKeepsThePause
   EXPECT_EQ(state(1), "paused");
   change(1, "unpause");
   EXPECT_TRUE(consume(1, "c").wait_messages(3));
+}
+
+TEST_P(PausedElsewhere, ARestartLiftsNoHoldEvenWithoutDiscovery) {
+  consume_three(1);
+  lookup->kill();
+  for (const std::size_t broker : {1u, 2u}) restart(broker);
+  Client& owner = consume(1, "c");
+  Client& newcomer = consume_three(2);
+  run(5);
+  EXPECT_EQ(state(1) + " " + state(2), "held held");
+  lookup->boot();
+  run(20);
+  EXPECT_EQ(state(1) + " " + state(2), "paused paused");
+  EXPECT_EQ(owner.messages().size() + newcomer.messages().size(), 0u);
+}
+
+TEST_P(PausedElsewhere, AnUnpauseOfAHoldSurvivesAnImmediatePowerCut) {
+  consume_three(1).close();
+  change(1, "unpause");
+  restart(1);
+  EXPECT_TRUE(consume(1, "c").wait_messages(3, 100));
 }
 
 TEST_P(PausedElsewhere, AnUnpauseOnTheOtherOwnerEndsTheHold) {
@@ -187,9 +203,9 @@ TEST(PausesElsewhere, AnOlderAnswerEndsNoPause) {
   queue::OwnersAnswer paused{.complete = false, .dated = {2 * kSecond}, .topics = {{"t", {"c"}, {std::nullopt, true}}}};
   paused.topics[0].paused_channels = {"c"};
   pauses.take(paused);
-  EXPECT_FALSE(pauses.take({.complete = true, .dated = {kSecond}, .topics = {{"t", {"c"}, {}}}}));
+  EXPECT_FALSE(pauses.take({.complete = true, .dated = {kSecond}, .topics = {{"t", {"c"}, {}}}}).ended);
   EXPECT_TRUE(pauses.has("t", "") && pauses.has("t", "c"));
-  EXPECT_TRUE(pauses.take({.complete = true, .dated = {3 * kSecond}, .topics = {}}));
+  EXPECT_TRUE(pauses.take({.complete = true, .dated = {3 * kSecond}, .topics = {}}).ended);
   EXPECT_FALSE(pauses.has("t", "") || pauses.has("t", "c"));
 }
 

@@ -23,6 +23,19 @@ class PolledBroker : public OtherOwners {
     run(5);
   }
   SimDisk& disk() { return brokers[1]->process().disk(); }
+  void secure() {
+    disk().put("admin", "admin");
+    unconfigure([](broker::Config& config) { config.security.admin_token_file = "admin"; });
+  }
+  void pause_and_publish() {
+    post(0, "/v1/topics/policy?topic=t&create=true&delivery_mode=TTL_DISCARD&message_ttl_seconds=9");
+    create(0, "c");
+    post(0, "/channel/pause?topic=t&channel=c");
+    post(0, "/topic/pause?topic=t");
+    run(5);
+    post(1, "/pub?topic=t", "m");
+    run(60);
+  }
   bool follows() { return has(get(1, "/info"), "learns_channels"); }
 
   // A server on this port that answers like discovery.
@@ -63,18 +76,70 @@ TEST_F(PolledBroker, KeepsTheJobsOfAChannelThatOnlyAnotherBrokerHas) {
   EXPECT_TRUE(consume(1, "absent").wait_messages(1));
 }
 
-TEST_F(PolledBroker, TakesNoTtlAndNoPause) {
+TEST_F(PolledBroker, TakesPausesButNoTtl) {
   unconfigure();
-  post(0, "/v1/topics/policy?topic=t&create=true&delivery_mode=TTL_DISCARD&message_ttl_seconds=9");
-  create(0, "c");
-  post(0, "/channel/pause?topic=t&channel=c");
-  post(0, "/topic/pause?topic=t");
-  run(5);
-  post(1, "/pub?topic=t", "m");
-  run(60);
+  pause_and_publish();
   EXPECT_EQ(channels(1), "c?=1");
+  Client& consumer = consume(1, "c");
+  post(1, "/topic/unpause?topic=t");
+  EXPECT_FALSE(consumer.wait_messages(1, 20'000));
+  post(1, "/channel/unpause?topic=t&channel=c");
+  EXPECT_TRUE(consumer.wait_messages(1));
+}
+
+TEST_F(PolledBroker, OneDiscoveryThatShowsAnOwnerDeliveringPreventsThePause) {
+  unconfigure();
+  serve(4170, R"({"name":"t","channels":["a","b"],"paused_channels":["a","b"]})");
+  serve(4171, R"({"name":"t","channels":["b"]})");
+  keep_polling({4170, 4171}, 5);
+  post(1, "/pub?topic=t", "m");
+  EXPECT_FALSE(consume(1, "a").wait_messages(1, 500));
+  EXPECT_TRUE(consume(1, "b").wait_messages(1, 500));
+}
+
+TEST_F(PolledBroker, WithoutARegistryTokenASecuredOneTakesOnlyNamesAndGivesThemNoFiles) {
+  secure();
+  pause_and_publish();
+  run(400);
+  EXPECT_EQ(channels(1), "c?=1");
+  EXPECT_TRUE(has(get(1, "/v1/observe/head"), "follows_names_only"));
   EXPECT_TRUE(consume(1, "c").wait_messages(1));
-  EXPECT_FALSE(has(get(1, "/info"), "follows_owners")) << "rustqueuectl would take a pause for inherited";
+}
+
+TEST_F(PolledBroker, AnUnverifiedChannelGivesWayToASizeLimitAndAVerifiedOneDoesNot) {
+  const auto accepted = [this](const BrokerHarness::Tweak& secured) {
+    disk().put("topics.toml", "[[topics]]\nname = 't*'\nmax_backlog_bytes = 4000");
+    unconfigure([&](broker::Config& config) {
+      config.queue.topics_file = "topics.toml";
+      secured(config);
+    });
+    create(1, "live");
+    int count = 0;
+    for (; count < 100 && ask(address_of(1), "POST", "/pub?topic=t", std::string(200, '.')).status == 200; ++count)
+      post(1, "/channel/empty?topic=t&channel=live");
+    return count;
+  };
+  create(0, "absent");
+  EXPECT_LT(accepted([](broker::Config&) {}), 20);
+  disk().put("admin", "admin");
+  EXPECT_EQ(accepted([](broker::Config& config) { config.security.admin_token_file = "admin"; }), 100);
+  const std::int64_t kept = topic(1).at("channels").at(0).at("depth").as_int64();
+  EXPECT_TRUE(kept > 10 && kept < 20) << "it keeps the newest that fit, and has " << kept;
+}
+
+TEST_F(PolledBroker, AnUnverifiedChannelGivesWayToDiskPressureAndNoSooner) {
+  secure();
+  create(0, "absent");
+  for (int i = 0; i < 10; ++i) publish_and_finish(1);
+  const auto fill_to = [this](std::uint64_t percent) {
+    disk().capacity = disk().used() * 100 / percent;
+    run(20);
+  };
+  disk().put("ballast", std::string(8 << 20, '.'));
+  fill_to(80);
+  EXPECT_EQ(channels(1), "absent?=10 live=0");
+  fill_to(90);
+  EXPECT_EQ(channels(1), "absent?=0 live=0");
 }
 
 TEST_F(PolledBroker, AChannelThatIsDeletedEverywhereStaysDeleted) {
@@ -183,8 +248,7 @@ TEST_F(PolledBroker, IgnoresAnythingButAPortFromADirectPeer) {
   EXPECT_FALSE(follows() || disk().exists(kMarker));
 }
 
-TEST_F(PolledBroker, ASecuredOneFollowsOnlyTheRegistryToken) {
-  using Security = broker::Config::Security;
+TEST_F(PolledBroker, OneWithARegistryTokenFollowsOnlyThat) {
   lookup->kill();
   const WebServer& server = serve(4170, "");
   disk().put("token", "other");
@@ -196,12 +260,6 @@ TEST_F(PolledBroker, ASecuredOneFollowsOnlyTheRegistryToken) {
     EXPECT_TRUE(server.heads.empty());
     EXPECT_FALSE(follows());
   };
-  for (const auto file : {&Security::admin_token_file, &Security::publish_token_file, &Security::console_token_file}) {
-    unconfigure([&](broker::Config& config) { (config.security = {}).*file = "token"; });
-    try_strangers();
-  }
-  unconfigure([](broker::Config& config) { (config.security = {}).auth_http_addresses = {"127.0.0.1:4181"}; });
-  try_strangers();
   unconfigure([](broker::Config& config) {
     (config.security = {}).console_token_file = "token";
     config.security.registry_token_file = "registry";

@@ -283,10 +283,7 @@ http::Response HttpApi::info() const {
   put_lookups(json, env_.lookups);
   json.key("committing_bytes").value(env_.vitals.committing_bytes());
   if (env_.vitals.stalled()) json.key("stalled_ms").value(env_.vitals.waited_ns() / kMillisecond);
-  if (!config.node.discovery_urls.empty()) json.key("follows_owners").value(true);
   if (env_.engine.following()) json.key("learns_channels").value(true);
-  if (const auto known = env_.owners.known_until())
-    json.key("owners_age_ms").value((env_.host.clock.now() - *known) / kMillisecond + 1);
   json.end_object();
   return http::json_response(std::move(body));
 }

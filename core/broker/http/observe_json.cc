@@ -119,6 +119,7 @@ void put_access(JsonWriter& json, const Config& config, const wire::AccessState&
 void put_doubts(JsonWriter& json, const NodeView& node) {
   const Config& config = node.config;
   if (!node.engine.following() && config.network.nsqlookupd_tcp_addresses.empty()) json.key("follows_nobody").value(true);
+  if (node.engine.following() && !config.trusts_discovery()) json.key("follows_names_only").value(true);
   const std::vector<std::string> sentences = doubts(config);
   if (sentences.empty()) return;
   json.key("configuration_doubts").begin_array();

@@ -25,12 +25,10 @@ void OwnerFollower::end() {
 
 void OwnerFollower::on_poll(const std::string& address, bool has_registry_token, Now now) {
   if (!heeds_polls_) return;
-  if (config_.security.asks_for_credentials() && !has_registry_token) {  // I1
+  if (config_.security.registry_token_file && !has_registry_token) {  // I1
     if (!std::exchange(refusal_logged_, true))
       host_.log.log(io::Level::warn, "discovery_not_followed",
-                    "address=" + json_quoted(address) +
-                        R"( reason="this Broker asks for credentials, so it follows only a discovery that sends the token )"
-                        R"(in security.registry_token_file")");
+                    "address=" + json_quoted(address) + R"( reason="the poll lacks the token in security.registry_token_file")");
     return;
   }
   polled_at_ = now.mono;
@@ -60,10 +58,7 @@ void OwnerFollower::expire(Now now) {
 
 void OwnerFollower::settle(Now now) {
   if (pollers_.settle(now)) engine_.follow_owners(pollers_.united(), now);
-  if (!configured_.settle(now)) return;
-  const queue::OwnersAnswer& answer = *configured_.answer();
-  engine_.follow_owners(answer, now);
-  if (answer.complete) known_until_ = std::max(known_until_.value_or(answer.dated), answer.dated);
+  if (configured_.settle(now)) engine_.follow_owners(*configured_.answer(), now);
 }
 
 Instant OwnerFollower::next_deadline() const { return std::min(configured_.next_deadline(), pollers_.next_deadline()); }

@@ -1,14 +1,14 @@
 // Gives the engine what discovery knows about the other owners of this Broker's Topics. Nothing waits for it.
 //
-// With node.discovery_urls, the Broker learns their Channels and settings from those addresses. Otherwise it learns only their
-// Channels, from the discoveries that poll it (pollers.h).
+// With node.discovery_urls, the Broker learns their Channels and settings from those addresses. Otherwise it learns their
+// Channels and pauses from the discoveries that poll it (pollers.h).
 //
-//  I1 A Broker that asks anybody for credentials follows only a poll with the registry token.
+//  I1 A Broker with a registry token follows only a poll that has it. One with other credentials follows any poll, and its engine
+//     then takes only the names of Channels.
 //  I2 Once it has followed a poll, it counts as following until it has run for kForgetNs without one.
 #pragma once
 
 #include <cstdint>
-#include <optional>
 #include <string>
 
 #include "core/broker/peers/owners_source.h"
@@ -34,9 +34,6 @@ class OwnerFollower {
   void on_poll(const std::string& address, bool has_registry_token, Now now);   // as poller_address() gives it
   // Once a second. `emptying`: the Broker drains and delivers.
   void on_volume(bool disk_short, bool emptying, Now now);
-  // The Broker knows every setting that the other owners changed before this time. Nothing before the first complete answer from
-  // node.discovery_urls.
-  std::optional<Instant> known_until() const { return known_until_; }
   bool unanswered() const { return configured_.unanswered() || pollers_.unanswered(); }
   void expire(Now now);
   void settle(Now now);
@@ -51,7 +48,6 @@ class OwnerFollower {
   bool heeds_polls_ = false;
   Instant polled_at_{};  // or when it began
   Instant emptying_since_ = Instant::never();
-  std::optional<Instant> known_until_;
   bool refusal_logged_ = false, extension_ended_ = false;
 };
 

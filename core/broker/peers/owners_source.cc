@@ -89,7 +89,8 @@ void OwnersSource::read(void* job) noexcept {
   for (wire::RegistryTopic& topic : *owners->topics) {
     const queue::AgreedSettings settings{topic.policy, topic.paused};
     reading.topics->push_back({std::move(topic.name), std::move(topic.channels), settings, topic.pause_pending,
-                               std::move(topic.paused_channels), std::move(topic.pause_pending_channels)});
+                               std::move(topic.paused_channels), std::move(topic.pause_pending_channels),
+                               std::move(topic.absent_channels)});
   }
 }
 

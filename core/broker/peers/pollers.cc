@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <map>
-#include <set>
 
 #include "core/base/check.h"
 #include "core/base/host_port.h"
@@ -14,13 +13,42 @@
 namespace rq::broker {
 namespace {
 
-std::vector<queue::ListedTopic> names_in(const std::vector<const queue::OwnersAnswer*>& answers) {
-  std::map<std::string_view, std::set<std::string_view>> names;
+// What a discovery says about a Topic or Channel. Where two of them differ, the later value counts.
+enum class Said : std::uint8_t { owner_absent, pause_pending, paused, delivers };
+
+struct UnitedTopic {
+  Said topic = Said::pause_pending;
+  std::map<std::string_view, Said> channels;
+
+  void add(const queue::ListedTopic& listed) {
+    const auto said = [](bool paused, bool pending) {
+      return paused ? Said::paused : pending ? Said::pause_pending : Said::delivers;
+    };
+    topic = std::max(topic, said(listed.settings.paused.value_or(false), listed.pause_pending));
+    for (const std::string& name : listed.absent_channels) channels.try_emplace(name, Said::owner_absent);
+    for (const std::string& name : listed.channels)
+      channels[name] = std::max(channels[name], said(std::ranges::binary_search(listed.paused_channels, name),
+                                                     std::ranges::binary_search(listed.pause_pending_channels, name)));
+  }
+
+  queue::ListedTopic listed_as(std::string_view name) const {
+    queue::ListedTopic listed{std::string(name), {}, {std::nullopt, topic == Said::paused}, topic == Said::pause_pending};
+    for (const auto& [channel, said] : channels) {
+      (said == Said::owner_absent ? listed.absent_channels : listed.channels).emplace_back(channel);
+      if (said == Said::paused) listed.paused_channels.emplace_back(channel);
+      if (said == Said::pause_pending) listed.pause_pending_channels.emplace_back(channel);
+    }
+    return listed;
+  }
+};
+
+std::vector<queue::ListedTopic> topics_in(const std::vector<const queue::OwnersAnswer*>& answers) {
+  std::map<std::string_view, UnitedTopic> united;
   for (const queue::OwnersAnswer* answer : answers)
-    for (const queue::ListedTopic& topic : answer->topics) names[topic.name].insert(topic.channels.begin(), topic.channels.end());
+    for (const queue::ListedTopic& topic : answer->topics) united[topic.name].add(topic);
   std::vector<queue::ListedTopic> topics;
-  for (const auto& [topic, channels] : names)
-    topics.push_back({std::string(topic), std::vector<std::string>(channels.begin(), channels.end()), {}});
+  topics.reserve(united.size());
+  for (const auto& [name, topic] : united) topics.push_back(topic.listed_as(name));
   return topics;
 }
 
@@ -99,7 +127,7 @@ bool Pollers::unite(Now now) {
     answers.push_back(answer);
     parts.emplace_back(poller->address, poller->source.revision());
   }
-  if (parts != parts_) united_.topics = names_in(answers);
+  if (parts != parts_) united_.topics = topics_in(answers);
   parts_ = std::move(parts);
   return !answers.empty();
 }

@@ -56,6 +56,7 @@ void Exposure::add(const std::string& broker, const kube::Json& observation) {
   const kube::Json* access = kube::find(observation, {"access"});
   access_[broker] = access == nullptr ? kube::Json() : *access;
   if (kube::flag_at(observation, {"follows_nobody"})) following_nobody_.insert(broker);
+  if (kube::flag_at(observation, {"follows_names_only"})) following_names_only_.insert(broker);
   note_expiry(broker,
               {.certificate_expires_at = kube::number_at(observation, {"access", "certificate_expires_at"}),
                .certificate_lifetime_seconds = kube::number_at(observation, {"access", "certificate_lifetime_seconds"})},
@@ -84,8 +85,12 @@ std::vector<std::string> Exposure::warnings(const kube::Json& queue) const {
   if (!following_nobody_.empty() && access_.size() > 1 && !kube::flag_at(queue, {"spec", "kodoCompatibility", "enabled"}))
     out.push_back(
         fmt::format("no discovery is followed by {}, so a Channel whose consumers are away can miss the messages there; set {}",
-                    some_names(following_nobody_),
-                    queue.is_object() ? "queue.followOwners" : "security.registry_token_file or node.discovery_urls"));
+                    some_names(following_nobody_), queue.is_object() ? "queue.followOwners" : "node.discovery_urls"));
+  if (!following_names_only_.empty() && access_.size() > 1)
+    out.push_back(
+        fmt::format("{} can't verify discovery, so a pause isn't inherited there, and a Channel whose consumers are away loses "
+                    "messages to a size limit or disk pressure; set security.registry_token_file or node.discovery_urls",
+                    some_names(following_names_only_)));
   for (const auto& [doubt, brokers] : doubts_) out.push_back(fmt::format("{}: {}", some_names(brokers), doubt));
   return out;
 }

@@ -28,7 +28,7 @@ class Exposure {
   void warn_of_access(const kube::Json& queue, std::vector<std::string>& out) const;
 
   std::map<std::string, kube::Json> access_;  // by Broker
-  std::set<std::string> following_nobody_;
+  std::set<std::string> following_nobody_, following_names_only_;
   std::map<std::string, std::set<std::string>> doubts_;  // the programs of each sentence
 };
 

@@ -121,7 +121,7 @@ class Engine {
   void set_draining(bool draining);                       // While the Broker drains, no declared name is created.
   bool is_empty(Now now) const;  // It stores no message, or only those that nothing but a replay window holds.
   // The volume lacks so many bytes. Nothing is released while deliveries are frozen.
-  void release_space(std::uint64_t bytes, Now now);
+  void release_space(std::uint64_t bytes, Now now, bool under_pressure = false);
 
   // The newest message id that was given out. Ids are never reused, so it divides old from new messages in every Topic, also
   // after a restart and in a Topic that is created again.

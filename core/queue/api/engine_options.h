@@ -52,7 +52,8 @@ struct EngineOptions {
   bool keeps_discards = true;       // channel/library_discards.h
   bool console_management = false;  // no Topic may be touched before the first sync_fences()
   bool follows_owners = false;      // follow_owners() is called with the answers of discovery
-  bool may_follow_pollers = false;  // Without follows_owners: the same holds while set_following() is on.
+  bool may_follow_pollers = false;  // Without follows_owners: the same holds while set_following() is on, except for TTLs.
+  bool trusts_discovery = true;     // Otherwise anybody could pose as discovery, so only the names of Channels count.
   bool http_consumers = false;      // The statistics then say when a worker last asked for a Channel's messages.
   AckMode ack_mode = AckMode::durable;
   std::uint64_t unsynced_finishes = 0;  // FINs and REQs of one consumer that return their RDY credit before their fsync

@@ -137,6 +137,7 @@ struct ListedTopic {
   bool pause_pending = false;                         // no owner has decided on the Topic's pause
   std::vector<std::string> paused_channels{};         // by every owner that has decided; sorted
   std::vector<std::string> pause_pending_channels{};  // no owner has decided; sorted
+  std::vector<std::string> absent_channels{};         // Only Brokers that are away had these; sorted.
 };
 struct OwnersAnswer {
   bool complete = false;            // it covers every Broker

@@ -19,7 +19,10 @@ void OtherOwners::open(Now now) {
 
 void OtherOwners::apply(const OwnersAnswer& answer, Now now) {
   if (complete_ && answer.dated < *complete_) return;
-  const bool pause_ended = shared_.pauses_elsewhere.take(answer);
+  const PausesElsewhere::Change pauses =
+      shared_.inherits_pauses() ? shared_.pauses_elsewhere.take(answer) : PausesElsewhere::Change{};
+  if (shared_.channels_elsewhere.take(lacking(answer), answer.complete, answer.dated) || pauses.began || pauses.ended)
+    ++shared_.owners_changes;
   const ListedTopic unlisted;
   auto at = answer.topics.begin();
   for (const auto& [name, topic] : topics_) {
@@ -28,7 +31,7 @@ void OtherOwners::apply(const OwnersAnswer& answer, Now now) {
     const ListedTopic& listed = at != answer.topics.end() && at->name == name ? *at : unlisted;
     keep_channels(*topic, listed, answer, now);
     Inheritance& inheritance = topic->inheritance;
-    if (pause_ended && (inheritance.pause_pending || !inheritance.channels.empty())) topic->dispatcher.mark_all();
+    if (pauses.ended && (inheritance.pause_pending || !inheritance.channels.empty())) topic->dispatcher.mark_all();
     std::erase_if(inheritance.channels, [&owner = *topic](const auto& entry) {
       return owner.lane(entry.first) == nullptr && !(owner.provisional.contains(entry.first) && owner.held(entry.first));
     });
@@ -43,6 +46,25 @@ void OtherOwners::apply(const OwnersAnswer& answer, Now now) {
   for (const auto& [name, topic] : topics_) release_unclaimed(*topic, now);
 }
 
+std::vector<ChannelsElsewhere::Listing> OtherOwners::lacking(const OwnersAnswer& answer) const {
+  std::vector<ChannelsElsewhere::Listing> names;
+  for (const ListedTopic& listed : answer.topics) {
+    if (nsq::ephemeral_name(listed.name)) continue;
+    Topic* topic = topics_.live(listed.name);
+    const auto first = std::ssize(names);
+    const auto add = [&](const std::vector<std::string>& channels, bool owner_absent) {
+      for (const std::string& name : channels)
+        if (!nsq::ephemeral_name(name) && (topic == nullptr || topic->lane(name) == nullptr))
+          names.push_back({listed.name, name, owner_absent});
+    };
+    add(listed.channels, false);
+    add(listed.absent_channels, true);
+    if (!listed.absent_channels.empty())
+      std::ranges::sort(names.begin() + first, names.end(), {}, &ChannelsElsewhere::Listing::channel);
+  }
+  return names;
+}
+
 // The empty spares every Channel that has turned up.
 void OtherOwners::release_unclaimed(Topic& topic, Now now) const {
   std::optional<MessageId>& tail = topic.provisional.kept_for_unknown;
@@ -53,19 +75,17 @@ void OtherOwners::release_unclaimed(Topic& topic, Now now) const {
 
 void OtherOwners::keep_channels(Topic& topic, const ListedTopic& listed, const OwnersAnswer& answer, Now now) {
   ProvisionalChannels& provisional = topic.provisional;
-  for (const std::string& name : listed.channels) {
-    if (topic.lane(name) != nullptr || provisional.contains(name) || nsq::ephemeral_name(name)) continue;
-    if (topic.other_channels() >= storage::kChannelsMax) break;
-    const Code access = shared_.access.check(topic.name(), name, now.wall);
-    if (access == Code::topic_tombstoned || access == Code::channel_tombstoned) continue;
-    if (provisional.add(name, topic.retention.channel_start(false, now), answer.dated))
-      shared_.host.log.log(io::Level::info, "provisional_channel", "topic=" + topic.name() + " channel=" + name);
-  }
+  for (const std::string& name : listed.channels) topic.provisional_keeper.keep(name, answer.dated, now);
+  if (!answer.complete) topic.provisional_keeper.keep_remembered(answer.dated, now);
   if (provisional.entries().empty()) return;
   topic.limit.fit_provisional(now);
   ProvisionalChannels::Review review = provisional.review(listed.channels, answer.complete, answer.dated, now.mono);
   for (const std::string& name : review.removed)
     shared_.host.log.log(io::Level::info, "provisional_channel_removed", "topic=" + topic.name() + " channel=" + name);
+  if (!review.removed.empty()) ++shared_.owners_changes;
+  for (const std::string& name : review.orphaned)
+    shared_.host.log.log(io::Level::warn, "channel_owner_absent", "topic=" + topic.name() + " channel=" + name);
+  if (!shared_.options.trusts_discovery) return;  // An invented Channel must not get files, or spread.
   for (const std::string& name : review.proven)
     if (shared_.access.check(topic.name(), name, now.wall) == Code::ok) topic.operations.make_ordinary(name);
 }
@@ -126,6 +146,7 @@ void OtherOwners::add_stats(Topic& topic, std::string_view channel, TopicStats& 
     ChannelStats row;
     row.name = name;
     row.provisional = true;
+    row.owner_absent = entry.owner_absent;
     const Backlog backlog = Backlog::of_provisional(topic, entry.start, name);
     row.ack_cursor = std::max(backlog.floor(), backlog.next(1) - 1);
     row.depth = backlog.count_through(messages.deliverable());

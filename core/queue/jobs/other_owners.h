@@ -7,6 +7,7 @@
 #pragma once
 
 #include <optional>
+#include <vector>
 
 #include "core/queue/topic/backlog.h"
 
@@ -26,6 +27,7 @@ class OtherOwners {
   void add_pauses(const Topic& topic, TopicStats& stats) const;
 
  private:
+  std::vector<ChannelsElsewhere::Listing> lacking(const OwnersAnswer& answer) const;
   void keep_channels(Topic& topic, const ListedTopic& listed, const OwnersAnswer& answer, Now now);
   void inherit_policy(Topic& topic, const std::optional<DeliveryPolicy>& policy, Instant dated, Now now);
   void inherit_pause(Topic& topic, Instant dated, Now now);

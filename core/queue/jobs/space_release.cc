@@ -120,6 +120,12 @@ std::uint64_t release_space(Shared& shared, const TopicTable& topics, Compaction
   return leaving;
 }
 
+bool shorten_unverified_channels(const TopicTable& topics) {
+  bool shortened = false;
+  for (const auto& [name, topic] : topics) shortened = (topic->live() && topic->provisional_keeper.give_way()) || shortened;
+  return shortened;
+}
+
 bool window_delays_release(const Shared& shared, const TopicTable& topics, Compaction& compaction, std::int64_t refused_ns,
                            Now now) {
   if (refused_ns - kQuietTailNs > shared.window.configured_ns()) return false;

@@ -15,6 +15,9 @@ namespace rq::queue {
 // Goes on until `bytes` are on their way out, or nothing is left. Returns how many are.
 std::uint64_t release_space(Shared& shared, const TopicTable& topics, Compaction& compaction, std::uint64_t bytes, Now now);
 
+// Under disk pressure, the Channels that only an unverified discovery has named give up their oldest messages. False if none can.
+bool shorten_unverified_channels(const TopicTable& topics);
+
 // Publishes have been refused for `refused_ns`. True if more space can be released once the bootstrap window has passed the last
 // of them. It is false from then on, whatever has been written since.
 bool window_delays_release(const Shared& shared, const TopicTable& topics, Compaction& compaction, std::int64_t refused_ns,

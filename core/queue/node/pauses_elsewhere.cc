@@ -27,7 +27,7 @@ bool PausesElsewhere::has(std::string_view topic, std::string_view channel) cons
   return found != paused_.end() && found->second.contains(channel);
 }
 
-bool PausesElsewhere::take(const OwnersAnswer& answer) {
+PausesElsewhere::Change PausesElsewhere::take(const OwnersAnswer& answer) {
   std::size_t ended = 0;
   if (!newest_ || answer.dated >= *newest_) {
     newest_ = answer.dated;
@@ -41,6 +41,7 @@ bool PausesElsewhere::take(const OwnersAnswer& answer) {
     }
     names_ -= ended;
   }
+  const std::size_t before = names_;
   for (const ListedTopic& topic : answer.topics) {
     const bool paused = topic.settings.paused.value_or(false);
     if (!paused && topic.paused_channels.empty()) continue;
@@ -50,7 +51,7 @@ bool PausesElsewhere::take(const OwnersAnswer& answer) {
     names.insert(topic.paused_channels.begin(), topic.paused_channels.end());
     names_ += names.size();
   }
-  return ended > 0;
+  return {.began = names_ > before, .ended = ended > 0};
 }
 
 }  // namespace rq::queue

@@ -23,11 +23,18 @@ class PausesElsewhere {
 
   // `channel` is empty for the pause of the Topic itself.
   bool has(std::string_view topic, std::string_view channel) const;
-  // Returns true if a pause has ended.
-  bool take(const OwnersAnswer& answer);
+  struct Change {
+    bool began = false, ended = false;  // some pause
+  };
+  Change take(const OwnersAnswer& answer);
+  void restore(const std::string& topic, const std::string& channel) {
+    names_ += paused_[topic].insert(channel).second ? 1u : 0u;
+  }
+
+  using Names = std::set<std::string, std::less<>>;
+  const std::map<std::string, Names, std::less<>>& names() const { return paused_; }
 
  private:
-  using Names = std::set<std::string, std::less<>>;
   std::map<std::string, Names, std::less<>> paused_;  // by Topic
   std::size_t names_ = 0;
   std::optional<Instant> newest_;

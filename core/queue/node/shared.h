@@ -22,6 +22,7 @@
 #include "core/queue/node/bootstrap_window.h"
 #include "core/queue/node/byte_holds.h"
 #include "core/queue/node/catch_up_starts.h"
+#include "core/queue/node/channels_elsewhere.h"
 #include "core/queue/node/copy_budget.h"
 #include "core/queue/node/lane_turns.h"
 #include "core/queue/node/metadata_budget.h"
@@ -128,6 +129,10 @@ struct Shared {
   Events events;
   BootstrapWindow window{options.bootstrap_retention_seconds, options.follows_owners};
   PausesElsewhere pauses_elsewhere;
+  ChannelsElsewhere channels_elsewhere;
+  // The first rises whenever the owners file may need a write, and the second follows it when that write has ended.
+  std::uint64_t owners_changes = 0, owners_saved = 0;
+  std::set<TopicId> waiting_for_owners_file;
   CopyBudget copies{reserve};
   declared::Declarations declarations;
   bool draining = false, frozen = false;
@@ -164,7 +169,8 @@ struct Shared {
 
   bool serving() const { return state == EngineState::open && !fault; }
   bool has_keys() const { return logs.has_keys; }  // Stored bodies may have envelopes.
-  Outcome check_open() const;                      // why no call is accepted now
+  bool inherits_pauses() const { return window.extends() && options.trusts_discovery; }
+  Outcome check_open() const;  // why no call is accepted now
   const declared::Entry* entry_of(std::string_view topic) const { return declarations.find(topic, options.dead_letters.suffix); }
   // How long an HTTP worker may hold a job of a Topic with this entry, which may be null.
   struct LongestLease {

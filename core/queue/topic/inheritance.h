@@ -3,6 +3,7 @@
 //  I1 Each is decided once, by two equal complete answers that are 10 s apart, and never after a local setting.
 //  I2 A provisional Channel decides nothing, because that would give it files. The time for which it has seen a pause counts once
 //     it is ordinary.
+//  I3 A restart decides nothing: the manifest says that the policy is pending, and the owners file which pauses are held.
 #pragma once
 
 #include <functional>

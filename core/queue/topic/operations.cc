@@ -71,8 +71,9 @@ Operations::Progress Operations::begin(Operation& operation, Now now) {
     case Admin::empty_topic:
       return begin_empty_topic(operation);
     case Admin::pause_topic:
-    case Admin::unpause_topic:
       return begin_pause_topic(operation);
+    case Admin::unpause_topic:
+      return hold_could_return(operation) ? Progress::waits : begin_pause_topic(operation);
     case Admin::configure_topic:
       return begin_configure(operation, now);
     case Admin::create_channel:
@@ -82,8 +83,9 @@ Operations::Progress Operations::begin(Operation& operation, Now now) {
     case Admin::empty_channel:
       return empty_channel(operation, now);
     case Admin::pause_channel:
-    case Admin::unpause_channel:
       return pause_channel(operation, now);
+    case Admin::unpause_channel:
+      return hold_could_return(operation) ? Progress::waits : pause_channel(operation, now);
     case Admin::rewind_channel:
       return begin_rewind(operation, now);
   }
@@ -152,7 +154,20 @@ bool Operations::decide_pause(const Operation& operation) {
     shared_.host.log.log(io::Level::info, "pause_inherited",
                          "topic=" + topic_.name() + (of_topic ? "" : " channel=" + operation.channel) + " paused=true");
   shared_.meta->bump_revision();  // the registry says what is pending
+  ++shared_.owners_changes;
   topic_.dispatcher.mark_all();
+  return true;
+}
+
+// A start restores the holds that the owners file has, so an unpause is durable only once that file is up to date.
+bool Operations::hold_could_return(Operation& unpause) {
+  if (!unpause.owners_change) {
+    if (unpause.action == Admin::unpause_channel && topic_.lane(unpause.channel) == nullptr) return false;
+    decide_pause(unpause);
+    unpause.owners_change = shared_.inherits_pauses() ? shared_.owners_changes : 0;
+  }
+  if (shared_.owners_saved >= *unpause.owners_change) return false;
+  shared_.waiting_for_owners_file.insert(topic_.id());
   return true;
 }
 

@@ -74,6 +74,7 @@ class Operations {
   void bump_revision(const Operation& operation);
   void log_discard(std::string_view action, const Operation& operation, std::uint64_t messages);
   bool decide_pause(const Operation& operation);
+  bool hold_could_return(Operation& unpause);
   std::optional<Position> emptied_through(Operation& operation);
 
   // --- operations_topic.cc

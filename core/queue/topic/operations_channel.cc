@@ -100,7 +100,7 @@ Operations::Progress Operations::finish_create_channel(const Operation& operatio
 
 // It replaces the provisional Channel of that name, and gets what that one held.
 storage::ChannelImage Operations::new_channel(const std::string& name, Position start) {
-  if (shared_.options.follows_owners && !nsq::ephemeral_name(name) && !topic_.memory.in_use())
+  if (shared_.inherits_pauses() && !nsq::ephemeral_name(name) && !topic_.memory.in_use())
     topic_.inheritance.add_channel(name, topic_.provisional.contains(name));
   storage::ChannelImage image;
   image.name = name;
@@ -108,6 +108,7 @@ storage::ChannelImage Operations::new_channel(const std::string& name, Position 
   if (const std::optional<Position> held = topic_.provisional.start_of(name)) {
     image.barrier = std::min(image.barrier, topic_.retention.view_floor(*held));
     topic_.provisional.remove(name);
+    ++shared_.owners_changes;
   }
   image.ack_floor = image.message_count_origin = image.barrier;
   topic_.redriven.finish_in(image);
@@ -163,10 +164,13 @@ Operations::Progress Operations::finish_delete_channel(const Operation& operatio
   return answer(operation);
 }
 
-// For a while, discovery's answers must not bring the Channel back as a provisional one.
+// Neither a stale answer nor the memory of an absent owner may bring the Channel back as a provisional one.
 void Operations::note_deletion(const Operation& operation, Now now) {
-  if (shared_.window.extends() && !nsq::ephemeral_name(operation.channel) && !operation.handed_over)
-    topic_.provisional.note_deleted(operation.channel, now.mono);
+  const bool knows_owners = shared_.window.extends() || topic_.provisional.contains(operation.channel);
+  if (!knows_owners || nsq::ephemeral_name(operation.channel) || topic_.memory.in_use() || operation.handed_over) return;
+  topic_.provisional.note_deleted(operation.channel, now.mono);
+  shared_.channels_elsewhere.note_deleted(topic_.name(), operation.channel, now.mono);
+  ++shared_.owners_changes;
 }
 
 // When the last ordinary Channel goes, only the unrouted boundary keeps the messages of the other Channels across a restart.

@@ -41,6 +41,16 @@ Operations::Progress Operations::begin_delete_topic(const Operation& operation, 
 }
 
 Operations::Progress Operations::finish_delete_topic(const Operation& operation) {
+  // Otherwise the memory of its other owners would give the next Topic of this name the deleted Channels.
+  if (shared_.window.extends() && topic_.disk() != nullptr) {
+    const auto forget = [this](const std::string& channel) {
+      shared_.channels_elsewhere.note_deleted(topic_.name(), channel, shared_.host.clock.now());
+    };
+    for (const auto& [name, entry] : topic_.provisional.entries()) forget(name);
+    for (const auto& [name, lane] : topic_.lanes())
+      if (!lane->ephemeral()) forget(name);
+    ++shared_.owners_changes;
+  }
   topic_.end_deletion();
   shared_.meta->bump_revision();
   return answer(operation);

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/queue/node/channels_elsewhere.h"
+
 namespace rq::queue {
 
 std::optional<Position> ProvisionalChannels::start_of(std::string_view name) const {
@@ -36,7 +38,8 @@ void ProvisionalChannels::fit(Position earliest) {
 }
 
 bool ProvisionalChannels::add(const std::string& name, Position start, Instant dated) {
-  if (const auto deleted = deleted_.find(name); deleted != deleted_.end() && dated < deleted->second + kDeletionNs) return false;
+  if (const auto deleted = deleted_.find(name); deleted != deleted_.end() && dated < deleted->second + kDeletionSpreadsNs)
+    return false;
   return entries_.try_emplace(name, Entry{start, std::nullopt, std::nullopt}).second;
 }
 
@@ -48,7 +51,7 @@ bool ProvisionalChannels::remove(std::string_view name) {
 }
 
 void ProvisionalChannels::note_deleted(const std::string& name, Instant now) {
-  std::erase_if(deleted_, [now](const auto& entry) { return entry.second + 2 * kDeletionNs < now; });
+  std::erase_if(deleted_, [now](const auto& entry) { return entry.second + 2 * kDeletionSpreadsNs < now; });
   deleted_[name] = now;
 }
 
@@ -56,11 +59,18 @@ void ProvisionalChannels::start_at(Position boundary) {
   for (auto& [name, entry] : entries_) entry.start = boundary - 1;
 }
 
+void ProvisionalChannels::give_up_through(Position position) {
+  for (auto& [name, entry] : entries_) entry.start = std::max(entry.start, position);
+}
+
 ProvisionalChannels::Review ProvisionalChannels::review(std::span<const std::string> listed, bool complete, Instant dated,
                                                         Instant now) {
   Review result;
   for (auto& [name, entry] : entries_) {
-    if (std::binary_search(listed.begin(), listed.end(), name)) {
+    const bool is_listed = std::binary_search(listed.begin(), listed.end(), name);
+    const bool was_absent = std::exchange(entry.owner_absent, !is_listed && !complete);
+    if (entry.owner_absent && !was_absent) result.orphaned.push_back(name);
+    if (is_listed) {
       entry.missed_at.reset();
       if (!entry.listed_since) entry.listed_since = now;
       if (dated - *entry.listed_since >= kProbationNs) result.proven.push_back(name);

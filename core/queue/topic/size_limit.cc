@@ -50,6 +50,7 @@ SizeLimit::Verdict SizeLimit::verdict_on(const Publish& request) {
     if (request.returns) return Verdict::accept;  // The Topic may be full of messages that wait for room among the dead letters.
     if (meter_->at_most() < limit_) return Verdict::accept;
     if (counting()) return Verdict::wait;
+    if (meter_->at_least() >= limit_ && topic_.provisional_keeper.give_way()) return Verdict::wait;
     return meter_->at_least() >= limit_ ? Verdict::refuse : Verdict::accept;
   }
   // Publishes would move the position that the drop searches for.
@@ -78,8 +79,8 @@ void SizeLimit::pump(Now now) {
   }
   if (overflow_at_ == 0 || !topic_.work.may_start(Work::drop)) return;
   const std::optional<Position> through = choose_drop();
-  cutting_ = !through;
-  if (!through) return;
+  cutting_ = !through || (*through > 0 && topic_.provisional_keeper.give_way());
+  if (cutting_) return;
   if (*through <= topic_.log()->deliverable()) overflow_at_ = 0;  // Otherwise the rest follows after its fsync.
   drop(std::min(*through, topic_.log()->deliverable()), now);
 }

@@ -46,7 +46,8 @@ Topic::Topic(Shared& shared, const Listeners& listeners, std::string name)
     log_ = memory.make_log();
     shared_.meta->bump_revision();
   } else {
-    inheritance.policy_pending = inheritance.pause_pending = shared_.options.follows_owners;
+    inheritance.policy_pending = manifest->policy_pending;
+    inheritance.pause_pending = shared_.inherits_pauses();
     start_creation();
     declared.adopt();
     declared.want_channels();
@@ -81,6 +82,8 @@ void Topic::on_created() {
   image.active.info.base = 1;
   use_disk(image);
   limit.adopt();
+  const Now now{shared_.host.clock.now(), shared_.host.clock.wall()};
+  provisional_keeper.keep_remembered(now.mono, now);
   ++shared_.topics_created;
   shared_.meta->bump_revision();
 }
@@ -218,6 +221,7 @@ void Topic::begin_deletion() {
 void Topic::end_deletion() {
   phase_ = Phase::gone;
   if (history.applied().seconds > 0) shared_.histories_changed = true;
+  if (!provisional.empty()) ++shared_.owners_changes;
   for (const auto& [name, lane] : lanes_) dispatcher.unmark(*lane);
   lanes_.clear();
   ephemeral_lanes_ = 0;

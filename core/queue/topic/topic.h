@@ -30,6 +30,7 @@
 #include "core/queue/topic/memory_messages.h"
 #include "core/queue/topic/operations.h"
 #include "core/queue/topic/provisional_channels.h"
+#include "core/queue/topic/provisional_keeper.h"
 #include "core/queue/topic/publisher.h"
 #include "core/queue/topic/redriven_copies.h"
 #include "core/queue/topic/retention.h"
@@ -139,6 +140,7 @@ class Topic {
   History history{shared_, *this};
   LetterCauses letter_causes;
   ProvisionalChannels provisional;
+  ProvisionalKeeper provisional_keeper{shared_, *this};
   Inheritance inheritance;
   ManifestStore manifest;
   DeclaredTopic declared;

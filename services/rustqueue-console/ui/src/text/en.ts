@@ -158,6 +158,7 @@ export const en = {
   anomaly_home_unavailable: "A Topic's home is unavailable",
   anomaly_away_from_home: "Messages are away from the Topic's home",
   anomaly_schedule_stalled: "A schedule has stalled",
+  anomaly_owner_absent: "Jobs are kept for a Channel whose Broker is away",
   anomaly_owner_unread: "A Broker has no consumer",
   anomaly_owner_unready: "Consumers read only some Brokers at a time",
   anomaly_consumer_via_proxy: "A consumer came through the proxy",

@@ -159,6 +159,7 @@ export const zh: Record<keyof typeof en, string> = {
   anomaly_home_unavailable: "Topic 的主 Broker 不可用",
   anomaly_away_from_home: "有消息不在 Topic 的主 Broker 上",
   anomaly_schedule_stalled: "定时计划已停滞",
+  anomaly_owner_absent: "正在为所在 Broker 不可用的 Channel 保留消息",
   anomaly_owner_unread: "有 Broker 无人消费",
   anomaly_owner_unready: "消费者同一时间只读取部分 Broker",
   anomaly_consumer_via_proxy: "有消费者经代理连接",

@@ -1,0 +1,55 @@
+#include "core/storage/format/owners_file.h"
+
+#include <algorithm>
+
+#include "core/base/json_reader.h"
+#include "core/base/json_writer.h"
+#include "core/nsq/names.h"
+
+namespace rq::storage {
+
+static void add_members(JsonObject& object, ChannelElsewhere& channel) {
+  object.add("start_position", channel.start, JsonObject::Need::optional);
+  object.add("deleted", channel.deleted, JsonObject::Need::optional);
+  object.add("paused", channel.paused, JsonObject::Need::optional);
+}
+
+static void add_members(JsonObject& object, TopicElsewhere& topic) {
+  object.add("channels", topic.channels);
+  object.add("paused", topic.paused, JsonObject::Need::optional);
+}
+
+std::string encode_owners(const TopicsElsewhere& topics) {
+  std::string out;
+  JsonWriter json(out);
+  json.begin_object().key("topics").begin_object();
+  for (const auto& [topic_name, topic] : topics) {
+    json.key(topic_name).begin_object().key("channels").begin_object();
+    for (const auto& [name, channel] : topic.channels) {
+      json.key(name).begin_object();
+      if (channel.start) json.key("start_position").value(*channel.start);
+      if (channel.deleted) json.key("deleted").value(true);
+      if (channel.paused) json.key("paused").value(true);
+      json.end_object();
+    }
+    json.end_object();
+    if (topic.paused) json.key("paused").value(true);
+    json.end_object();
+  }
+  json.end_object().end_object();
+  return out;
+}
+
+Decoded<TopicsElsewhere> decode_owners(ConstBuf content) {
+  TopicsElsewhere topics;
+  JsonObject document;
+  document.add("topics", topics);
+  if (JsonDefect defect = read_json(content, document)) return std::unexpected(*defect);
+  const auto is_durable = [](const auto& entry) { return nsq::valid_name(entry.first) && !nsq::ephemeral_name(entry.first); };
+  for (const auto& topic : topics)
+    if (!is_durable(topic) || !std::ranges::all_of(topic.second.channels, is_durable))
+      return std::unexpected(std::string("not the name of a durable Topic or Channel"));
+  return topics;
+}
+
+}  // namespace rq::storage
