@@ -185,7 +185,10 @@ void Engine::subscribe(std::string_view topic, std::string_view channel, const S
                        Now now) {
   Operation operation{Admin::create_channel, true, std::string(channel), waiter, options};
   operation.if_provisional = !options.creates_channel;
-  impl_->request(topic, std::move(operation), now);
+  if (!impl_->well_formed(topic, operation)) return;
+  if (const Outcome allowed = impl_->check_new_channel(topic, channel, now); !allowed.ok() && impl_->shared.serving())
+    return operation.answer(impl_->shared.events, allowed);
+  impl_->topics.operate(topic, std::move(operation), now);
 }
 
 void Engine::admin(Admin action, std::string_view topic, std::string_view channel, WaiterId waiter, Now now) {

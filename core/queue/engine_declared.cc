@@ -1,4 +1,6 @@
 // The Engine's calls for declared Topics, their history and rewinds.
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -41,6 +43,33 @@ std::int64_t Engine::defer_ms_max(std::string_view topic) const {
 
 std::int64_t Engine::lease_ms_max(std::string_view topic) const {
   return impl_->shared.longest_lease(impl_->shared.entry_of(topic)).ms;
+}
+
+// A misspelt Channel would get every job of the Topic, and run them without the limit.
+Outcome Engine::Impl::check_new_channel(std::string_view topic, std::string_view channel, Now now) const {
+  const declared::Entry* entry = shared.entry_of(topic);
+  const auto is_limited = [](const declared::Channel& each) {
+    return each.rate.runs > 0 || each.max_running > 0 || each.max_running_per_key > 0;
+  };
+  if (entry == nullptr || std::ranges::none_of(entry->channels, is_limited)) return {};
+  if (nsq::ephemeral_name(channel) || entry->channel(channel) != nullptr) return {};
+  if (Topic* found = topics.live(topic)) {
+    const ChannelLane* lane = found->lane(channel);
+    if ((lane != nullptr && lane->exists()) || found->provisional.contains(channel) || found->declared.is_lost(channel))
+      return {};
+  }
+  if (shared.channels_elsewhere.find(topic, channel) != nullptr) return {};
+  if (shared.keep_for_channels) return {};  // nsqlookupd may know of an owner that has it, and is asked only about new Topics.
+  constexpr std::size_t kNamedMax = 10;
+  std::string names;
+  for (const declared::Channel& each : std::span(entry->channels).first(std::min(entry->channels.size(), kNamedMax)))
+    names += (names.empty() ? "" : ", ") + each.name;
+  // Without a complete answer, the Channel may exist on a Broker that this one has not heard from, so the worker should retry.
+  return {
+      shared.window.awaits_answer(now) ? Code::busy : Code::declared,
+      fmt::format("Topic {} has a Channel with a limit, so a worker can't create the Channel {}; use a declared one ({}{}), or "
+                  "add it to the topics file",
+                  topic, channel, names, entry->channels.size() > kNamedMax ? ", ..." : "")};
 }
 
 void Engine::set_draining(bool draining) {

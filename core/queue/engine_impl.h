@@ -72,6 +72,7 @@ struct Engine::Impl {
   }
   // Why a call is refused whatever its Topic holds; ok if it is not.
   Outcome check_call(std::string_view topic, std::optional<MessageId> tail, std::optional<std::uint64_t> tail_start = {}) const;
+  Outcome check_new_channel(std::string_view topic, std::string_view channel, Now now) const;  // for a SUB or a receive
   Code access_of(const Consumer& consumer, Now now) const {
     return shared.access.check(consumer.lane->topic().name(), consumer.lane->channel().name(), now.wall);
   }

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "sim/broker/declared_topics.h"
 #include "sim/broker/feed_reader.h"
 #include "sim/broker/manager.h"
 #include "sim/broker/rude.h"
@@ -31,7 +32,8 @@ void Cast::populate() {
     for (std::int64_t c = 0; c < swarm.channels; ++c) subscribe(topic, "channel" + std::to_string(c), swarm.consumers);
     if (swarm.ephemeral > 0) subscribe(topic, "passing#ephemeral", 1);
     for (std::int64_t f = 0; f < swarm.feeds; ++f) add<FeedReader>(fmt::format("feed-{}-{}", topic, f), http, topic);
-    if (swarm.late_channel_ms > 0)
+    // Beside a limited Channel, a worker can't create one.
+    if (swarm.late_channel_ms > 0 && !limits_a_channel(swarm))
       stage_.world.at(swarm.late_channel_ms * kMillisecond, [this, topic] { subscribe(topic, "late", 1); });
   }
 }

@@ -9,6 +9,10 @@
 
 namespace rq::sim {
 
+bool limits_a_channel(const Swarm& swarm) {
+  return swarm.declared != 0 && (swarm.rate > 0 || swarm.max_running > 0 || (swarm.has_keys() && swarm.key_slots > 0));
+}
+
 void declare_topics(Stage& stage, SimDisk& disk) {
   const Swarm& swarm = stage.swarm;
   if (swarm.declared == 0) return;
@@ -21,7 +25,7 @@ void declare_topics(Stage& stage, SimDisk& disk) {
   entry.channels[0].rate = {static_cast<std::uint64_t>(swarm.rate)};
   entry.channels[0].max_running = static_cast<std::uint64_t>(swarm.max_running);
   if (swarm.has_keys()) entry.channels[0].max_running_per_key = static_cast<std::uint64_t>(swarm.key_slots);
-  if (swarm.rate > 0 || swarm.max_running > 0 || entry.channels[0].max_running_per_key > 0) entry.home = swarm.config().node.id;
+  if (limits_a_channel(swarm)) entry.home = swarm.config().node.id;
   if (swarm.unread != 0) entry.channels.push_back({kUnreadChannel});
   std::vector<declared::Entry> entries;
   if (swarm.declared == 2) entries.push_back(entry);

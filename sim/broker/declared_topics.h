@@ -13,6 +13,7 @@ namespace rq::sim {
 inline constexpr const char* kTopicsFile = "topics.toml";
 inline constexpr const char* kUnreadChannel = "unread";
 
+bool limits_a_channel(const Swarm& swarm);
 void declare_topics(Stage& stage, SimDisk& disk);
 
 // Until the unread Channel has a consumer, a Topic that refuses has accepted its limit and one publish at most.

@@ -42,8 +42,12 @@ void Homes::write_file(std::uint64_t broker) {
   std::vector<declared::Entry> entries;
   for (std::uint64_t topic = 0; topic < homes_.size(); ++topic) {
     entries.push_back({.name = topic_name(topic) + (topic % 2 == 0 ? "" : "*"), .home = homes_[topic] + 1});
-    if (max_running_ > 0)
-      entries.back().channels.push_back({.name = channel_name(0), .rate = {400}, .max_running = max_running_});
+    if (max_running_ == 0) continue;
+    // Beside a limited Channel, workers can only use declared ones.
+    std::vector<declared::Channel>& channels = entries.back().channels;
+    channels.push_back({.name = channel_name(0), .rate = {400}, .max_running = max_running_});
+    for (std::uint64_t other = 1; std::cmp_less(other, stage_.plan.channels); ++other) channels.push_back({channel_name(other)});
+    if (topic == 0 && stage_.plan.workers > 0) channels.push_back({"pulled"});
   }
   members_.brokers()[broker].disk.put(kHomesFile, declared::file_text(declared::Declarations(std::move(entries))));
 }

@@ -84,6 +84,30 @@ TEST_F(AbsentOwner, ADeletionHoldsUntilTheOwnerReturns) {
   EXPECT_TRUE(has(channels(1), "nightly?"));
 }
 
+TEST_F(AbsentOwner, ADeletedTopicComesBackWithoutItsChannels) {
+  publish_and_finish(1);
+  post(1, "/topic/delete?topic=t");
+  publish_and_finish(1);
+  run(30);
+  EXPECT_EQ(channels(1), "live=0");
+}
+
+TEST_F(AbsentOwner, ItsChannelIsNoTypoAndAnUnknownOneMayBeRetried) {
+  brokers[1]->process().disk().put("topics.toml",
+                                   "[[topics]]\nname = 't'\nhome = 2\nchannels = [{ name = 'c', max_running = 1 }]");
+  brokers[1]->config.queue.topics_file = "topics.toml";
+  brokers[1]->config.queue.http_consumers = true;
+  restart(1);
+  const auto receive = [this](const std::string& channel) {
+    return ask(address_of(1), "POST", "/v1/receive?wait=0&topic=t&channel=" + channel).status;
+  };
+  EXPECT_EQ(receive("nightly"), 204);
+  EXPECT_EQ(receive("nighty"), 429);
+  brokers[0]->boot();
+  run(10);
+  EXPECT_EQ(receive("nighty"), 409);
+}
+
 TEST_F(AbsentOwner, ADamagedFileOnlyWarns) {
   brokers[1]->kill();
   brokers[1]->process().disk().put("data/owners.json", R"({"topics":{"t":{"channels":{"../x":{}}}}})");
