@@ -70,7 +70,7 @@ void Clients::begin() {
   for (const Credentials* credentials : {&stage_.leaver, &stage_.stranger}) {
     const std::string name = "intruder-" + std::to_string(number++);
     add<Intruder>(name, name, credentials);
-    // What an auth server revokes does not end a subscription.
+    // An auth server's outages delay the end of a subscription, so drills/grants.cc judges that.
     if (plan.auth == 2 || credentials->void_by_now)
       add<Follower>(name + "-reads", topic_name(0), name + "#ephemeral", credentials);
     if (plan.workers > 0)

@@ -57,6 +57,28 @@ class Auth : public testing::Test {
   std::optional<MachineProcess<AuthService>> process;
 };
 
+TEST_F(Auth, ALoginPassesTheRenewalsThatWait) {
+  server.late_ns = [] { return kSecond; };
+  for (std::uint32_t slot = 0; slot < 40; ++slot) service()->renew(slot, {"10.0.0.1", false, "", std::to_string(slot)}, now());
+  service()->cancel(38);
+  send(100, "39");
+  send(101, "new");
+  world.run_for(900 * kMillisecond);
+  EXPECT_EQ(asked(), AuthService::kRenewalsMax + 2);
+  EXPECT_EQ(std::ranges::count(all_answers(), AuthVerdict::granted, &AuthAnswer::verdict), 41);
+  EXPECT_EQ(asked(), 40u);
+}
+
+TEST_F(Auth, ARenewalIsDeniedEvenIfNoMemoryIsLeft) {
+  config.limits.auth_memory_bytes = config.limits.auth_response_bytes;
+  reply = sim::AuthServer::status(403);
+  EXPECT_EQ(ask(1, "s").verdict, AuthVerdict::overloaded);
+  service()->renew(1, {"10.0.0.1", false, "", "s"}, now());
+  service().poke();
+  EXPECT_EQ(all_answers().at(0).verdict, AuthVerdict::denied);
+  EXPECT_EQ(service()->memory_used(), 0u);
+}
+
 TEST_F(Auth, AGrantIsAskedForOnceInItsTtl) {
   const AuthAnswer first = ask(1, "s"), second = ask(2, "s");
   EXPECT_EQ(first.verdict, AuthVerdict::granted);

@@ -450,7 +450,12 @@ TEST_F(LiveFeedAuth, AnExpiredGrantIsRenewedWithTheSecretOrEndsTheFeed) {
   ASSERT_EQ(h.publish("t", "x"), "E_AUTH_FIRST AUTH required before PUB");
   ASSERT_EQ(h.http("POST", "/pub?topic=t", "x").status, 200);
   EXPECT_EQ(open.heard(), "message x");
+  reply = "";  // The server hangs.
+  h.run_for(8'000);
+  ASSERT_EQ(h.http("POST", "/pub?topic=t", "y").status, 200);
+  EXPECT_EQ(open.heard(), "message y");
   reply = AuthServer::status(403);
+  h.run_for(8'000);
   EXPECT_EQ(open.ended(), "E_AUTH_FAILED 1008");
   expect_nothing_left();
 }

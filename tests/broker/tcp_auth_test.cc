@@ -205,13 +205,47 @@ TEST_F(TcpAuth, C_81_ExpiredGrantsAreAskedForAgainOnceAndASubscriptionGoesOn) {
   EXPECT_RESPONSE(client, "OK");
   client.pub("t", "two");
   EXPECT_RESPONSE(client, "OK");
-  EXPECT_EQ(first.heads.size(), 3u) << "one new question";
+  EXPECT_EQ(first.heads.size(), 4u) << "one new question for each secret";
   first.stop();
   h.run_for(3'000);
   client.pub("t", "three");
   EXPECT_FATAL(client, "E_AUTH_FAILED AUTH failed");
   EXPECT_TRUE(consumer.wait_messages(2));
   EXPECT_FALSE(consumer.closed());
+}
+
+TEST_F(TcpAuth, ARevokedConsumerIsToldSoAndItsMessageGoesToAnother) {
+  const std::string granted = reply = AuthServer::grant(kBoth, ".*", R"([".*"])", 1);
+  start();
+  Client& consumer = authed();
+  consumer.sub("t", "c");
+  EXPECT_RESPONSE(consumer, "OK");
+  consumer.rdy(1);
+  authed().pub("t", "job");
+  ASSERT_TRUE(consumer.message());
+  reply = AuthServer::status(403);
+  h.run_for(1'100);
+  EXPECT_FATAL(consumer, R"(E_UNAUTHORIZED AUTH failed for SUB on "t" "c")");
+  reply = granted;
+  Client& next = authed("other");
+  next.sub("t", "c");
+  EXPECT_RESPONSE(next, "OK");
+  next.rdy(1);
+  EXPECT_TRUE(next.message());
+}
+
+TEST_F(TcpAuth, APublishDuringARenewalSharesItAndDoesNotSaveTheSubscription) {
+  reply = AuthServer::grant(kBoth, ".*", R"([".*"])", 2);
+  start();
+  Client& client = authed();
+  client.sub("t", "c");
+  EXPECT_RESPONSE(client, "OK");
+  reply = AuthServer::grant(R"(["publish"])", ".*", R"([".*"])", 60);
+  first.late_ns = [] { return kSecond; };
+  h.run_for(2'300);
+  client.pub("other", "job");
+  EXPECT_FATAL(client, R"(E_UNAUTHORIZED AUTH failed for SUB on "t" "c")");
+  EXPECT_EQ(first.heads.size(), 2u);
 }
 
 TEST_F(TcpAuth, C_82_TheQuestionIsThatOfNsqdWithTheSecretUnderBothNames) {

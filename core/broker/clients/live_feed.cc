@@ -147,7 +147,7 @@ Instant LiveFeed::next_deadline() const {
       Instant earliest = write_deadline();
       if (message_) earliest = std::min({earliest, message_->expires_mono, message_->since + write_limit_ns()});
       if (!output_.in_message()) earliest = std::min(earliest, next_tick_);
-      if (lease_ && !asking_) earliest = std::min(earliest, lease_.expires());
+      if (lease_ && !asking_) earliest = std::min(earliest, lease_.renew_at());
       return earliest;
     }
     case Phase::closing:
@@ -179,8 +179,8 @@ void LiveFeed::expire(Now now) {
   if (phase_ == Phase::waiting && due(auth_deadline_)) return auth_failed(live_end::kAuthTimeout, now);
   if (phase_ != Phase::live) return;
   if (auth_due(now)) {
-    env_.engine.set_ready(consumer_, 0);
-    ask(std::move(secret_), now);
+    asking_ = true;
+    env_.auth.renew(kAuthSlots | slot_, auth_question(), now);
   }
   if (!output_.in_message() && due(next_tick_)) tick(now);
 }

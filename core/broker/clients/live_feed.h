@@ -105,6 +105,7 @@ class LiveFeed {
   void on_write(io::Op& op);
   void mark_dirty();
   void upgrade();
+  AuthQuestion auth_question() const;
   void ask(std::string secret, Now now);
   void auth_failed(const LiveEnd& why, Now now);
   bool permitted();
@@ -126,7 +127,7 @@ class LiveFeed {
   static const LiveEnd& end_for(queue::Code code);
   void close();
   Instant write_deadline() const;
-  bool auth_due(Now now) const { return lease_ && !asking_ && lease_.expires() <= now.mono; }
+  bool auth_due(Now now) const { return lease_ && !asking_ && lease_.renew_at() <= now.mono; }
   std::int64_t interval_ns() const { return static_cast<std::int64_t>(env_.config.limits.heartbeat_interval_ms) * kMillisecond; }
   std::int64_t write_limit_ns() const {
     return static_cast<std::int64_t>(env_.config.limits.tcp_command_timeout_ms) * kMillisecond;

@@ -31,18 +31,23 @@ void LiveFeed::upgrade() {
 
 // --- AUTH
 
+// TLS on the plain port checks no client certificate, so it must not earn the grants that an auth server gives for TLS.
+AuthQuestion LiveFeed::auth_question() const {
+  return {std::string(host_of(remote_)), on_tls_port_, env_.host.net.info(stream_).common_name, secret_};
+}
+
 void LiveFeed::ask(std::string secret, Now now) {
-  if (phase_ != Phase::live) phase_ = Phase::asking;
+  phase_ = Phase::asking;
   asking_ = true;
   secret_ = std::move(secret);
-  const io::PeerInfo peer = env_.host.net.info(stream_);
-  // TLS on the plain port checks no client certificate, so it must not earn the grants that an auth server gives for TLS.
-  env_.auth.ask(kAuthSlots | slot_, {std::string(host_of(remote_)), on_tls_port_, peer.common_name, secret_}, now);
+  env_.auth.ask(kAuthSlots | slot_, auth_question(), now);
 }
 
 void LiveFeed::on_auth(AuthAnswer answer, Now now) {
   mark_dirty();
   if (!std::exchange(asking_, false)) return;
+  const bool is_definite = answer.verdict == AuthVerdict::granted || answer.verdict == AuthVerdict::denied;
+  if (phase_ == Phase::live && !is_definite) return lease_.postpone_renewal(now.mono);
   switch (answer.verdict) {
     case AuthVerdict::granted:
       break;
@@ -55,7 +60,7 @@ void LiveFeed::on_auth(AuthAnswer answer, Now now) {
   }
   lease_ = std::move(answer.lease);
   if (!permitted()) return auth_failed(live_end::kUnauthorized, now);
-  if (phase_ == Phase::live) return env_.engine.set_ready(consumer_, 1);
+  if (phase_ == Phase::live) return;
   if (!upgraded_) upgrade();
   subscribe(now);
 }

@@ -241,7 +241,7 @@ Instant Session::next_deadline() const {
       return connected_ + static_cast<std::int64_t>(env_.config.limits.client_handshake_timeout_ms) * kMillisecond;
     case Phase::commands: {
       Instant earliest = std::min({write_deadline(), idle_deadline(), output_.expires_mono()});
-      earliest = std::min(earliest, command_deadline());
+      earliest = std::min({earliest, command_deadline(), renewal_deadline()});
       if (auth_wait_ != AuthWait::none) earliest = std::min(earliest, auth_since_ + progress_limit_ns());
       if (answers_owed() > 0) earliest = std::min(earliest, answers_[answers_head_].since + progress_limit_ns());
       return heartbeats_on() ? std::min(earliest, next_tick_) : earliest;
@@ -278,6 +278,7 @@ void Session::expire(Now now) {
     nsq::log_closing_error(env_.host, remote_, error);
     return fail({}, now);  // The client has asked nothing, so it gets no frame.
   }
+  if (due(renewal_deadline())) renew_subscription(now);
   if (heartbeats_on() && due(next_tick_)) heartbeat(now);
 }
 

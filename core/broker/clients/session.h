@@ -161,7 +161,13 @@ class Session {
   // session_auth.cc
   void run_auth(Slice body, Now now);
   void auth_failed(ErrorFrame error, Now now);
+  AuthQuestion auth_question() const;
   void ask_auth(AuthWait wait, Now now);
+  Instant renewal_deadline() const;
+  void renew_subscription(Now now);
+  void on_renewal(AuthAnswer answer, Now now);
+  void enforce_grants(Now now);
+  void end_subscription(Now now);
   bool authorized(AuthGrants::Permission permission, std::string_view topic, std::string_view channel, Now now);
   std::string auth_reply() const;
   std::string auth_refusal() const;
@@ -263,6 +269,7 @@ class Session {
   std::string secret_;
   AuthWait auth_wait_ = AuthWait::none;
   Instant auth_since_;
+  bool renewing_ = false;          // the subscription's grant; commands and deliveries go on meanwhile
   bool auth_late_ = false;         // a heartbeat was left out for an AUTH that had not come
   std::uint64_t auth_charge_ = 0;  // of the publish budget, for the secret
 

@@ -1,5 +1,6 @@
 // AUTH and what it allows: the question runs beside the connection, which takes no further commands until its answer is there.
-// Grants that have expired are asked for again by the next command that needs them.
+// Grants that have expired are asked for again by the next command that needs them. A subscription sends no such command, so
+// its grants are renewed on a timer, in the background. It ends when they are denied, but not when no server can answer.
 #include <fmt/format.h>
 
 #include <utility>
@@ -31,14 +32,40 @@ void Session::auth_failed(ErrorFrame error, Now now) {
   fail(std::move(error), now);
 }
 
+AuthQuestion Session::auth_question() const { return {std::string(host_of(remote_)), peer_.tls, peer_.common_name, secret_}; }
+
 void Session::ask_auth(AuthWait wait, Now now) {
+  if (std::exchange(renewing_, false)) env_.auth.cancel(slot_);
   auth_wait_ = wait;
   auth_since_ = now.mono;
-  env_.auth.ask(slot_, {std::string(host_of(remote_)), peer_.tls, peer_.common_name, secret_}, now);
+  env_.auth.ask(slot_, auth_question(), now);
+}
+
+Instant Session::renewal_deadline() const {
+  const bool is_asking = renewing_ || auth_wait_ != AuthWait::none;
+  return auth_ && !topic_.empty() && taking_ && !is_asking ? auth_.renew_at() : Instant::never();
+}
+
+void Session::renew_subscription(Now now) {
+  renewing_ = true;
+  env_.auth.renew(slot_, auth_question(), now);
+}
+
+void Session::on_renewal(AuthAnswer answer, Now now) {
+  if (phase_ != Phase::commands) return;
+  if (answer.verdict == AuthVerdict::denied) {
+    env_.auth.log_denial(remote_, auth_->identity(), "the secret was revoked");
+    return end_subscription(now);
+  }
+  if (answer.verdict != AuthVerdict::granted) return auth_.postpone_renewal(now.mono);
+  env_.access.grant_renewed();
+  auth_ = std::move(answer.lease);
+  enforce_grants(now);
 }
 
 void Session::on_auth(AuthAnswer answer, Now now) {
   mark_dirty();
+  if (std::exchange(renewing_, false)) return on_renewal(std::move(answer), now);
   const AuthWait wait = std::exchange(auth_wait_, AuthWait::none);
   if (wait == AuthWait::none || phase_ != Phase::commands) return;
   last_done_ = now.mono;
@@ -49,7 +76,7 @@ void Session::on_auth(AuthAnswer answer, Now now) {
       respond(nsq::FrameType::response, auth_reply());
       complete(now);
     }
-    return;
+    return enforce_grants(now);
   }
   const bool denied = answer.verdict == AuthVerdict::denied;
   if (wait == AuthWait::command) {
@@ -59,17 +86,24 @@ void Session::on_auth(AuthAnswer answer, Now now) {
   fail("E_AUTH_FAILED AUTH failed", now);
 }
 
-// An idle producer hears of a revocation at its next publish, because clients take every error frame as the answer to one.
 void Session::on_users_changed(Now now) {
-  using Permission = AuthGrants::Permission;
   if (!auth_) return;
   env_.auth.review(auth_);
-  if (!topic_.empty() && !env_.auth.permits(auth_, Permission::subscribe, topic_, channel_, remote_)) {
-    // The error must not wait behind anything, or a client that reads slowly would go on receiving messages.
-    if (answers_owed() > 0 || output_.has_messages()) return cut();
-    cut_ = true;
-    return fail(unauthorized_text("SUB", topic_, channel_), now);
-  }
+  enforce_grants(now);
+}
+
+// The error must not wait behind anything, or a client that reads slowly would go on receiving messages.
+void Session::end_subscription(Now now) {
+  if (answers_owed() > 0 || output_.has_messages()) return cut();
+  cut_ = true;
+  fail(unauthorized_text("SUB", topic_, channel_), now);
+}
+
+// An idle producer hears of a revocation at its next publish, because clients take every error frame as the answer to one.
+void Session::enforce_grants(Now now) {
+  using Permission = AuthGrants::Permission;
+  if (!topic_.empty() && !env_.auth.permits(auth_, Permission::subscribe, topic_, channel_, remote_))
+    return end_subscription(now);
   if (taking_ && awaits_publish_body() && !env_.auth.permits(auth_, Permission::publish, topic_of_publish(), "", remote_))
     fail(unauthorized_text(name_of(kind_), topic_of_publish(), ""), now, access::Cause::denied);
 }
@@ -111,7 +145,9 @@ bool Session::authorized(AuthGrants::Permission permission, std::string_view top
 }
 
 void Session::leave_auth() {
-  if (std::exchange(auth_wait_, AuthWait::none) != AuthWait::none) env_.auth.cancel(slot_);
+  if (auth_wait_ != AuthWait::none || renewing_) env_.auth.cancel(slot_);
+  auth_wait_ = AuthWait::none;
+  renewing_ = false;
   env_.auth.release(auth_, env_.turn.now().wall);
   secret_ = {};
   release_control(std::exchange(auth_charge_, 0));

@@ -18,6 +18,8 @@ AuthLease& AuthLease::operator=(AuthLease&& other) noexcept {
   memory_ = std::exchange(other.memory_, nullptr);
   grants_ = std::exchange(other.grants_, AuthGrants::Ref());
   expires_ = other.expires_;
+  retry_at_ = other.retry_at_;
+  pause_ns_ = other.pause_ns_;
   secret_hash_ = other.secret_hash_;
   revoked_ = other.revoked_;
   charge_ = std::exchange(other.charge_, 0);
@@ -28,6 +30,11 @@ void AuthLease::reset() {
   if (memory_ != nullptr) memory_->give(charge_);
   memory_ = nullptr;
   grants_ = AuthGrants::Ref();
+}
+
+void AuthLease::postpone_renewal(Instant now) {
+  pause_ns_ = std::clamp(2 * pause_ns_, kSecond, 30 * kSecond);
+  retry_at_ = now + pause_ns_;
 }
 
 AuthService::AuthService(io::Host& host, const Config& config)
@@ -109,6 +116,17 @@ void AuthService::log_denial(std::string_view peer, std::string_view user, std::
 
 void AuthService::ask(std::uint32_t slot, AuthQuestion question, Now now) {
   if (config_.security.users_file) return ready_.push_back(look_up_user(slot, question, now));
+  if (const std::optional<Key> key = add_asker(slot, std::move(question), now)) line_up(askers_.at(*key).order, now);
+  start_waiting(now);
+}
+
+void AuthService::renew(std::uint32_t slot, AuthQuestion question, Now now) {
+  RQ_CHECK(!config_.security.users_file);
+  add_asker(slot, std::move(question), now);
+  start_waiting(now);
+}
+
+std::optional<AuthService::Key> AuthService::add_asker(std::uint32_t slot, AuthQuestion question, Now now) {
   const Key key = key_of(question);
   const auto found = cache_.find(key);
   if (found != cache_.end() && found->second.lease.expires() > now.mono) {
@@ -116,7 +134,7 @@ void AuthService::ask(std::uint32_t slot, AuthQuestion question, Now now) {
     AuthLease lease = lease_of(grants, found->second.lease.expires());
     const AuthVerdict verdict = lease ? AuthVerdict::granted : AuthVerdict::overloaded;
     ready_.push_back({slot, verdict, std::move(lease)});
-    return;
+    return std::nullopt;
   }
   if (found != cache_.end()) {
     oldest_.erase(found->second.order);
@@ -125,20 +143,34 @@ void AuthService::ask(std::uint32_t slot, AuthQuestion question, Now now) {
   const auto [askers, is_new] = askers_.try_emplace(key);
   askers->second.slots.insert(slot);
   asked_[slot] = key;
-  if (!is_new) return;
+  if (!is_new) return key;
   askers->second.order = next_order_++;
-  waiting_.emplace(askers->second.order, Waiting{key, std::move(question), now.mono + kWaitNs});
-  start_waiting(now);
+  postponed_.emplace(askers->second.order, Waiting{key, std::move(question), Instant::never()});
+  return key;
+}
+
+void AuthService::line_up(std::uint64_t order, Now now) {
+  auto node = postponed_.extract(order);
+  if (!node) return;
+  node.key() = askers_.at(node.mapped().key).order = next_order_++;
+  node.mapped().until = now.mono + kWaitNs;
+  waiting_.insert(std::move(node));
 }
 
 void AuthService::start_waiting(Now now) {
+  while (!postponed_.empty() && renewals_.size() < kRenewalsMax) {
+    renewals_.insert(postponed_.begin()->second.key);
+    line_up(postponed_.begin()->first, now);
+  }
   for (; !waiting_.empty(); waiting_.erase(waiting_.begin())) {
     Waiting& next = waiting_.begin()->second;
     const std::uint64_t charge = admission_units(std::max<std::uint64_t>(kAnswersCharged * config_.limits.auth_response_bytes,
                                                                          kSecretsCharged * next.question.secret.size()));
-    if ((running_.empty() || running_bytes_ + charge <= config_.limits.auth_memory_bytes / 2) && reserve(charge)) {
-      running_bytes_ += charge;
-      running_.push_back({charge, next.key, std::make_unique<AuthQuery>(host_, config_, std::move(next.question))});
+    const bool fits = (running_.empty() || running_bytes_ + charge <= config_.limits.auth_memory_bytes / 2) && reserve(charge);
+    if (fits || (running_.empty() && renewals_.contains(next.key))) {
+      const std::uint64_t charged = fits ? charge : 0;
+      running_bytes_ += charged;
+      running_.push_back({charged, next.key, std::make_unique<AuthQuery>(host_, config_, std::move(next.question))});
       continue;
     }
     RQ_SOMETIMES(true, "broker.auth_memory_short");
@@ -151,6 +183,7 @@ void AuthService::start_waiting(Now now) {
 void AuthService::answer_all(Key key, AuthVerdict verdict, const AuthGrants::Ref& grants, Instant expires) {
   const auto askers = askers_.extract(key);
   RQ_CHECK(!askers.empty());
+  renewals_.erase(key);
   for (const std::uint32_t slot : askers.mapped().slots) {
     asked_.erase(slot);
     AuthLease lease = grants ? lease_of(grants, expires) : AuthLease();
@@ -164,7 +197,10 @@ void AuthService::cancel(std::uint32_t slot) {
     const auto askers = askers_.find(asked.mapped());
     RQ_CHECK(askers != askers_.end());
     askers->second.slots.erase(slot);
-    if (askers->second.slots.empty() && waiting_.erase(askers->second.order) > 0) askers_.erase(askers);
+    if (askers->second.slots.empty() && waiting_.erase(askers->second.order) + postponed_.erase(askers->second.order) > 0) {
+      renewals_.erase(askers->first);
+      askers_.erase(askers);
+    }
   }
   std::erase_if(ready_, [&](const AuthAnswer& answer) { return answer.slot == slot; });
 }

@@ -10,12 +10,17 @@
 //  I4 Equal questions share one request. Requests take at most half of the budget, so that their grants find room. Further
 //     questions wait in order, and fail only after kWaitNs, or if no request runs that could make room.
 //  I5 A user's lease never expires and is not charged. Its holder calls review() after each change of the users.
+//  I6 A subscription's holder calls renew() at its lease's renew_at(). At most kRenewalsMax such questions wait or run beside the
+//     logins, so grants that expire together neither flood a server nor hold up a login. A renewal that finds no memory runs
+//     alone and uncharged, or a full budget would keep every revoked client.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <vector>
 
@@ -39,6 +44,8 @@ class AuthLease {
   explicit operator bool() const { return static_cast<bool>(grants_); }
   const AuthGrants* operator->() const { return &*grants_; }
   Instant expires() const { return expires_; }
+  Instant renew_at() const { return std::max(expires_, retry_at_); }
+  void postpone_renewal(Instant now);  // No server could answer. The pause doubles from 1 s to 30 s.
   bool revoked() const { return revoked_; }
   const users::Digest& secret_hash() const { return secret_hash_; }  // of a user's lease
 
@@ -48,7 +55,8 @@ class AuthLease {
   bool revoked_ = false;
   ByteBudget* memory_ = nullptr;
   AuthGrants::Ref grants_;
-  Instant expires_{};
+  Instant expires_{}, retry_at_{};
+  std::int64_t pause_ns_ = 0;
   std::uint64_t charge_ = 0;
 };
 
@@ -63,12 +71,14 @@ class AuthService {
   static constexpr std::uint64_t kAnswersCharged = 3;
   static constexpr std::uint64_t kSecretsCharged = 6;  // if that is more: the request has it twice, percent-encoded
   static constexpr std::int64_t kWaitNs = 30 * kSecond;
+  static constexpr std::size_t kRenewalsMax = 4;
 
   AuthService(io::Host& host, const Config& config);
   ~AuthService();
 
   bool enabled() const { return config_.security.requires_auth(); }
-  void ask(std::uint32_t slot, AuthQuestion question, Now now);  // one at a time for a slot
+  void ask(std::uint32_t slot, AuthQuestion question, Now now);    // one at a time for a slot
+  void renew(std::uint32_t slot, AuthQuestion question, Now now);  // the same, but no client waits for the answer
   void cancel(std::uint32_t slot);
   // Logs a denial with the missing grant, since NSQ fixes the text that the client gets.
   bool permits(const AuthLease& lease, AuthGrants::Permission permission, std::string_view topic, std::string_view channel,
@@ -112,7 +122,9 @@ class AuthService {
   };
 
   static Key key_of(const AuthQuestion& question);
-  bool reserve(std::uint64_t bytes);  // drops cached grants as far as needed
+  std::optional<Key> add_asker(std::uint32_t slot, AuthQuestion question, Now now);  // nothing if the cache has answered
+  void line_up(std::uint64_t order, Now now);                                        // from postponed_ to waiting_
+  bool reserve(std::uint64_t bytes);                                                 // drops cached grants as far as needed
   void drop_oldest();
   AuthLease lease_of(const AuthGrants::Ref& grants, Instant expires);
   void remember(const Key& key, const AuthGrants::Ref& grants, Instant expires);
@@ -128,9 +140,11 @@ class AuthService {
   std::map<std::uint64_t, Key> oldest_;  // by order
   std::uint64_t next_order_ = 0;
   UserDirectory users_;
-  std::map<Key, Askers> askers_;              // of each question that waits or runs
-  std::map<std::uint32_t, Key> asked_;        // by slot
-  std::map<std::uint64_t, Waiting> waiting_;  // by order
+  std::map<Key, Askers> askers_;                // of each question that waits or runs
+  std::map<std::uint32_t, Key> asked_;          // by slot
+  std::map<std::uint64_t, Waiting> waiting_;    // by order
+  std::map<std::uint64_t, Waiting> postponed_;  // by order: the renewals beyond kRenewalsMax
+  std::set<Key> renewals_;                      // those that wait or run
   std::vector<Running> running_;
   std::uint64_t running_bytes_ = 0;
   std::vector<AuthAnswer> ready_;
