@@ -28,6 +28,7 @@
 //      in a new Channel; it stays owed to other Channels; and a message that is owed is not called unknown
 //  L19 a receipt that is spent, forged, of another Channel or from before a crash is refused, and changes nothing
 //  L20 a receipt is taken for as long as its lease lasts, also after clean stops with a healthy disk
+//  L21 a library that gives up on a message has not finished it, so L4 asks for its dead letter
 //
 // The owner reports events in the order of time. Bodies must be unique over the whole history.
 #pragma once
@@ -117,6 +118,8 @@ class Ledger {
   void fin_sent(ConsumerRef consumer, std::string_view id, Now now);
   void req_sent(ConsumerRef consumer, std::string_view id, std::int64_t delay_ns, Now now);
   void rejection_sent(ConsumerRef consumer, std::string_view id, std::int64_t delay_ns, Now now);
+  // A FIN of a library that the Broker distrusts, so it may make a dead letter. Its refusal is reported as that of a REQ.
+  void library_fin_sent(ConsumerRef consumer, std::string_view id, bool handled, Now now);
   void command_refused(ConsumerRef consumer, std::string_view id, bool fin, Now now);  // E_FIN_FAILED, or E_REQ_FAILED
   void command_failed(ConsumerRef consumer, std::string_view id);          // for another reason: it may have an effect or not
   void touch_refused(ConsumerRef consumer, std::string_view id, Now now);  // its FIN of that message, if any, went before it
@@ -264,7 +267,7 @@ class Ledger {
   struct Departure {
     std::vector<Letter> letters;  // in the order of their timestamps
     std::uint32_t moves_sent = 0, cancels_sent = 0;
-    bool rejected = false;
+    bool rejected = false, finished_by_library = false;
   };
   struct RunEnd {
     Now at;

@@ -13,6 +13,17 @@ void Ledger::rejection_sent(ConsumerRef ref, std::string_view id, std::int64_t d
     channels_[consumers_[ref].channel].departures[message->second].rejected = true;
 }
 
+// L21. Even the FIN of an early attempt may arrive during a later one, so it is never final.
+void Ledger::library_fin_sent(ConsumerRef ref, std::string_view id, bool handled, Now now) {
+  req_sent(ref, id, 0, now);
+  Copy* copy = copy_with_id(consumers_[ref], id);
+  if (copy == nullptr) return;
+  channels_[consumers_[ref].channel].departures[by_id_.at(std::string(id))].finished_by_library = true;
+  if (!handled) return;
+  ++copy->fins_open;
+  copy->settled_at = std::max(copy->settled_at, now.mono);
+}
+
 void Ledger::move_sent(MessageRef message, std::string_view channel) {
   const ChannelRef ref = channel_ref(topics_[publishes_[messages_[message].publish].topic].name, channel);
   ++channels_[ref].departures[message].moves_sent;
@@ -40,6 +51,10 @@ std::uint64_t Ledger::deliveries_at_most(const Channel& channel, MessageRef mess
 bool Ledger::has_cause(const Channel& channel, MessageRef message, Now at) const {
   const auto departure = channel.departures.find(message);
   if (departure != channel.departures.end() && (departure->second.rejected || departure->second.moves_sent > 0)) return true;
+  constexpr std::uint64_t kFirstDiscard = 6;
+  if (departure != channel.departures.end() && departure->second.finished_by_library &&
+      deliveries_at_most(channel, message, at.mono) >= kFirstDiscard)
+    return true;
   const Publish& publish = publishes_[messages_[message].publish];
   const std::int64_t age_ns = at.mono - publish.sent.mono + (jumps_ns_ - publish.jumps_ns) - publish.defer_ns;
   if (settings_.age_max_ns > 0 && age_ns + settings_.delay_slack_ns >= settings_.age_max_ns) return true;

@@ -15,6 +15,14 @@ bool serves_kodo(const Config& config) {
   return config.in_pod && security.publish_token_file && security.publish_token_file == security.admin_token_file;
 }
 
+// By default, rustqueue-nsqd has no dead letters, like nsqd.
+static queue::KeepsDiscards discards_kept(const Config& config) {
+  if (serves_kodo(config)) return queue::KeepsDiscards::never;
+  const bool has_flags_of_nsqd = !config.given_options.empty();
+  return has_flags_of_nsqd && config.queue.max_delivery_attempts == 0 ? queue::KeepsDiscards::if_declared
+                                                                      : queue::KeepsDiscards::always;
+}
+
 queue::EngineOptions engine_options(const Config& config, const Process& process, WallTime now) {
   queue::EngineOptions o;
   o.maintenance_startup_delay_seconds = config.storage.maintenance_startup_delay_seconds;
@@ -56,7 +64,7 @@ queue::EngineOptions engine_options(const Config& config, const Process& process
   o.bootstrap_window_yields = config.queue.bootstrap_window_yields;
   o.node_ephemeral_bytes = config.limits.node_ephemeral_bytes;
   o.http_consumers = config.queue.http_consumers;
-  o.keeps_discards = !serves_kodo(config);
+  o.keeps_discards = discards_kept(config);
   o.console_management = config.security.console_management_enabled;
   o.follows_owners = !config.node.discovery_urls.empty();
   o.may_follow_pollers = config.heeds_pollers();

@@ -116,7 +116,9 @@ Outcome Engine::publish(std::string_view topic, std::vector<Slice> bodies, std::
   if (impl.shared.has_keys()) storage::add_envelopes(bodies, attributes);
   const std::uint64_t encoded = storage::TopicLog::encoded_bytes(bodies);
   const std::uint64_t payload_max = impl.options.feature_level >= 2 ? storage::kPayloadBytesMax : storage::kPayloadBytesMaxLevel1;
-  if (encoded - storage::kRecordHeaderBytes > payload_max) return {Code::batch_too_large, "record payload over the limit"};
+  if (encoded - storage::kRecordHeaderBytes > payload_max)
+    return {Code::batch_too_large,
+            "one publish can store at most " + std::to_string(payload_max) + " bytes at this feature level"};
   if (defer_ms < 0 || (defer_ms > 0 && defer_ms > defer_ms_max(topic))) return {Code::batch_too_large, "delay out of range"};
   Topic* found = impl.topics.find(topic);
   const declared::Entry* entry = found != nullptr ? found->declared.entry() : impl.shared.entry_of(topic);
@@ -297,7 +299,10 @@ Engine::Finished Engine::finish(ConsumerId id, std::span<const MessageId> messag
     const MessageId first = messages[done];
     if (impl_->held_too_long(*consumer, first, now)) return {done, Code::not_in_flight};  // the rest of a run is no older
     if (consumer->lane->takes_for_discard(*consumer, first)) {
-      if (const Code code = requeue(id, first, 0, now, true, LibraryDiscards::kError); code != Code::ok) return {done, code};
+      const std::optional<storage::WalCommand> rejection = channel.discard(id, first, now);
+      impl_->errors.keep(*consumer->lane, first, LibraryDiscards::kError);
+      consumer->lane->commit(rejection, {.consumer = id, .id = first, .requeue = true}, now);
+      consumer->lane->mark();
       ++done;
       continue;
     }

@@ -53,8 +53,10 @@ async def main(topic: str, channel: str, url: str, lookups: list[str], options: 
     for number in (signal.SIGINT, signal.SIGTERM):
         loop.add_signal_handler(number, stop.set)
     # With max_tries=0 the Broker makes a dead letter, where the library would discard the message.
+    # With the library's user agent, a success after five failures would look like such a discard.
     reader = nsq.Reader(topic, channel, message_handler=on_message, lookupd_http_addresses=lookups,
-                        lookupd_poll_interval=5, max_in_flight=CONCURRENCY, max_tries=0, **options)
+                        lookupd_poll_interval=5, max_in_flight=CONCURRENCY, max_tries=0, user_agent="example-worker",
+                        **options)
     await stop.wait()
     reader.set_max_in_flight(0)
     await asyncio.sleep(0.5)  # Messages may be on their way.

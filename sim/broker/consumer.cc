@@ -1,5 +1,9 @@
 #include "sim/broker/consumer.h"
 
+#include <utility>
+
+#include "core/base/hash.h"
+
 namespace rq::sim {
 
 Consumer::Consumer(Stage& stage, io::Host& host, std::string address, std::string topic, std::string channel)
@@ -16,10 +20,21 @@ void Consumer::doubt() {
 
 void Consumer::ask_for_a_frame() { plans_.emplace(stage_.world.now().ns, Plan{Deed::touch, std::string(16, 'f')}); }
 
+bool Consumer::is_library() const {
+  return stage_.swarm.library != 0 && topic_.find('.') == std::string::npos && !channel_.ends_with("#ephemeral");
+}
+
+std::string Consumer::choose_user_agent() {
+  constexpr const char* kLibraries[] = {"", "go-nsq/1.1.0", "pynsq/0.9.1", "gnsq/1.0.2", "nsqjs/1.0.0"};
+  if (!is_library()) return "w";
+  gives_up_ = stage_.swarm.library == 1 || random_.chance(512);
+  return stage_.swarm.library == 1 ? kLibraries[random_.below(std::size(kLibraries))] : "go-nsq/1.1.0";
+}
+
 void Consumer::on_connected(Now) {
   step_ = Step::identify;
-  introduce(R"("client_id":"c","hostname":"sim","heartbeat_interval":)" + std::to_string(stage_.swarm.heartbeat_ms) +
-            R"(,"msg_timeout":)" + std::to_string(stage_.swarm.timeout_ms) +
+  introduce(R"("client_id":"c","user_agent":")" + choose_user_agent() + R"(","heartbeat_interval":)" +
+            std::to_string(stage_.swarm.heartbeat_ms) + R"(,"msg_timeout":)" + std::to_string(stage_.swarm.timeout_ms) +
             (rejects() ? R"(,"feature_negotiation":true,"reject":true)" : ""));
 }
 
@@ -67,14 +82,19 @@ void Consumer::on_message(const Message& message, Now now) {
   const Swarm& swarm = stage_.swarm;
   stage_.ledger.delivered(*subscription_, message.id, message.timestamp_ns, message.attempts, message.body, now);
   const auto chance = [&](std::int64_t per_1024) { return !stage_.calm && random_.chance(static_cast<std::uint32_t>(per_1024)); };
+  if (gives_up_ && message.attempts > 5) {
+    plans_.emplace(now.mono.ns, Plan{Deed::give_up, message.id});
+    return;
+  }
+  const bool poisoned = is_library() && !stage_.calm && std::cmp_less(hash64(message.body) % 1'024, swarm.poison);
   const bool hang = chance(swarm.hang_up);
   const bool ignore = chance(swarm.ignore);
-  const bool requeue = chance(swarm.req);
+  const bool requeue = chance(swarm.req) || poisoned;
   const bool touch = chance(swarm.touch);
   if (chance(swarm.ready_changes)) send_ready();
   if (hang) return hang_up(now, static_cast<std::int64_t>(random_.below(2 * kSecond)));
   if (ignore) return;
-  if (late(message, now)) return;
+  if (!poisoned && late(message, now)) return;
   const std::uint64_t think_us = stage_.calm ? 0 : 2 * static_cast<std::uint64_t>(swarm.think_ms) * 1'000;
   const std::int64_t at = now.mono.ns + static_cast<std::int64_t>(random_.below(think_us + 1)) * kMicrosecond;
   if (touch) plans_.emplace(at, Plan{Deed::touch, message.id});
@@ -105,7 +125,7 @@ void Consumer::on_error(const Frame& frame, Now now) {
     const bool definite = frame.payload.ends_with("ID not in flight") || frame.payload.ends_with("client does not own message");
     const std::string id = frame.payload.size() >= 33 ? frame.payload.substr(17, 16) : "";
     if (!definite) return stage_.ledger.command_failed(*subscription_, id);
-    return stage_.ledger.command_refused(*subscription_, id, fin, now);
+    return stage_.ledger.command_refused(*subscription_, id, fin && !is_library(), now);
   }
   if (frame.is_error("E_TOUCH_FAILED")) {  // "E_TOUCH_FAILED TOUCH <id> failed <reason>"
     if (frame.payload.size() >= 37) stage_.ledger.touch_refused(*subscription_, frame.payload.substr(21, 16), now);
@@ -115,11 +135,17 @@ void Consumer::on_error(const Frame& frame, Now now) {
   stage_.complain("a consumer got " + frame.payload);
 }
 
+void Consumer::note_fin(const Plan& plan, Now now) {
+  if (is_library()) return stage_.ledger.library_fin_sent(*subscription_, plan.id, plan.deed != Deed::give_up, now);
+  stage_.ledger.fin_sent(*subscription_, plan.id, now);
+}
+
 void Consumer::act(const Plan& plan, Now now) {
   if (!subscription_ || !ready()) return;
   switch (plan.deed) {
     case Deed::finish:
-      stage_.ledger.fin_sent(*subscription_, plan.id, now);
+    case Deed::give_up:
+      note_fin(plan, now);
       say("FIN " + plan.id + "\n");
       return;
     case Deed::requeue: {
@@ -133,7 +159,7 @@ void Consumer::act(const Plan& plan, Now now) {
     }
     case Deed::finish_late:
       // A FIN that is taken has no answer; the TOUCH behind it always fails, and says that the FIN was judged.
-      stage_.ledger.fin_sent(*subscription_, plan.id, now);
+      note_fin(plan, now);
       say("FIN " + plan.id + "\nTOUCH " + plan.id + "\n");
       return;
     case Deed::touch:

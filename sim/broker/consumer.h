@@ -1,5 +1,6 @@
 // A consumer: SUB and RDY on one Channel; answers each message after a while with FIN, REQ or TOUCH and FIN, or not at all, or
 // when its lease has long ended; changes RDY and hangs up now and then. In the calm phase it finishes everything.
+// As an NSQ library, it may also give up on a message, with a FIN like any other.
 #pragma once
 
 #include <map>
@@ -21,7 +22,7 @@ class Consumer final : public Actor {
 
  private:
   enum class Step : std::uint8_t { identify, subscribe, consume };
-  enum class Deed : std::uint8_t { finish, requeue, touch, finish_late };
+  enum class Deed : std::uint8_t { finish, requeue, touch, finish_late, give_up };
   struct Plan {
     Deed deed;
     std::string id;
@@ -37,6 +38,9 @@ class Consumer final : public Actor {
   void on_error(const Frame& frame, Now now);
   void act(const Plan& plan, Now now);
   void send_ready();
+  void note_fin(const Plan& plan, Now now);
+  std::string choose_user_agent();
+  bool is_library() const;
   bool rejects() const { return stage_.swarm.rejects > 0 && stage_.swarm.has_letters(); }
 
   std::string topic_, channel_;
@@ -45,6 +49,7 @@ class Consumer final : public Actor {
   std::multimap<std::int64_t, Plan> plans_;  // by time
   Random late_draws_;
   bool was_calm_ = false;
+  bool gives_up_ = false;  // on this connection
 };
 
 }  // namespace rq::sim

@@ -106,7 +106,7 @@ DamageSite::Drained DamageSite::drain(const std::set<Channel>& channels) {
   std::vector<std::pair<Channel, Client*>> consumers;
   std::set<std::string> topics;
   for (const auto& [topic, channel] : channels) {
-    consumers.emplace_back(Channel{topic, channel}, &broker_.consumer(topic, channel, 2'500));
+    consumers.emplace_back(Channel{topic, channel}, &broker_.consumer(topic, channel, 2'500, R"({"user_agent":"reader"})"));
     broker_.http("POST", std::string("/channel/unpause?topic=").append(topic).append("&channel=").append(channel));
     if (topics.insert(topic).second) broker_.http("POST", "/topic/unpause?topic=" + topic);
   }

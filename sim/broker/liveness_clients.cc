@@ -57,7 +57,8 @@ Subscriber::Subscriber(Scene& scene, std::string topic, std::string channel, std
 }
 
 void Subscriber::connect() {
-  client_ = &scene_.harness.consumer(topic_, channel_, rdy_, fmt::format(R"({{"msg_timeout":{}}})", Plan::kLeaseMs));
+  client_ = &scene_.harness.consumer(topic_, channel_, rdy_,
+                                     fmt::format(R"({{"user_agent":"worker","msg_timeout":{}}})", Plan::kLeaseMs));
   const Instant now = scene_.harness.now();
   id_ = scene_.oracle.subscribed(topic_, channel_, rdy_, true, now);
   if (scene_.plan.hang_up_ms > 0) hang_up_at_ = now + scene_.up_to(2 * scene_.plan.hang_up_ms) * kMillisecond;

@@ -87,6 +87,8 @@ constexpr Swarm::Key kKeys[] = {
     {"late", &Swarm::late},
     {"req_ms", &Swarm::req_ms},
     {"rejects", &Swarm::rejects},
+    {"library", &Swarm::library},
+    {"poison", &Swarm::poison},
     {"admin_gap_ms", &Swarm::admin_gap_ms},
     {"removals", &Swarm::removals},
     {"moves", &Swarm::moves},
@@ -209,6 +211,15 @@ void draw_pulling(Swarm& s, const PlanDraws& draws) {
   s.timeout_ms = draws.one_of("planned timeout_ms", {10'000, 60'000});
   s.long_jobs = 500;
   s.safety_ms = 15'000;
+}
+
+// Jobs have to reach their sixth attempt within the run.
+void lean_to_libraries(Swarm& s, const PlanDraws& draws) {
+  s.poison = draws.one_of("poison", {50, 300});
+  s.max_attempts = 16;
+  s.first_attempts = draws.one_of("library first_attempts", {0, 1, 1, 7, 156});
+  s.req_ms = std::min<std::int64_t>(s.req_ms, 300);
+  s.policy_gap_ms = s.feeds = 0;  // A Topic with a TTL has no dead letters.
 }
 
 // An acknowledgement has to reach its client before the next sync ends, and each copy has to be small.
@@ -347,6 +358,7 @@ Swarm Swarm::draw(const Random& random, std::string_view overrides) {
     if (kind == 2 || kind == 3 || (kind >= 6 && kind < 14)) s.forced = between("forced", 1, rare_path_count());
     s.rehearsals = is_rehearsed(s) ? 2 : kind < 2 ? 1 : 0;
     s.evicts = kind >= 27 && s.rot_ms == 0 && s.crowded == 0 ? 1 : 0;
+    s.library = kind >= 14 && kind < 17 ? between("library", 1, 2) : 0;
     s.bulk_ms = kind == 4 || kind == 5 ? draws.one_of("bulk_ms", {5, 50, 300}) : 0;
   }
   RQ_CHECK(s.apply(overrides, error));
@@ -357,6 +369,7 @@ Swarm Swarm::draw(const Random& random, std::string_view overrides) {
   if (s.bulk_ms != 0) lean_to_bulk(s, draws);
   if (s.pullers > 0) draw_pulling(s, draws);
   if (s.forced != 0) lean_to_rare_path(s);
+  if (s.library != 0) lean_to_libraries(s, draws);
   if (s.rehearsals != 0) lean_to_rehearsals(s);
   if (s.busy != 0) make_busy(s, draws);
   if (s.life != 0) make_life(s, draws);

@@ -80,6 +80,8 @@ struct Swarm {
   std::int64_t late = 0;  // per 1024 messages: a FIN after the lease, while whoever has it by then takes his time
   std::int64_t req_ms = 500;
   std::int64_t rejects = 0;        // per 1024 requeues, if there are dead letters: a REJ instead
+  std::int64_t library = 0;        // 1: consumers give up after five attempts; 2: only some connections do, under the same name
+  std::int64_t poison = 0;         // per 1024 messages: a library's handler fails every time
   std::int64_t admin_gap_ms = 0;   // mean pause between administrative calls; 0: none
   std::int64_t removals = 0;       // per 1024 of them: empty or delete
   std::int64_t rewinds = 0;        // per 1024 of them
@@ -134,7 +136,7 @@ struct Swarm {
 
   struct Key {
     const char* name;
-    std::int64_t Swarm::*value;
+    std::int64_t Swarm::* value;
   };
   static std::span<const Key> keys();
 };

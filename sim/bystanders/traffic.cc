@@ -32,7 +32,7 @@ void Traffic::set_handler(const std::string& topic, const std::string& channel, 
 }
 
 void Traffic::subscribe(Consumer& consumer) {
-  consumer.client = &scene_.consumer(plan_.rdy, "", consumer.reader->channel, consumer.reader->topic);
+  consumer.client = &scene_.consumer(plan_.rdy, R"({"user_agent":"worker"})", consumer.reader->channel, consumer.reader->topic);
   inboxes_.push_back(&consumer.client->frames());
 }
 

@@ -82,7 +82,7 @@ void Follower::read_lookup(Now now) {
         Source& source = sources_[address];
         source.link = std::make_unique<Link>(host_);
         source.link->open(address, now.mono + kLookupNs);
-        source.link->send("  V2" + (credentials_.any() ? credentials_.identify() : ""));
+        source.link->send("  V2" + credentials_.identify());
         if (credentials_.any()) source.login = Login(credentials_);
         source.heard_at = now.mono;
       }

@@ -7,7 +7,7 @@
 namespace rq::sim::cluster {
 
 std::string Credentials::identify() const {
-  return identify_command(fmt::format(R"({{"feature_negotiation":true,"tls_v1":{}}})", tls));
+  return identify_command(fmt::format(R"({{"user_agent":"application","feature_negotiation":true,"tls_v1":{}}})", tls));
 }
 
 bool Login::run(Link& link, Instant now) {

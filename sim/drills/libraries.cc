@@ -1,4 +1,4 @@
-// Workers that use go-nsq or pynsq, which by default finish a message from its sixth delivery on without handling it.
+// Workers with an NSQ library that by default finishes a message from its sixth delivery on without handling it.
 #include <fmt/format.h>
 
 #include <set>
@@ -11,8 +11,8 @@ namespace {
 constexpr Number kTimeoutMs = 1'000;
 
 std::string identify_library(BrokerScene& s) {
-  return fmt::format(R"({{"user_agent":"{}","msg_timeout":{}}})", s.coin() ? "pynsq/0.9.1" : "nsq_to_http/1.3.0 go-nsq/1.1.0",
-                     kTimeoutMs);
+  constexpr Text kAgents[] = {"", "pynsq/0.9.1", "nsq_to_http/1.3.0 go-nsq/1.1.0", "gnsq/1.0.2", "nsqjs/1.0.0"};
+  return fmt::format(R"({{"user_agent":"{}","msg_timeout":{}}})", kAgents[s.draw(0, std::ssize(kAgents) - 1)], kTimeoutMs);
 }
 
 std::multiset<std::string> letter_bodies(BrokerScene& s) {
@@ -26,7 +26,7 @@ std::multiset<std::string> letter_bodies(BrokerScene& s) {
 
 // Some handlers outlast their timeout, so that their REQ meets the next delivery. The Broker may end with responses on their way.
 void a_library_that_gives_up_leaves_dead_letters(BrokerScene& s) {
-  s.config.queue.max_delivery_attempts = 16;
+  s.config.queue.max_delivery_attempts = s.one_of({0, 16});
   s.vary_storage();
   s.start();
   const std::string identify = identify_library(s);
@@ -59,7 +59,7 @@ void a_library_that_gives_up_leaves_dead_letters(BrokerScene& s) {
   s.counts(s.channel().depth, 0, "jobs that are left");
 }
 
-// The handler's dependency is down for more than five attempts, and somebody restarts the worker once it is back.
+// The handler's dependency is down for more than five attempts. Its connection has then shown that it does not give up.
 void a_library_without_a_limit_leaves_no_spare_letter(BrokerScene& s) {
   s.config.queue.max_delivery_attempts = 16;
   s.start();
@@ -72,9 +72,8 @@ void a_library_without_a_limit_leaves_no_spare_letter(BrokerScene& s) {
     for (const Message& message : s.take(worker)) worker.req(message.id, kAtOnce);
     s.pass(kAtOnce);
   }
-  worker.close();
-  s.pass(2 * kAtOnce);
-  s.equal(s.finish_all(s.consumer(100, identify)), jobs, "jobs after the outage");
+  s.pass(kAtOnce);
+  s.equal(s.finish_all(worker), jobs, "jobs after the outage");
   s.equal(std::ssize(letter_bodies(s)), 0, "spare dead letters");
 }
 

@@ -73,7 +73,8 @@ class Week {
 
   void connect() {
     producer_ = &scene_.connect("broker");
-    for (Reader& reader : readers_) reader.client = &scene_.consumer(plan_.rdy, "", reader.channel, reader.topic);
+    for (Reader& reader : readers_)
+      reader.client = &scene_.consumer(plan_.rdy, R"({"user_agent":"worker"})", reader.channel, reader.topic);
   }
 
   void restart() {

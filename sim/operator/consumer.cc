@@ -83,7 +83,8 @@ void Consumer::connect(const std::string& host, std::int64_t port, Now now) {
   Link& link =
       *sources_.emplace(host, Source{host.substr(0, host.find('.')), std::make_unique<Link>(host_), now.mono}).first->second.link;
   link.open(fmt::format("{}:{}", host, port), now.mono + kConnectNs);
-  link.send("  V2" + identify_command(fmt::format(R"({{"client_id":"consumer","msg_timeout":{}}})", site_.plan().lease_ms)));
+  link.send("  V2" + identify_command(fmt::format(R"({{"client_id":"consumer","user_agent":"worker","msg_timeout":{}}})",
+                                                  site_.plan().lease_ms)));
 }
 
 void Consumer::on_frame(Source& source, const Frame& frame, Now now) {

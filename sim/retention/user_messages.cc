@@ -50,7 +50,7 @@ void User::consume_from(const std::string& name, bool finish_all) {
   const std::int64_t began_ms = wall_ms();
   Stock::Channel& channel = stock_.channels[name];
   Stock::Channel unseen = channel;
-  Client& consumer = h_.consumer("t", name, 2'500);
+  Client& consumer = h_.consumer("t", name, 2'500, R"({"user_agent":"worker"})");
   const std::uint32_t ignores = !finish_all && random_.chance(200) ? 400 : 0;
   while (const std::optional<Message> message = consumer.message(150)) {
     ++result_.deliveries;

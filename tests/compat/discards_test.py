@@ -26,9 +26,10 @@ def letters(broker):
     return (broker.topic("orders.billing.DLQ") or {}).get("message_count", 0)
 
 
-@pytest.mark.parametrize("library", LIBRARIES)
-def test_a_library_with_its_defaults_leaves_every_failing_job_in_the_dead_letters(workspace, library):
-    broker = workspace.broker({"queue": {"max_defer_ms": 10}, "security": {"open_bodies": True}}).wait_ready()
+@pytest.mark.parametrize("library, limit", [("go-nsq", ""), ("go-nsq", ", max_deliveries = 155"), ("pynsq", ", max_deliveries = 0")])
+def test_a_library_with_its_defaults_leaves_every_failing_job_in_the_dead_letters(workspace, library, limit):
+    topics = workspace.file("topics.toml", '[[topics]]\nname = "orders"\nchannels = [{ name = "billing"%s }]\n' % limit)
+    broker = workspace.broker({"queue": {"max_defer_ms": 10, "topics_file": topics}, "security": {"open_bodies": True}}).wait_ready()
     broker.create("orders", "billing")
     jobs = ["order-%d" % number for number in range(10)]
     broker.publish("orders", jobs)

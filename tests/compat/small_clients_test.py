@@ -5,8 +5,9 @@ Each program in small_clients/ has the same command line:
     publish ADDRESS TOPIC BODY...   publishes the bodies one by one
     batch ADDRESS TOPIC BODY...     publishes all but the last as one batch, and then the last on the same connection
     consume ADDRESS TOPIC           reads the Channel `work`, prints attempts and bodies, and requeues each first attempt
+    fail ADDRESS TOPIC              the same, but requeues every attempt
 """
-import re, struct
+import json, re, struct
 
 import pytest
 
@@ -62,6 +63,18 @@ def test_consumer_requeues_and_finishes(workspace, servers, library):
     consumer.wait_until("has requeued and finished each message", lambda: answers() == [(len(BODIES), len(BODIES))])
     deliveries = re.findall(r"^attempt (\d+): (.*)", consumer.output(), re.M)
     assert sorted(deliveries) == sorted((attempt, body) for attempt in "12" for body in BODIES)
+
+
+@each_library
+def test_a_job_that_always_fails_becomes_a_dead_letter(workspace, library):
+    """Only gnsq gives up before the Broker does."""
+    broker = workspace.broker({"queue": {"max_delivery_attempts": 30}, "security": {"open_bodies": True}}).wait_ready()
+    broker.create("orders", "work")
+    broker.publish("orders", BODIES)
+    consumer = run(workspace, library, "fail", broker.tcp_address, "orders")
+    consumer.wait_until("has failed every job for the last time", lambda: broker.channel("orders", "work")["depth"] == 0)
+    letters = json.loads(broker.get("/v1/dead-letters?topic=orders&channel=work")[1])["messages"]
+    assert [letter["cause"] for letter in letters] == ["rejected" if library == "gnsq" else "attempts"] * len(BODIES)
 
 
 def test_batches_framed_as_by_nsq_ruby(servers):

@@ -67,6 +67,7 @@ def consume_many(port, ledger, stop, topic, channel, seed):
     draw = random.Random(seed)
     try:
         with Nsq(port) as c:
+            c.identify(user_agent="test-worker")  # Without a name, a late FIN would make a dead letter.
             c.subscribe(topic, channel, 40)
             while not stop.is_set():
                 m = c.message(0.2)

@@ -122,9 +122,10 @@ TEST(Config, a_Broker_can_tell_that_it_serves_Kodo) {
     broker::Config config;
     config.security.admin_token_file = values.at("security.admin_token_file");
     config.security.publish_token_file = values.at("security.publish_token_file");
-    EXPECT_TRUE(broker::engine_options(config, {}, {}).keeps_discards);
+    EXPECT_EQ(broker::engine_options(config, {}, {}).keeps_discards, queue::KeepsDiscards::always);
     config.in_pod = true;
-    EXPECT_EQ(broker::engine_options(config, {}, {}).keeps_discards, !kodo);
+    EXPECT_EQ(broker::engine_options(config, {}, {}).keeps_discards,
+              kodo ? queue::KeepsDiscards::never : queue::KeepsDiscards::always);
   }
 }
 

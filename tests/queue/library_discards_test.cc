@@ -2,53 +2,38 @@
 
 #include <gtest/gtest.h>
 
-#include <string>
-
 namespace rq::queue {
 namespace {
 
-using LibraryClient = LibraryDiscards::Client;
-
-TEST(LibraryDiscards, OnlyALateFinOfTheTwoLibrariesCounts) {
-  const LibraryDiscards discards;
-  for (const char* agent : {"go-nsq/1.1.0", "pynsq/0.9.1", "nsq_to_http/1.3.0 go-nsq/1.1.0"}) {
-    EXPECT_FALSE(discards.is_discard(LibraryClient(agent), 5)) << agent;
-    EXPECT_TRUE(discards.is_discard(LibraryClient(agent), 6)) << agent;
-    EXPECT_TRUE(discards.is_discard(LibraryClient(agent), 65'535)) << agent;
+TEST(LibraryDiscards, OnlyALateFinOfALibraryThatGivesUpCounts) {
+  for (const char* agent : {"", "go-nsq/1.1.0", "pynsq/0.9.1", "nsq_to_http/1.3.0 go-nsq/1.1.0", "gnsq/1.0.2", "nsqjs/1.0.0",
+                            "nsqjs/10.1.0", "NsqSharp/0.6.3"}) {
+    EXPECT_FALSE(LibraryDiscards(agent).is_discard(5)) << agent;
+    EXPECT_TRUE(LibraryDiscards(agent).is_discard(6)) << agent;
+    EXPECT_TRUE(LibraryDiscards(agent).is_discard(65'535)) << agent;
   }
-  for (const char* agent : {"", "nsqjs/0.13.0", "rustqueuectl consume", "go-nsq"})
-    EXPECT_FALSE(discards.is_discard(LibraryClient(agent), 6)) << agent;
+  for (const char* agent : {"nsqjs/0.13.0", "rustqueuectl consume", "go-nsq", "billing/1.0"})
+    EXPECT_FALSE(LibraryDiscards(agent).is_discard(6)) << agent;
+  EXPECT_FALSE(LibraryDiscards().is_discard(6));
 }
 
-TEST(LibraryDiscards, ALateRequeueSpeaksForEveryConnectionOfItsUserAgent) {
-  LibraryDiscards discards;
-  discards.note_handled(LibraryClient("go-nsq/1.1.0"), 5);
-  EXPECT_TRUE(discards.is_discard(LibraryClient("go-nsq/1.1.0"), 6));
-  discards.note_handled(LibraryClient("go-nsq/1.1.0"), 6);
-  EXPECT_FALSE(discards.is_discard(LibraryClient("go-nsq/1.1.0"), 9));
-  EXPECT_TRUE(discards.is_discard(LibraryClient("nsq_to_http/1.3.0 go-nsq/1.1.0"), 6));
+TEST(LibraryDiscards, OnlyALateRequeueShowsThatTheLimitWasRaised) {
+  LibraryDiscards client("go-nsq/1.1.0");
+  client.note_handled(5);
+  EXPECT_TRUE(client.is_discard(6));
+  client.note_handled(6);
+  EXPECT_FALSE(client.is_discard(9));
 }
 
 TEST(LibraryDiscards, AConnectionShowsNothingWhileItOwesAResponse) {
-  LibraryDiscards discards;
-  LibraryClient client("pynsq/0.9.1");
+  LibraryDiscards client("pynsq/0.9.1");
   client.note_refused_response();  // It owes none, so this pays for no later one.
   client.note_taken_back();
-  discards.note_handled(client, 6);
-  EXPECT_TRUE(discards.is_discard(client, 7));
+  client.note_handled(6);
+  EXPECT_TRUE(client.is_discard(7));
   client.note_refused_response();
-  discards.note_handled(client, 7);
-  EXPECT_FALSE(discards.is_discard(client, 8));
-}
-
-TEST(LibraryDiscards, TheUserAgentThatWasSeenLongestAgoIsForgotten) {
-  LibraryDiscards discards;
-  const auto client = [](std::size_t number) { return LibraryClient("go-nsq/" + std::to_string(number)); };
-  for (std::size_t number = 0; number < LibraryDiscards::kAgentsMax; ++number) discards.note_handled(client(number), 6);
-  discards.note_handled(client(0), 6);
-  discards.note_handled(client(LibraryDiscards::kAgentsMax), 6);
-  for (std::size_t number = 0; number <= LibraryDiscards::kAgentsMax; ++number)
-    EXPECT_EQ(discards.is_discard(client(number), 6), number == 1) << number;
+  client.note_handled(7);
+  EXPECT_FALSE(client.is_discard(8));
 }
 
 }  // namespace

@@ -37,7 +37,7 @@ void rq::sim::scenarios::cluster_seeds() {
   }
   // Partitions and resets cut the proxy's handshakes with its Brokers.
   for (std::uint64_t seed = 1; seed <= 8; ++seed) {
-    const char* plan = "https=2 brokers=3 http_producers=2 cut_ms=4000 reset=20";
+    const char* plan = "https=2 brokers=3 http_producers=2 cut_ms=4000 reset=30";
     ASSERT_EQ(cluster::run_seed(seed, {.plants = {}, .overrides = plan, .plain = true}).failure, "") << seed;
   }
 }

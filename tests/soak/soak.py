@@ -205,6 +205,7 @@ class Traffic:
 
     def consume_batches(self, c, topic, channel, draw):
         end = time.monotonic() + draw.uniform(5, 60)
+        c.identify(user_agent="test-worker")  # Without a name, a late FIN would make a dead letter.
         c.subscribe(topic, channel, 40)
         while not self.stop.is_set() and time.monotonic() < end:    # hangs up with messages in flight
             m = c.message(0.2)

@@ -31,7 +31,7 @@ class Consumer(threading.Thread):
         super().__init__(daemon=True)
         self.bodies: list[bytes] = []
         self.handle, self.client = handle, server.connect()
-        self.client.identify(client_id="worker", hostname="worker-host", msg_timeout=timeout_ms)
+        self.client.identify(client_id="worker", hostname="worker-host", user_agent="test-worker", msg_timeout=timeout_ms)
         self.client.subscribe(topic, channel, ready)
         self.start()
 

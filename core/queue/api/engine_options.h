@@ -14,6 +14,10 @@ namespace rq::queue {
 // Blocks that let a full volume be drained. A large volume also keeps room for the largest checkpoint.
 inline constexpr std::uint64_t kReserveBytes = 16ull << 20;
 
+// Whether a job that an NSQ library gives up on becomes a dead letter (channel/library_discards.h). `if_declared`: only in a
+// Channel that declares max_deliveries.
+enum class KeepsDiscards : std::uint8_t { never, if_declared, always };
+
 struct EngineOptions {
   std::string data_path;
   std::uint64_t node_id = 1;
@@ -49,7 +53,7 @@ struct EngineOptions {
   std::uint64_t node_ephemeral_bytes = 64ull << 20;  // of all ephemeral Topics
   bool ephemeral_channels_consume = false;
   bool bootstrap_window_yields = false;
-  bool keeps_discards = true;       // channel/library_discards.h
+  KeepsDiscards keeps_discards = KeepsDiscards::always;
   bool console_management = false;  // no Topic may be touched before the first sync_fences()
   bool follows_owners = false;      // follow_owners() is called with the answers of discovery
   bool may_follow_pollers = false;  // Without follows_owners: the same holds while set_following() is on, except for TTLs.

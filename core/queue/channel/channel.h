@@ -120,8 +120,10 @@ class Channel {
 
   // --- dead messages, which are not offered, and wait for their move to the dead letters. A message is dead once its last
   // allowed delivery has ended without a FIN.
-  void allow_deliveries(std::uint64_t most);  // Dead messages with fewer attempts are offered again.
-  bool limits_deliveries() const;
+  void allow_deliveries(std::uint64_t most, bool keeps_discards);  // Dead messages that this allows are offered again.
+  bool keeps_discards() const;
+  // The owner's library has given up on it. It is dead whatever the limit is, also after a restart.
+  std::optional<storage::WalCommand> discard(ConsumerId owner, MessageId id, Now now);
   bool is_last_attempt(std::uint16_t attempts) const;
   void set_aside(const Reservation& reservation);  // It is too old for its hand-over, so its attempt does not count.
   std::uint64_t dead_count() const;

@@ -2,7 +2,6 @@
 // unfinished until their copies are among the dead letters. Being dead is not stored, since it follows from attempts, age and
 // the sign of a requeue's target.
 #include <algorithm>
-#include <utility>
 #include <vector>
 
 #include "core/base/check.h"
@@ -11,9 +10,11 @@
 namespace rq::queue {
 
 // A message that may be delivered again still waits for the delay of its last REQ.
-void Channel::allow_deliveries(std::uint64_t most) {
+void Channel::allow_deliveries(std::uint64_t most, bool keeps_discards) {
   State& s = *state_;
-  if (std::exchange(s.deliveries_max, most) == most && s.outstanding.aged() == 0) return;
+  if (s.deliveries_max == most && s.keeps_discards == keeps_discards && s.outstanding.aged() == 0) return;
+  s.deliveries_max = most;
+  s.keeps_discards = keeps_discards;
   std::vector<Position> changing;
   s.outstanding.for_each([&](const Outstanding::Entry& entry) {
     if (entry.state != Outstanding::State::in_flight && entry.dead() != s.is_spent(entry)) changing.push_back(entry.position());
@@ -22,6 +23,18 @@ void Channel::allow_deliveries(std::uint64_t most) {
     Outstanding::Entry& entry = *s.outstanding.at(position);
     entry.dead() ? s.outstanding.wait(entry, entry.due) : s.outstanding.set_aside(entry, Outstanding::State::spent);
   }
+}
+
+std::optional<storage::WalCommand> Channel::discard(ConsumerId owner, MessageId id, Now now) {
+  State& s = *state_;
+  Outstanding::Entry* entry = s.entry_of(id);
+  std::optional<storage::WalCommand> command;
+  const Held held = requeue(owner, id, 0, now, command);
+  RQ_CHECK(held == Held::ok && s.keeps_discards);
+  entry->target_ms = Outstanding::kDiscardedMs;
+  if (command) command->available_at_ms = Outstanding::kDiscardedMs;
+  if (!entry->dead()) s.outstanding.set_aside(*entry, Outstanding::State::spent);
+  return command;
 }
 
 void Channel::set_aside(const Reservation& reservation) {
@@ -69,7 +82,7 @@ Position Channel::only_dead_below(std::size_t steps) const {
   return position;
 }
 
-bool Channel::limits_deliveries() const { return state_->deliveries_max != UINT64_MAX; }
+bool Channel::keeps_discards() const { return state_->keeps_discards; }
 bool Channel::is_last_attempt(std::uint16_t attempts) const { return attempts >= state_->deliveries_max; }
 std::uint64_t Channel::dead_count() const { return state_->outstanding.dead(); }
 std::uint64_t Channel::aged_count() const { return state_->outstanding.aged(); }

@@ -59,6 +59,7 @@ struct Channel::State {
   bool reports_finished = false;
   std::vector<Position> finished;
   std::uint64_t deliveries_max = UINT64_MAX;
+  bool keeps_discards = false;
 
   bool records() const { return !ephemeral; }
   bool counted() const { return settings.feature_level >= 2; }
@@ -78,7 +79,8 @@ struct Channel::State {
   }
 
   bool is_spent(const Outstanding::Entry& entry) const {
-    return entry.attempts >= deliveries_max || (entry.rejected() && deliveries_max != UINT64_MAX);
+    return entry.attempts >= deliveries_max || (entry.rejected() && deliveries_max != UINT64_MAX) ||
+           (entry.discarded() && keeps_discards);
   }
   void set_aside_if_spent(Outstanding::Entry& entry) {
     if (is_spent(entry)) outstanding.set_aside(entry, Outstanding::State::spent);

@@ -42,9 +42,11 @@ class Outstanding {
     std::uint64_t count = 0;
   };
 
+  static constexpr std::int64_t kDiscardedMs = -1;  // No other rejection has this target, which is in 1970.
   struct Entry : DeadlineNode {
     Position position() const { return place; }
     bool dead() const { return state == State::spent || state == State::aged; }
+    bool discarded() const { return target_ms == kDiscardedMs; }  // a kind of rejection
     bool rejected() const { return target_ms && *target_ms < 0 && *target_ms != INT64_MIN; }
 
     Position place = 0;
@@ -188,7 +190,7 @@ class Outstanding {
       return a.due.mono != b.due.mono ? a.due.mono < b.due.mono : a.position() < b.position();
     }
   };
-  template <Link Entry::*Hook, class Less>
+  template <Link Entry::* Hook, class Less>
   using Tree = intrusive::set<Entry, intrusive::member_hook<Entry, Link, Hook>, intrusive::compare<Less>>;
   using Positions = Tree<&Entry::by_position_, PositionLess>;
   using List = intrusive::list<Entry, intrusive::member_hook<Entry, intrusive::list_member_hook<>, &Entry::listed_>>;

@@ -63,7 +63,7 @@ struct Consumer {
   Instant committed_at{};           // when its last FIN or REQ set out for the disk
   Instant rdy_since{};              // its SUB, or the last change of its RDY
   std::optional<WallTime> finished_at;
-  LibraryDiscards::Client library;
+  LibraryDiscards library;
   bool writable = true;
   bool fetching = false;  // a batch is being read for it
   bool full = false;      // its next message did not fit beside held_bytes

@@ -144,9 +144,8 @@ class ChannelLane {
   bool only_keys_wait = false;
   std::optional<Instant> only_keys_waited_at;
 
-  LibraryDiscards discards;
-  bool takes_for_discard(const Consumer& consumer, MessageId id) const;  // Its FIN of this message is then a rejection.
-  void note_handled(const Consumer& consumer, MessageId id);             // It requeues or touches the message.
+  bool takes_for_discard(const Consumer& consumer, MessageId id) const;  // Its FIN of this message then makes a dead letter.
+  void note_handled(Consumer& consumer, MessageId id) const;             // It requeues or touches the message.
 
   // --- only for an ephemeral Channel of a Topic with files
   bool watches = false;        // It neither consumes nor holds the Topic's messages.

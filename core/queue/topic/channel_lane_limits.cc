@@ -27,21 +27,23 @@ void ChannelLane::free_key_slots() {
 // A Topic with a TTL has no dead letters (R49).
 void ChannelLane::limit_deliveries() {
   const std::uint64_t dead_before = channel_.dead_count();
-  channel_.allow_deliveries(
-      topic_.policy().ttl_discard ? UINT64_MAX : deliveries_allowed(shared_.options.dead_letters, topic_.name(), max_deliveries));
+  const EngineOptions& options = shared_.options;
+  const bool has_letters = !topic_.policy().ttl_discard && !topic_.name().ends_with(options.dead_letters.suffix);
+  const bool keeps_discards =
+      options.keeps_discards == KeepsDiscards::always || (options.keeps_discards == KeepsDiscards::if_declared && max_deliveries);
+  channel_.allow_deliveries(has_letters ? deliveries_allowed(options.dead_letters, topic_.name(), max_deliveries) : UINT64_MAX,
+                            has_letters && keeps_discards);
   if (dead_before + channel_.dead_count() > 0) mark();
 }
 
-// Without dead letters, a rejected message would come back indefinitely. A declared limit is the user's own word on when a
-// message becomes one.
 bool ChannelLane::takes_for_discard(const Consumer& consumer, MessageId id) const {
-  return consumer.library.may_discard() && discards.is_discard(consumer.library, channel_.attempts_in_flight(id)) &&
-         channel_.holder(id) == consumer.id && !max_deliveries && channel_.limits_deliveries();
+  return consumer.library.may_discard() && consumer.library.is_discard(channel_.attempts_in_flight(id)) &&
+         channel_.holder(id) == consumer.id && channel_.keeps_discards();
 }
 
-void ChannelLane::note_handled(const Consumer& consumer, MessageId id) {
+void ChannelLane::note_handled(Consumer& consumer, MessageId id) const {
   if (consumer.library.may_discard() && channel_.holder(id) == consumer.id)
-    discards.note_handled(consumer.library, channel_.attempts_in_flight(id));
+    consumer.library.note_handled(channel_.attempts_in_flight(id));
 }
 
 }  // namespace rq::queue

@@ -49,7 +49,7 @@ Consumer& Dispatcher::attach(ChannelLane& lane, const SubscribeOptions& options)
   Consumer& consumer = shared_.consumers.add();
   consumer.lane = &lane;
   consumer.options = options;
-  if (shared_.options.keeps_discards) consumer.library = LibraryDiscards::Client(options.user_agent);
+  if (options.role == Role::connection && !options.live_feed) consumer.library = LibraryDiscards(options.user_agent);
   if (options.role == Role::lease)  // The Broker's default length may exceed the Topic's limit.
     consumer.options.message_timeout_ms = std::min(options.message_timeout_ms, lease_cap_ns(consumer) / kMillisecond);
   consumer.rdy_since = shared_.host.clock.now();

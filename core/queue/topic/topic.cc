@@ -151,12 +151,10 @@ ChannelLane& Topic::replace_lane(const storage::ChannelImage& image) {
   dispatcher.drop_fetches(old);
   dispatcher.unmark(old);
   const Outcomes outcomes = old.outcomes;
-  LibraryDiscards discards = std::move(old.discards);
   if (!old.finished_early.empty() || cancelled.any_behind(image.name, image.ack_floor)) recount_delays();
   lanes_.erase(image.name);
   ChannelLane& replacement = add_lane(image, false);
   replacement.outcomes = outcomes;
-  replacement.discards = std::move(discards);
   return replacement;
 }
 

@@ -71,6 +71,8 @@ func main() {
 	}
 	config.MaxInFlight = concurrency
 	config.MaxAttempts = 0 // The Broker makes a dead letter, where the library would discard the message.
+	// With the library's user agent, a success after five failures would look like such a discard.
+	config.UserAgent = "example-worker"
 	config.LookupdPollInterval = 5 * time.Second
 	consumer, err := nsq.NewConsumer(flag.Arg(0), flag.Arg(1), config)
 	if err != nil {

@@ -10,7 +10,7 @@ async def consume():
     reader = await ansq.create_reader(topic=topic, channel="work", nsqd_tcp_addresses=[address])
     async for message in reader.messages():
         print(f"attempt {message.attempts}: {message.body.decode()}", flush=True)
-        await (message.req(0) if message.attempts == 1 else message.fin())
+        await (message.req(0) if message.attempts == 1 or mode == "fail" else message.fin())
 
 
 async def produce():
@@ -23,4 +23,4 @@ async def produce():
     await writer.close()
 
 
-asyncio.run(consume() if mode == "consume" else produce())
+asyncio.run(consume() if mode in ("consume", "fail") else produce())

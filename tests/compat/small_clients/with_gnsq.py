@@ -9,11 +9,11 @@ bodies = [word.encode() for word in words]
 
 def handle(_consumer, message):
     print(f"attempt {message.attempts}: {bytes(message.body).decode()}", flush=True)
-    if message.attempts == 1:
+    if message.attempts == 1 or mode == "fail":
         message.requeue(0, backoff=False)
 
 
-if mode == "consume":
+if mode in ("consume", "fail"):
     gnsq.Consumer(topic, "work", address, message_handler=handle).start()
 else:
     producer = gnsq.Producer(address)

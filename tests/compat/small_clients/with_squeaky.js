@@ -10,7 +10,7 @@ const server = { host, port: Number(port) };
 function consume() {
   new Subscriber({ ...server, topic, channel: "work" }).on("message", (message) => {
     console.log(`attempt ${message.attempts}: ${message.body}`);
-    return message.attempts === 1 ? message.requeue(0) : message.finish();
+    return message.attempts === 1 || mode === "fail" ? message.requeue(0) : message.finish();
   });
 }
 
@@ -22,5 +22,5 @@ async function produce() {
   await publisher.close();
 }
 
-if (mode === "consume") consume();
+if (mode === "consume" || mode === "fail") consume();
 else produce();

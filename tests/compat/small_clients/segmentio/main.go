@@ -15,12 +15,12 @@ func check(err error) {
 	}
 }
 
-func consume(address, topic string) {
+func consume(address, topic string, fails bool) {
 	consumer, err := nsq.StartConsumer(nsq.ConsumerConfig{Address: address, Topic: topic, Channel: "work"})
 	check(err)
 	for message := range consumer.Messages() {
 		fmt.Printf("attempt %d: %s\n", message.Attempts, message.Body)
-		if message.Attempts == 1 {
+		if message.Attempts == 1 || fails {
 			message.Requeue(0)
 		} else {
 			message.Finish()
@@ -67,7 +67,7 @@ func main() {
 		publish(address, topic, bodies)
 	case "batch":
 		batch(address, topic, bodies)
-	case "consume":
-		consume(address, topic)
+	case "consume", "fail":
+		consume(address, topic, mode == "fail")
 	}
 }
