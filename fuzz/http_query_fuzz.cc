@@ -92,6 +92,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     if (parsed.refusal) continue;
     RQ_CHECK(parsed.request.defer_ms >= 0 && parsed.request.defer_ms <= 1'000);
     for (const rq::Slice& message : parsed.request.bodies) RQ_CHECK(!message.empty());
+    for (const rq::Attributes& attributes : parsed.request.attributes()) RQ_CHECK(rq::defect_of(attributes).empty());
+    RQ_CHECK(parsed.request.dropped_traceparents() <= parsed.request.bodies.size());
   }
   return 0;
 }

@@ -44,7 +44,8 @@ func Delay(delay time.Duration) PublishOption { return PublishOption{delay: dela
 // Key is what a Channel's max_running_per_key counts the job under, such as a customer's ID. An empty one means none.
 func Key(key string) PublishOption { return PublishOption{key: key} }
 
-// Traceparent is the W3C trace context to pass to the job's handler. An empty one means none.
+// Traceparent is the W3C trace context to pass to the job's handler. An empty one means none, and the Broker drops
+// an invalid one.
 func Traceparent(traceparent string) PublishOption { return PublishOption{traceparent: traceparent} }
 
 func merged(options []PublishOption) (all PublishOption) {
@@ -57,9 +58,10 @@ func merged(options []PublishOption) (all PublishOption) {
 // apply gives a message the attributes that it lacks. The Broker checks all but their length, which has to fit a byte.
 func (o PublishOption) apply(m Message) (*Message, error) {
 	m.Key, m.Traceparent = firstOf(m.Key, o.key), firstOf(m.Traceparent, o.traceparent)
-	if len(m.Key) > attributeBytes || len(m.Traceparent) > attributeBytes {
-		return nil, fmt.Errorf("a key or a traceparent must have 1 to %d bytes", attributeBytes)
+	if len(m.Key) > attributeBytes {
+		return nil, fmt.Errorf("a key must have 1 to %d bytes", attributeBytes)
 	}
+	m.Traceparent = m.Traceparent[:min(len(m.Traceparent), attributeBytes)] // A trace context never costs a job.
 	return &m, nil
 }
 

@@ -20,8 +20,10 @@ struct Attributes {
 
 // Each returns what is wrong with the text, or nothing.
 std::string_view defect_of_key(std::string_view text);
-std::string_view defect_of_traceparent(std::string_view text);
 std::string_view defect_of(const Attributes& attributes);
+
+// What a message keeps of a producer's trace context: nothing if it is invalid, and the known fields of a later version.
+std::string_view usable_traceparent(std::string_view text);
 
 // In a batch and in an NSQ frame, they stand before the body: | key length u8 | key | traceparent length u8 | traceparent |
 void put_attributes(std::string& out, const Attributes& attributes);

@@ -49,20 +49,23 @@ MpubScanner::Defect MpubScanner::take_field() {
 std::uint32_t MpubScanner::bytes_min() const { return std::max(announced_, static_cast<std::uint32_t>(needed())); }
 std::uint32_t MpubScanner::bytes_max() const { return static_cast<std::uint32_t>(std::min(tolerated(), limits_.body_bytes_max)); }
 
+// Where nsqd refuses the same batch, the text is nsqd's, because clients may compare it.
 std::string MpubScanner::error() const {
   const auto field = static_cast<std::int32_t>(field_);
   if (count_ == 0 && defect_ != Defect::count) return "E_BAD_BODY MPUB failed to read message count";
   switch (defect_) {
     case Defect::count:
+      if (field_ > kMpubMessagesMax && 4 + 5 * std::uint64_t{field_} <= limits_.body_bytes_max)
+        return fmt::format("E_BAD_BODY MPUB invalid message count {} > {}", field, kMpubMessagesMax);
       return fmt::format("E_BAD_BODY MPUB invalid message count {}", field);
     case Defect::message_size:
       return fmt::format("E_BAD_MESSAGE MPUB invalid message({}) body size {}", index_, field);
     case Defect::message_too_big:
       return fmt::format("E_BAD_MESSAGE MPUB message too big {} > {}", field, limits_.message_bytes_max);
     case Defect::overrun:
-      return fmt::format("E_BAD_BODY MPUB message({}) exceeds body size", index_);
+      return fmt::format("E_BAD_BODY MPUB message({}) exceeds body size {}", index_, announced_);
     case Defect::trailing_bytes:
-      return "E_BAD_BODY MPUB trailing bytes";
+      return fmt::format("E_BAD_BODY MPUB trailing bytes: body size {} > {} used", announced_, field_at_);
     case Defect::too_big:
       return fmt::format("E_BAD_BODY MPUB body too big {} > {}", needed(), limits_.body_bytes_max);
     case Defect::none:

@@ -16,9 +16,24 @@ namespace rq::proxy {
 namespace {
 
 constexpr std::string_view kBadRequest = "E_BAD_REQUEST invalid proxy request";
-constexpr std::string_view kBodyTooLong = "E_BAD_BODY body exceeds proxy limit (--max-body-bytes)";
 constexpr std::string_view kNotForApplications = "E_NOT_FOUND the HTTPS port serves only the routes of producers and workers";
 constexpr std::uint64_t kFanOutCallsMax = 4'096;  // in addition to one call for each client connection
+
+struct SizeLimit {
+  std::string_view flag;
+  std::uint64_t bytes;
+
+  std::string error(std::string_view code, std::string_view subject) const {
+    return fmt::format("{} {} exceeds the proxy's {}, which is {} bytes", code, subject, flag, bytes);
+  }
+};
+
+SizeLimit message_limit(const ForwardLimits& limits) { return {"--max-message-bytes", limits.message_bytes_max}; }
+
+SizeLimit body_limit(const ForwardLimits& limits, std::string_view path) {
+  const bool is_lower = limits.message_bytes_max > 0 && limits.message_bytes_max < limits.body_bytes_max;
+  return path == "/pub" && is_lower ? message_limit(limits) : SizeLimit{"--max-body-bytes", limits.body_bytes_max};
+}
 
 std::string broker_required(std::string_view path, const Inventory& inventory) {
   const wire::Producer& example = inventory.all().front();
@@ -156,12 +171,10 @@ void Forwarder::begin(http::ExchangeId id) {
     return refuse(exchange, 404, "E_NOT_FOUND Kodo cleanup compatibility is disabled");
   if (!request.has_body()) return;
   if (is_pull(exchange.route)) return server_.take_body_start(id, pull::kBodyBytesKept);
-  const bool one_message = limits_.message_bytes_max > 0 && path == "/pub";
-  const std::uint64_t bytes_max =
-      one_message ? std::min(limits_.message_bytes_max, limits_.body_bytes_max) : limits_.body_bytes_max;
+  const SizeLimit limit = body_limit(limits_, path);
   const std::uint64_t length = request.content_length.value_or(0);
-  if (length > bytes_max) return refuse(exchange, 413, kBodyTooLong, true);
-  if (charge_body(exchange, length)) server_.take_body(id, bytes_max, 0);
+  if (length > limit.bytes) return refuse(exchange, 413, limit.error("E_BAD_BODY", "the body"), true);
+  if (charge_body(exchange, length)) server_.take_body(id, limit.bytes, 0);
 }
 
 // Raises the charge of the body to `bytes`. False: the request was refused.
@@ -191,7 +204,8 @@ bool Forwarder::charge_response(Attempt& attempt, std::uint64_t bytes) {
 void Forwarder::on_bad_body(Exchange& exchange, int status) {
   if (status == 408)
     return refuse(exchange, 408, "E_BODY_TIMEOUT proxy request body read timed out (--http-body-timeout-ms)", true);
-  if (status == 413) return refuse(exchange, 413, kBodyTooLong, true);
+  if (status == 413)
+    return refuse(exchange, 413, body_limit(limits_, exchange.target.path).error("E_BAD_BODY", "the body"), true);
   refuse(exchange, 400, kBadRequest, true);
 }
 
@@ -204,9 +218,10 @@ void Forwarder::forward(Exchange& exchange, Now now) {
   if (exchange.route == HttpRoute::find) return forward_find(exchange, now);
   if (is_pull(exchange.route)) return forward_pull(exchange, now);
   const Inventory::Brokers& all = inventory_.all();
-  if (exchange.route == HttpRoute::publish && limits_.message_bytes_max > 0 &&
-      has_long_message(exchange.target, exchange.body.bytes(), limits_.message_bytes_max))
-    return refuse(exchange, 413, "E_BAD_MESSAGE message exceeds proxy limit (--max-message-bytes)");
+  if (exchange.route == HttpRoute::publish && limits_.message_bytes_max > 0) {
+    const std::string message = find_long_message(exchange.target, exchange.body.bytes(), limits_.message_bytes_max);
+    if (!message.empty()) return refuse(exchange, 413, message_limit(limits_).error("E_BAD_MESSAGE", message));
+  }
   // A Broker that is missed keeps what the request would remove or pause. What it lacks after a creation comes with its clients.
   const bool needs_all = exchange.route == HttpRoute::every_broker && !exchange.target.path.ends_with("/create");
   const bool needs_only = exchange.route == HttpRoute::only_broker || exchange.route == HttpRoute::overview;

@@ -44,29 +44,30 @@ bool is_overview(std::string_view path) {
 
 bool is_made_for_pages(std::string_view path) { return path == "/lookup" || path.starts_with("/v1/ws/topics/"); }
 
-bool has_long_line(std::string_view text, std::uint64_t bytes_max) {
-  for (std::size_t at = 0; at < text.size();) {
+std::string find_long_line(std::string_view text, std::uint64_t bytes_max) {
+  for (std::size_t at = 0, line = 1; at < text.size(); ++line) {
     const std::size_t end = std::min(text.find('\n', at), text.size());
-    if (end - at > bytes_max) return true;
+    if (end - at > bytes_max) return fmt::format("line {} ({} bytes)", line, end - at);
     at = end + 1;
   }
-  return false;
+  return {};
 }
 
 // A count, then the size and the bytes of each message. Its attributes don't count, and their form begins with four more bytes.
-bool has_long_entry(ConstBuf body, std::uint64_t bytes_max, bool has_attributes) {
+std::string find_long_entry(ConstBuf body, std::uint64_t bytes_max, bool has_attributes) {
   if (has_attributes) body = body.subspan(std::min<std::size_t>(body.size(), 4));
-  if (body.size() < 4) return false;
-  std::uint64_t at = 4;
-  for (std::uint32_t left = load32(body.data()); left > 0 && at + 4 <= body.size(); --left) {
+  if (body.size() < 4) return {};
+  const std::uint32_t count = load32(body.data());
+  for (std::uint64_t at = 4, number = 1; number <= count && at + 4 <= body.size(); ++number) {
     const std::uint64_t size = load32(body.data() + at);
     std::string_view rest = text_of(body.subspan(at + 4));
     if (has_attributes) take_attributes(rest);
     const std::uint64_t attribute_bytes = body.size() - (at + 4) - rest.size();
-    if (size > bytes_max + attribute_bytes) return true;
+    if (size > bytes_max + attribute_bytes)
+      return fmt::format("message {} of {} ({} bytes)", number, count, size - attribute_bytes);
     at += 4 + size;
   }
-  return false;
+  return {};
 }
 
 std::string failure_text(const BrokerResult& result) {
@@ -142,13 +143,13 @@ void vouch_for_page(http::Headers& forwarded, const http::Request& request, std:
     forwarded.add("X-Forwarded-Host", host);
 }
 
-bool has_long_message(const http::Target& target, ConstBuf body, std::uint64_t bytes_max) {
-  if (body.size() <= bytes_max) return false;
-  if (target.path == "/pub") return true;
+std::string find_long_message(const http::Target& target, ConstBuf body, std::uint64_t bytes_max) {
+  if (body.size() <= bytes_max) return {};
+  if (target.path == "/pub") return "the message";
   const auto query = http::Query::parse(target.query);
   const std::string* binary = query ? query->find("binary") : nullptr;
   const bool lines = binary == nullptr || *binary == "0" || *binary == "false";
-  return lines ? has_long_line(text_of(body), bytes_max) : has_long_entry(body, bytes_max, *binary == "attributes");
+  return lines ? find_long_line(text_of(body), bytes_max) : find_long_entry(body, bytes_max, *binary == "attributes");
 }
 
 std::string topic_of(const http::Target& target) {

@@ -58,8 +58,8 @@ bool refuses_page(const http::Request& request, std::string_view path, std::span
 void vouch_for_page(http::Headers& forwarded, const http::Request& request, std::string_view path,
                     std::span<const std::string> origins);
 
-// Whether the body of POST /pub or /mpub holds a message longer than `bytes_max`. The Broker judges malformed bodies.
-bool has_long_message(const http::Target& target, ConstBuf body, std::uint64_t bytes_max);
+// Names the first message of POST /pub or /mpub that is longer than `bytes_max`, if any. The Broker judges malformed bodies.
+std::string find_long_message(const http::Target& target, ConstBuf body, std::uint64_t bytes_max);
 
 std::string topic_of(const http::Target& target);  // of a publish; empty if it names none
 

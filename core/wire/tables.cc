@@ -145,6 +145,7 @@ constexpr Field<Statistics> kStatisticsFields[] = {
     field<&Statistics::disk_total_bytes>("disk_total_bytes"),
     field<&Statistics::disk_available_bytes>("disk_available_bytes"),
     field<&Statistics::dead_letter_suffix>("dead_letter_suffix"),
+    field<&Statistics::dropped_trace_contexts>("dropped_trace_contexts", kIfSet),
 };
 Fields<Statistics> fields_of(const Statistics&) { return kStatisticsFields; }
 

@@ -167,6 +167,7 @@ struct Statistics {
   std::vector<TopicCounts> topics{};
   std::optional<std::uint64_t> disk_total_bytes{}, disk_available_bytes{};
   std::string dead_letter_suffix = ".DLQ";
+  std::uint64_t dropped_trace_contexts = 0;  // since the Broker's start
 };
 
 // Sums over all Topics of one Broker. As in a MergedTopic, messages that no Channel holds count as waiting.

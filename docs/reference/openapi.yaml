@@ -947,8 +947,8 @@ components:
       in: query
       description: >-
         The W3C trace context of every message, in lower case, such as `00-0123456789abcdef0123456789abcdef-0123456789abcdef-01`.
-        The Broker only passes it on.
-      schema: {type: string, pattern: "^[0-9a-f]{2}-[0-9a-f]{32}-[0-9a-f]{16}-[0-9a-f]{2}$"}
+        The Broker passes it on, or drops it if it is invalid.
+      schema: {type: string}
     Ids:
       name: ids
       in: query
@@ -1264,6 +1264,10 @@ components:
         disk_total_bytes: {type: integer, format: int64}
         disk_available_bytes: {type: integer, format: int64}
         dead_letter_suffix: {type: string}
+        dropped_trace_contexts:
+          type: integer
+          format: int64
+          description: Messages that were stored without their `traceparent` since the Broker's start. It is absent if there are none.
     TopicStatistics:
       type: object
       required: [name, paused, delivery_mode, message_ttl_seconds, ttl_discarded_messages, published_count, message_count,

@@ -42,8 +42,9 @@ class QueueUsage {
     value(pub, "--key", command_.key, "Key of every message, such as a customer's ID", "KEY")->check([](const std::string& text) {
       return std::string(defect_of_key(text));
     });
-    value(pub, "--traceparent", command_.traceparent, "W3C trace context of every message", "TEXT")
-        ->check([](const std::string& text) { return std::string(defect_of_traceparent(text)); });
+    pub->add_option("--traceparent", command_.traceparent, "W3C trace context of every message; an invalid one is dropped")
+        ->type_name("TEXT")
+        ->join(',');
     repeat_file_flag(pub, "--publish-token-file");
 
     CLI::App* tail = on_topic(&app_, "tail", Action::tail, "Print a Topic's new messages without taking them from its Channels",

@@ -70,14 +70,17 @@ void bad_requests_are_refused(ProxyScene& s) {
   ends_with(std::string(kChunkedPublish) + "what\r\n", 400, "E_BAD_REQUEST");
   const Number largest = limits_messages ? message : most;
   s.replies(s.post("/pub?topic=t", s.body(largest)), 200, "OK");
-  s.replies(s.post("/pub?topic=t", s.body(largest + 1)), 413, "E_BAD_BODY");
-  ends_with(in_one_chunk(s.body(largest + 1)), 413, "E_BAD_BODY");
+  const std::string too_long = fmt::format("E_BAD_BODY the body exceeds the proxy's --max-{}-bytes, which is {} bytes",
+                                           largest < most ? "message" : "body", largest);
+  s.replies(s.post("/pub?topic=t", s.body(largest + 1)), 413, too_long);
+  ends_with(in_one_chunk(s.body(largest + 1)), 413, too_long);
   for (const Number bytes : {message, message + 1}) {
     const bool refused = limits_messages && bytes > message;
     const std::string body = s.body(bytes);
-    s.replies(s.post("/mpub?topic=t", "a\n" + body), refused ? 413 : 200, refused ? "E_BAD_MESSAGE" : "OK");
+    const std::string why = fmt::format("({} bytes) exceeds the proxy's --max-message-bytes, which is {} bytes", bytes, message);
+    s.replies(s.post("/mpub?topic=t", "a\n" + body), refused ? 413 : 200, refused ? "E_BAD_MESSAGE line 2 " + why : "OK");
     s.replies(s.post("/mpub?topic=t&binary=true", mpub_command("t", {"a", body}).substr(11)), refused ? 413 : 200,
-              refused ? "E_BAD_MESSAGE" : "OK");
+              refused ? "E_BAD_MESSAGE message 2 of 2 " + why : "OK");
   }
   Client& slow = s.send_http("proxy", fmt::format("POST /mpub?topic=t HTTP/1.1\r\nHost: p\r\nContent-Length: {}\r\n\r\nm", most));
   s.pass(5);

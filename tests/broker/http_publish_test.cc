@@ -157,6 +157,38 @@ TEST(HttpPublish, BatchLimitsAreThoseOfBodyMessageAndCount) {
   EXPECT_EQ(h.http("POST", "/mpub?topic=t", lines.substr(2)).body, "OK");
 }
 
+TEST(HttpPublish, ARefusedBatchIsToldWhichMessageAndWhichLimit) {
+  using std::string_literals::operator""s;
+  BrokerHarness h(1, [](broker::Config& c) {
+    c.queue.max_message_bytes = 3;
+    c.limits.max_body_bytes = 104;
+  });
+  ASSERT_TRUE(h.start());
+  const std::string binary = "/mpub?topic=t&binary=true", framed = "/mpub?topic=t&binary=attributes";
+  const std::string first = "\0\0\0\2\0\0\0\1a"s, with_attributes = "\0\0\0\0\0\0\0\2\0\0\0\3\0\0a"s;
+  const struct {
+    std::string target, body, detail;
+  } refusals[] = {
+      {"/pub?topic=t", "four", "the message exceeds queue.max_message_bytes, which is 3 bytes"},
+      {"/mpub?topic=t", "a\n\nfour", "line 3 (4 bytes) exceeds queue.max_message_bytes, which is 3 bytes"},
+      {"/mpub?topic=t", std::string(105, '\n'), "the batch exceeds limits.max_body_bytes, which is 104 bytes"},
+      {binary, "ab", "the batch ends before its message count"},
+      {binary, "\0\0\0\x15"s, "the message count is 21, and must be 1 to 20 (limits.max_body_bytes is 104)"},
+      {binary, first, "the batch ends before the size of message 2 of 2"},
+      {binary, first + "\0\0\0\0"s, "message 2 of 2 must not be empty"},
+      {binary, first + "\0\0\0\4four"s, "message 2 of 2 (4 bytes) exceeds queue.max_message_bytes, which is 3 bytes"},
+      {binary, first + "\0\0\0\3xy"s, "message 2 of 2 announces 3 bytes, but only 2 follow"},
+      {framed, with_attributes + "\0\0\0\2\7k"s, "message 2 of 2 ends inside its key or its traceparent"},
+      {framed, with_attributes + "\0\0\0\7\1k\0four"s, "message 2 of 2 (4 bytes) exceeds queue.max_message_bytes"},
+      {framed, with_attributes + "\0\0\0\4\1\n\0x"s, "message 2 of 2: key must be"},
+  };
+  for (const auto& [target, body, detail] : refusals) {
+    const std::string said = h.http("POST", target, body).body;
+    EXPECT_TRUE(said.contains(detail)) << said;
+  }
+  EXPECT_FALSE(h.broker().engine().has_topic("t"));
+}
+
 TEST(HttpPublish, B_45_AStalledOrLateBodyIsToldSoAndClosed) {
   BrokerHarness h(1, [](broker::Config& c) { c.limits.http_body_timeout_ms = 2'000; });
   ASSERT_TRUE(h.start());

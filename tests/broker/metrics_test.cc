@@ -41,6 +41,7 @@ const Names kCounters = {
     "publish_bytes_total",
     "publish_throttled_requests_total",
     "publish_throttled_bytes_total",
+    "dropped_trace_contexts_total",
     "delivered_messages_total",
     "consumer_fetch_requests_total",
     "consumer_fetch_empty_total",

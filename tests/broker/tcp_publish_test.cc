@@ -88,7 +88,7 @@ TEST(TcpPublish, C_40_B_20_AnMpubHoldsOneTo65536Messages) {
   whole_pieces(h);
   ASSERT_TRUE(h.start());
   expect_fatal(h, "MPUB t\n" + int32(4) + int32(0), "E_BAD_BODY MPUB invalid message count 0");
-  expect_fatal(h, "MPUB t\n" + int32(4 + 5 * 65'537) + int32(65'537), "E_BAD_BODY MPUB invalid message count 65537");
+  expect_fatal(h, "MPUB t\n" + int32(4 + 5 * 65'537) + int32(65'537), "E_BAD_BODY MPUB invalid message count 65537 > 65536");
   EXPECT_FALSE(h.broker().engine().has_topic("t"));
   Client& client = h.connect();
   client.mpub("t", std::vector<std::string>(65'536, "x"));
@@ -109,8 +109,9 @@ TEST(TcpPublish, C_42_AWrongOuterSizeIsABadBody) {
   BrokerHarness h;
   ASSERT_TRUE(h.start());
   const std::string two = int32(2) + int32(1) + "a" + int32(1) + "b";
-  expect_fatal(h, "MPUB t\n" + int32(static_cast<std::uint32_t>(two.size() + 1)) + two + "x", "E_BAD_BODY MPUB trailing bytes");
-  expect_fatal(h, "MPUB t\n" + int32(1) + two, "E_BAD_BODY MPUB message(1) exceeds body size");
+  expect_fatal(h, "MPUB t\n" + int32(static_cast<std::uint32_t>(two.size() + 1)) + two + "x",
+               "E_BAD_BODY MPUB trailing bytes: body size 15 > 14 used");
+  expect_fatal(h, "MPUB t\n" + int32(1) + two, "E_BAD_BODY MPUB message(1) exceeds body size 1");
   EXPECT_FALSE(h.broker().engine().has_topic("t"));
 }
 

@@ -1,5 +1,5 @@
 """What a handler knows about its job, and what the application learns about its worker."""
-import socket, time
+import json, socket, time
 
 import pytest
 
@@ -25,7 +25,28 @@ def test_rule_16_a_job_has_its_key_its_trace_context_and_its_time(start):
         "plain": (None, None), "small": ("café & 50%+", TRACEPARENT), "large": ("café & 50%+", TRACEPARENT),
         "first": ("1", TRACEPARENT), "second": ("2", TRACEPARENT)}
     assert all(began - 0.01 <= each["published_at"] <= each["time"] for each in events)
-    assert "traceparent" in producer.call("publish", bodies=[b"x"], traceparent="nonsense")["error"]
+
+
+def test_rule_16_a_bad_trace_context_costs_no_job(start, language):
+    later = "01" + TRACEPARENT[2:]
+    absent = {"empty": "", "null": None}
+    invalid = {"nonsense": "nonsense", "upper": TRACEPARENT.upper(), "doubled": f"{TRACEPARENT}, {TRACEPARENT}", "huge": "é" * 70_000,
+               "zeros": f"00-{'0' * 32}-{'0' * 16}-00"}
+    kept = {"later": (later + "-more" * 100, later)}
+    if language != "golang":  # Its type is a string.
+        absent["no-headers"] = []
+        invalid |= {"two-headers": [TRACEPARENT, TRACEPARENT], "number": 7, "surrogate": "\ud800"}
+        kept["one-header"] = ([TRACEPARENT], TRACEPARENT)
+    cases = {name: (given, None) for name, given in (absent | invalid).items()} | kept
+    rig = start()
+    producer = rig.producer()
+    for name, (given, _) in cases.items():
+        producer.value("publish", bodies=[name.encode()], traceparent=given)
+        producer.value("publish_many", bodies=[f"{name}-keyed".encode()], keys=["k"], traceparent=given)
+    events = rig.worker().wait_for("start", 2 * len(cases))
+    assert {each["name"]: each["traceparent"] for each in events} == {
+        name + suffix: wanted for name, (_, wanted) in cases.items() for suffix in ("", "-keyed")}
+    assert json.loads(rig.broker.get("/v1/stats")[1])["dropped_trace_contexts"] == 2 * len(invalid)
 
 
 @pytest.mark.parametrize("language", HANDLER_KINDS)

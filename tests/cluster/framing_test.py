@@ -42,10 +42,11 @@ def test_closing_errors_are_logged_and_throttled(servers):
         for _ in range(200):
             with server.connect() as producer:
                 producer.send(short_mpub(-1))
-                assert producer.frame() == (ERROR, b"E_BAD_BODY MPUB trailing bytes")
+                kind, text = producer.frame()
+                assert kind == ERROR and text.startswith(b"E_BAD_BODY MPUB trailing bytes: body size ")
     for server in servers:
         server.stop()
-        assert 0 < server.output().count('code=E_BAD_BODY reason="MPUB trailing bytes"') < 200
+        assert 0 < server.output().count('code=E_BAD_BODY reason="MPUB trailing bytes: body size ') < 200
 
 
 def test_the_first_command_may_come_late(servers):

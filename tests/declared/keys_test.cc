@@ -227,14 +227,54 @@ TEST(Attributes, ABodyOfTheLargestSizeCanHaveThemButABatchCountsThem) {
   const std::string parameters = "?topic=t&key=" + std::string(128, 'k') + "&traceparent=" + kTrace, body(900, 'x');
   EXPECT_EQ(b.h.http("POST", "/pub" + parameters, body).status, 200);
   EXPECT_EQ(b.start(), body);
-  EXPECT_EQ(b.h.http("POST", "/mpub" + parameters, repeated("x", 5)).status, 413);
+  EXPECT_EQ(b.h.http("POST", "/mpub" + parameters, repeated("x", 7)).status, 413);
 }
 
-TEST(Attributes, BadOnesAreRefusedWithoutBeingRepeated) {
+TEST(Attributes, ABadTraceContextIsDroppedAndCounted) {
+  const std::string later = "01" + kTrace.substr(2);
+  const std::pair<std::string, std::string> kept[] = {
+      {"", ""},
+      {later + "-more", later},
+      {later + "more", ""},
+      {later + "-more," + later, ""},
+      {kTrace + "-more", ""},
+      {kTrace + "," + kTrace, ""},
+      {kTrace + "&traceparent=" + kTrace + "&traceparent=" + kTrace, ""},
+      {kTrace + "&traceparent=", kTrace},
+      {kTrace.substr(1), ""},
+      {"ff" + kTrace.substr(2), ""},
+      {"00-" + std::string(32, '0') + kTrace.substr(35), ""},
+      {"%00%FF%0A", ""},
+  };
+  KeyedBroker b("");
+  std::uint64_t dropped = 0;
+  for (const auto& [given, wanted] : kept) {
+    b.add("&key=k&traceparent=" + given, "one\ntwo");
+    ASSERT_EQ(b.start(), "one two");
+    EXPECT_EQ(b.running["two"].key + b.running["two"].traceparent, "k" + wanted) << given;
+    dropped += wanted.empty() && !given.empty() ? 2 : 0;
+    EXPECT_EQ(b.h.broker().counters().dropped_trace_contexts, dropped) << given;
+  }
+  EXPECT_TRUE(b.h.http("GET", "/metrics").body.contains("\nrustqueue_dropped_trace_contexts_total 18\n"));
+  EXPECT_TRUE(b.h.http("GET", "/v1/stats").body.contains(R"("dropped_trace_contexts":18)"));
+}
+
+TEST(Attributes, ATraceContextGivesWayToTheFeatureLevelAndToTheSizeOfABatch) {
+  for (const std::uint64_t level : {1, 3, 4}) {
+    KeyedBroker b("", level, [](broker::Config& config) { config.queue.max_message_bytes = config.limits.max_body_bytes = 100; });
+    b.add("&traceparent=" + kTrace, "one\ntwo");
+    b.add("&traceparent=" + kTrace, "alone");
+    ASSERT_EQ(b.start(), "one two alone");
+    EXPECT_EQ(b.running["one"].traceparent, "");
+    EXPECT_EQ(b.running["alone"].traceparent, level == 4 ? kTrace : "");
+    EXPECT_EQ(b.h.broker().counters().dropped_trace_contexts, level == 4 ? 2u : 3u);
+  }
+}
+
+TEST(Attributes, BadKeysAreRefusedWithoutBeingRepeated) {
   KeyedBroker b;
-  for (const std::string& bad :
-       {std::string("key="), "key=" + std::string(129, 'k'), std::string("key=a%0Ab"), std::string("key=%FF"),
-        std::string("key=a&key=b"), std::string("traceparent=00-1"), "traceparent=ff" + kTrace.substr(2)}) {
+  for (const std::string& bad : {std::string("key="), "key=" + std::string(129, 'k'), std::string("key=a%0Ab"),
+                                 std::string("key=%FF"), std::string("key=a&key=b")}) {
     const HttpReply reply = b.h.http("POST", "/pub?topic=t&" + bad, "job");
     EXPECT_EQ(reply.status, 400) << bad;
     EXPECT_NE(reply.body.find(bad.substr(0, 3)), std::string::npos) << reply.body;

@@ -39,7 +39,7 @@ TEST(Mpub, CountIsWithinItsLimits) {
   EXPECT_EQ(scan(zero), "E_BAD_BODY MPUB invalid message count 0");
   std::string many;
   put32(many, 65'537);
-  EXPECT_EQ(scan(many + std::string(400'000, '\0')), "E_BAD_BODY MPUB invalid message count 65537");
+  EXPECT_EQ(scan(many + std::string(400'000, '\0')), "E_BAD_BODY MPUB invalid message count 65537 > 65536");
   std::string negative;
   put32(negative, 0xffffffff);
   EXPECT_EQ(scan(negative), "E_BAD_BODY MPUB invalid message count -1");
@@ -54,10 +54,10 @@ TEST(Mpub, MessageSizesAreChecked) {
 }
 
 TEST(Mpub, TheAnnouncedSizeMayLackTheCountAndTheSizes) {
-  EXPECT_EQ(scan(body_of({"a", "b"}) + "x"), "E_BAD_BODY MPUB trailing bytes");
+  EXPECT_EQ(scan(body_of({"a", "b"}) + "x"), "E_BAD_BODY MPUB trailing bytes: body size 15 > 14 used");
   const std::string whole = body_of({"a", "bcd"});
   for (std::size_t short_by = 1; short_by <= 12; ++short_by) EXPECT_EQ(scan(whole, short_by), "");
-  EXPECT_EQ(scan(whole, 13), "E_BAD_BODY MPUB message(1) exceeds body size");
+  EXPECT_EQ(scan(whole, 13), "E_BAD_BODY MPUB message(1) exceeds body size 3");
 }
 
 TEST(Mpub, TheLimitAppliesToTheTrueSize) {

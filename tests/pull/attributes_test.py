@@ -78,12 +78,26 @@ def test_a_body_of_the_maximum_size_has_room_for_both(cluster):
         assert sent_as([job]) == [largest] and calls.report_one(proxy, "finish", job) == 200
 
 
-def test_bad_attributes_are_refused_and_nothing_is_stored(cluster):
-    queries = ["key=", "key=" + "k" * 129, "key=a%0Ab", "key=%FF", "key=a&key=b", "traceparent=", "traceparent=" + TRACE.upper(),
-               "traceparent=" + TRACE[:-1], f"traceparent={TRACE}&traceparent={TRACE}"]
+def test_a_bad_trace_context_is_dropped_and_counted(cluster):
+    later = "01" + TRACE[2:]
+    for query in ("traceparent=", "traceparent=" + TRACE.upper(), f"traceparent={TRACE}&traceparent={TRACE}"):
+        cluster.proxy.post("/pub?topic=orders&" + query, b"x")
+    cluster.proxy.post(target("mpub", binary="attributes", traceparent=TRACE), framed([Sent(b"x")]))
+    publish_batch(cluster.proxy, [Sent(b"x", "a", "no trace"), Sent(b"x", "", later + "-more"), Sent(b"x", "", TRACE)])
+    for flags in (["--traceparent", "z" * 70_000], ["--traceparent", TRACE] * 2):
+        assert b"dropped" in cluster.ctl("pub", "orders", "x", *flags).stderr
+    for value in ("", later + "-more"):
+        assert b"dropped" not in cluster.ctl("pub", "orders", "x", "--traceparent", value).stderr
+    stored = [*[Sent(b"x")] * 4, Sent(b"x", "a"), Sent(b"x", "", later), Sent(b"x", "", TRACE), *[Sent(b"x")] * 3, Sent(b"x", "", later)]
+    assert sent_as(calls.receive_many(cluster.proxy, len(stored))) == stored
+    assert b"\nrustqueue_dropped_trace_contexts_total 6\n" in cluster.brokers[0].get("/metrics")[1]
+
+
+def test_bad_keys_are_refused_and_nothing_is_stored(cluster):
+    queries = ["key=", "key=" + "k" * 129, "key=a%0Ab", "key=%FF", "key=a&key=b"]
     requests = [(f"/{route}?topic=orders&{query}", b"x") for route in ("pub", "mpub") for query in queries]
     requests += [(target("mpub", binary="attributes"), framed([Sent(b"good", "a"), bad]))
-                 for bad in (Sent(b"x", "a\nb"), Sent(b"x", "k" * 129), Sent(b"x", "a", "no trace"))]
+                 for bad in (Sent(b"x", "a\nb"), Sent(b"x", "k" * 129))]
     requests.append((target("mpub", binary="attributes", key="a"), framed([Sent(b"x", "b")])))
     for path, body in requests:
         assert b"E_BAD_ARGUMENT" in cluster.proxy.post(path, body, want=400)[1], path
@@ -91,14 +105,14 @@ def test_bad_attributes_are_refused_and_nothing_is_stored(cluster):
 
 
 @pytest.mark.parametrize("level", [1, 3])
-def test_below_level_4_they_are_refused_with_the_name_of_the_setting(workspace, level):
+def test_below_level_4_a_key_is_refused_with_the_name_of_the_setting_and_a_trace_context_is_dropped(workspace, level):
     cluster = start(workspace, level=level)
     for server in (cluster.proxy, cluster.brokers[0]):
-        for message in (Sent(b"x", "42"), Sent(b"x", "", TRACE)):
+        for message in (Sent(b"x", "42"), Sent(b"x", "42", TRACE)):
             for _, said in (publish(server, message, want=409), publish_batch(server, [Sent(b"x"), message], want=409)):
                 assert b"E_FEATURE_LEVEL" in said and b"storage.feature_level" in said
     plain = [Sent(body) for body in (b"plain", *LOOKALIKES)]
-    publish_batch(cluster.proxy, plain)
+    publish_batch(cluster.proxy, [Sent(each.body, "", TRACE) for each in plain])
     assert sent_as(calls.receive_many(cluster.proxy, len(plain))) == plain and cluster.depths("orders", "billing") == [len(plain)]
 
 

@@ -8,7 +8,7 @@ from collections.abc import Awaitable, Callable, Iterable, Iterator, Mapping, Se
 
 from . import _requests
 from ._errors import Error, PartialPublish, require_seconds
-from ._job import Job, Key, Message
+from ._job import Job, Key, Message, Traceparent
 from ._requests import CancelResult, Encoded, JobState
 from ._sender import Call, Sender
 from ._settings import ErrorHook, Settings
@@ -134,7 +134,7 @@ class Client(_BaseClient[Worker]):
         self.close()
 
     def publish(
-        self, topic: str, body: bytes | str, *, delay: float = 0, key: Key = None, traceparent: str | None = None
+        self, topic: str, body: bytes | str, *, delay: float = 0, key: Key = None, traceparent: Traceparent = None
     ) -> str:
         """Stores a job, and returns its ID once it's on disk. Concurrent calls share their requests.
 
@@ -145,18 +145,18 @@ class Client(_BaseClient[Worker]):
             body: Its content. A string is encoded as UTF-8.
             delay: For how many seconds no worker gets it. A negative delay means now, as for a job that is overdue.
             key: What a Channel's `max_running_per_key` counts it under, such as a customer's ID.
-            traceparent: The W3C trace context to pass to its handler.
+            traceparent: The W3C trace context to pass to its handler. The Broker drops an invalid one.
         """
         return self._sender.wait(_publishing(topic, _requests.encode(body, key, traceparent), delay))
 
     def publish_json(
-        self, topic: str, value: object, *, delay: float = 0, key: Key = None, traceparent: str | None = None
+        self, topic: str, value: object, *, delay: float = 0, key: Key = None, traceparent: Traceparent = None
     ) -> str:
         """Like `publish`, but encodes `value` as JSON."""
         return self.publish(topic, _requests.encode_json(value), delay=delay, key=key, traceparent=traceparent)
 
     def publish_many(
-        self, topic: str, bodies: Bodies, *, delay: float = 0, key: Key = None, traceparent: str | None = None
+        self, topic: str, bodies: Bodies, *, delay: float = 0, key: Key = None, traceparent: Traceparent = None
     ) -> list[str]:
         """Stores many jobs in order, and returns their IDs. The options apply to all, unless a `Message` has its own.
 
@@ -194,19 +194,19 @@ class AsyncClient(_BaseClient[AsyncWorker]):
         self.close()
 
     async def publish(
-        self, topic: str, body: bytes | str, *, delay: float = 0, key: Key = None, traceparent: str | None = None
+        self, topic: str, body: bytes | str, *, delay: float = 0, key: Key = None, traceparent: Traceparent = None
     ) -> str:
         """See `Client.publish`. Once cancelled, it isn't sent again, but an open request may still store the job."""
         return await self._sender.wait_async(_publishing(topic, _requests.encode(body, key, traceparent), delay))
 
     async def publish_json(
-        self, topic: str, value: object, *, delay: float = 0, key: Key = None, traceparent: str | None = None
+        self, topic: str, value: object, *, delay: float = 0, key: Key = None, traceparent: Traceparent = None
     ) -> str:
         """See `Client.publish_json`."""
         return await self.publish(topic, _requests.encode_json(value), delay=delay, key=key, traceparent=traceparent)
 
     async def publish_many(
-        self, topic: str, bodies: Bodies, *, delay: float = 0, key: Key = None, traceparent: str | None = None
+        self, topic: str, bodies: Bodies, *, delay: float = 0, key: Key = None, traceparent: Traceparent = None
     ) -> list[str]:
         """See `Client.publish_many`."""
         with _collecting() as ids:

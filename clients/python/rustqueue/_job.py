@@ -12,6 +12,7 @@ from typing import Any
 from ._errors import Permanent
 
 Key = str | int | uuid.UUID | None
+Traceparent = str | bytes | list[str] | None  # whatever a web framework makes of the header
 
 
 @dataclass(frozen=True, slots=True)
@@ -20,7 +21,7 @@ class Message:
 
     body: bytes | str = field(repr=False)
     key: Key = field(default=None, repr=False)
-    traceparent: str | None = None
+    traceparent: Traceparent = None
 
 
 @dataclass(frozen=True, kw_only=True, slots=True)

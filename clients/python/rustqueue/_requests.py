@@ -9,7 +9,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any, NamedTuple
 
 from ._errors import Error, checked_delay
-from ._job import Key, Message
+from ._job import Key, Message, Traceparent
 from ._transport import Request, Response
 
 # With its framing, a request fits the default limit of nginx, and stays well below those of a Broker.
@@ -67,7 +67,7 @@ class Encoded(NamedTuple):
         return 4 + len(self.attributes) + len(self.body)
 
 
-def encode(body: bytes | str, key: Key, traceparent: str | None) -> Encoded:
+def encode(body: bytes | str, key: Key, traceparent: Traceparent) -> Encoded:
     if isinstance(body, str):
         body = body.encode()
     elif not isinstance(body, bytes | bytearray | memoryview):
@@ -75,7 +75,7 @@ def encode(body: bytes | str, key: Key, traceparent: str | None) -> Encoded:
     if key is None and traceparent is None:
         return Encoded(bytes(body), NO_ATTRIBUTES)
     key_text = str(key) if isinstance(key, int | uuid.UUID) else key
-    return Encoded(bytes(body), _attribute("key", key_text) + _attribute("traceparent", traceparent))
+    return Encoded(bytes(body), _key(key_text) + _traceparent(traceparent))
 
 
 def encode_json(value: object) -> str:
@@ -85,17 +85,25 @@ def encode_json(value: object) -> str:
 _JSON = json.JSONEncoder(separators=(",", ":"), allow_nan=False)
 
 
-def _attribute(name: str, text: str | None) -> bytes:
+def _key(text: str | None) -> bytes:
     if text is None:
         return b"\0"
     if not isinstance(text, str):
-        raise TypeError(f"{name} must be a string, not {type(text).__name__}")
+        raise TypeError(f"key must be a string, not {type(text).__name__}")
     if not 1 <= len(raw := text.encode()) <= ATTRIBUTE_BYTES:
-        raise ValueError(f"{name} must have 1 to {ATTRIBUTE_BYTES} bytes, not {len(raw)}")
+        raise ValueError(f"key must have 1 to {ATTRIBUTE_BYTES} bytes, not {len(raw)}")
     return bytes([len(raw)]) + raw
 
 
-def chunks(bodies: Iterable[bytes | str | Message], key: Key, traceparent: str | None) -> Iterator[list[Encoded]]:
+def _traceparent(value: object) -> bytes:
+    """A trace context never costs a job, so this only makes it fit. The Broker drops an invalid or doubled one."""
+    if isinstance(value, list | tuple):
+        value = ",".join(str(each) for each in value if each)
+    raw = (value if isinstance(value, bytes) else str(value or "").encode(errors="replace"))[:ATTRIBUTE_BYTES]
+    return bytes([len(raw)]) + raw
+
+
+def chunks(bodies: Iterable[bytes | str | Message], key: Key, traceparent: Traceparent) -> Iterator[list[Encoded]]:
     """Checks all the bodies before it yields the jobs of the first request."""
     if isinstance(bodies, str | bytes | Mapping):
         raise TypeError("publish_many takes a list of bodies. Use publish or publish_json for a single one")

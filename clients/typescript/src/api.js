@@ -25,7 +25,8 @@
  * @typedef {object} Attributes
  * @property {string | number | bigint | undefined} [key] What a Channel's `max_running_per_key` counts the job under, such
  *   as a customer's ID.
- * @property {string | undefined} [traceparent] The W3C trace context to pass to its handler.
+ * @property {string | readonly string[] | null | undefined} [traceparent] The W3C trace context to pass to its handler.
+ *   The Broker drops an invalid one.
  */
 
 /**

@@ -100,7 +100,7 @@ class Client {
     const jobs = bodies.map((each) => {
       if (each?.body === undefined) return encode(each, options);
       refuseUnknown(each, ['body', 'key', 'traceparent']);
-      return encode(each.body, { key: each.key ?? options.key, traceparent: each.traceparent ?? options.traceparent });
+      return encode(each.body, { key: each.key ?? options.key, traceparent: each.traceparent || options.traceparent });
     });
     /** @type {string[]} */
     const stored = [];

@@ -37,24 +37,31 @@ function encode(content, attributes) {
   const body =
     typeof content === 'string' ? content : Buffer.from(content.buffer, content.byteOffset, content.byteLength);
   const isNumber = Number.isSafeInteger(attributes.key) || typeof attributes.key === 'bigint';
-  const key = attribute('key', isNumber ? String(attributes.key) : attributes.key);
-  const traceparent = attribute('traceparent', attributes.traceparent);
+  const key = checkedKey(isNumber ? String(attributes.key) : attributes.key);
+  const traceparent = fittedTraceparent(attributes.traceparent);
   return { body, key, traceparent, framedBytes: 6 + Buffer.byteLength(key + traceparent) + Buffer.byteLength(body) };
 }
 
-/**
- * @param {string} name
- * @param {unknown} text
- */
-function attribute(name, text) {
+/** @param {unknown} text */
+function checkedKey(text) {
   if (text === undefined) return '';
-  if (typeof text !== 'string')
-    throw new TypeError(`${name} must be a string, not ${text === null ? text : typeof text}`);
+  if (typeof text !== 'string') throw new TypeError(`key must be a string, not ${text === null ? text : typeof text}`);
   const bytes = Buffer.byteLength(text);
   if (bytes < 1 || bytes > ATTRIBUTE_BYTES) {
-    throw new RangeError(`${name} must have 1 to ${ATTRIBUTE_BYTES} bytes, not ${bytes}`);
+    throw new RangeError(`key must have 1 to ${ATTRIBUTE_BYTES} bytes, not ${bytes}`);
   }
   return text;
+}
+
+/**
+ * A trace context never costs a job, so this only makes it fit. The Broker drops and counts an invalid or doubled one.
+ *
+ * @param {unknown} value
+ */
+function fittedTraceparent(value) {
+  const texts = [value].flat().filter(Boolean);
+  const text = texts.map((each) => (typeof each === 'string' ? each : '?')).join(',');
+  return text.slice(0, ATTRIBUTE_BYTES).replace(/[^ -~]/g, '?');
 }
 
 /** @param {Encoded} job */

@@ -50,8 +50,9 @@ export type Attributes = {
     key?: string | number | bigint | undefined;
     /**
      * The W3C trace context to pass to its handler.
+     * The Broker drops an invalid one.
      */
-    traceparent?: string | undefined;
+    traceparent?: string | readonly string[] | null | undefined;
 };
 /**
  * No worker gets the job for `delayMs`. A negative delay means now.

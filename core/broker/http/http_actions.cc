@@ -150,9 +150,12 @@ void HttpApi::act_publish(Exchange& exchange) {
   if (request.bodies.empty()) return respond(exchange, published_response(routed.target.query, 0, 0));
   if (!env_.gates.accepting()) return respond(exchange, http::error_response(503, "E_DRAINING"));
   if (refuse_after_fault(exchange)) return;
+  // A trace context never costs a job, so it gives way to the feature level and to the size limit of a batch.
+  const bool overflows = request.bodies.size() > 1 && request.stored_bytes() > config.limits.max_body_bytes;
+  if (overflows || env_.engine.identity().active_writer_level < storage::kKeyLevel) request.drop_traceparents();
   const std::vector<Attributes> attributes = request.attributes();
   const std::uint64_t envelopes = attributes.empty() ? 0 : storage::envelopes_bytes(request.bodies, attributes);
-  if (envelopes > 0 && !admit_envelopes(exchange, request, envelopes)) return;
+  if (envelopes > 0 && !admit_envelopes(exchange, request)) return;
   const std::uint64_t surplus = charge_beyond_record(exchange.charge, body.size() + envelopes, request.bodies.size());
   if (env_.gates.lacks_space(env_.counters, env_.node_budget.used() - surplus)) {
     exchange.cause = access::Cause::covered;
@@ -160,6 +163,7 @@ void HttpApi::act_publish(Exchange& exchange) {
   }
   Waiter waiter;
   waiter.messages = request.bodies.size();
+  waiter.dropped_trace_contexts = request.dropped_traceparents();
   for (const Slice& message : request.bodies) waiter.bytes += message.size();
   const queue::WaiterId id = wait(exchange, std::move(waiter));
   const queue::Outcome outcome = env_.engine.publish(request.topic, std::move(request.bodies), request.defer_ms, id, now_,
@@ -171,16 +175,15 @@ void HttpApi::act_publish(Exchange& exchange) {
 }
 
 // One key can be repeated in 65,536 envelopes, so these count towards the size of a batch. Those of one message always fit.
-bool HttpApi::admit_envelopes(Exchange& exchange, const PublishRequest& request, std::uint64_t envelopes) {
+bool HttpApi::admit_envelopes(Exchange& exchange, const PublishRequest& request) {
   if (const std::uint32_t level = env_.engine.identity().active_writer_level; level < storage::kKeyLevel) {
     respond(exchange, level_too_low(level, env_.config.in_pod));
     return false;
   }
   if (request.bodies.size() == 1) return true;
-  std::uint64_t bytes = envelopes;
-  for (const Slice& message : request.bodies) bytes += message.size();
-  if (bytes <= env_.config.limits.max_body_bytes) return charge_body(exchange, bytes);
-  respond(exchange, body_too_long(true));
+  const std::uint64_t bytes = request.stored_bytes(), bytes_max = env_.config.limits.max_body_bytes;
+  if (bytes <= bytes_max) return charge_body(exchange, bytes);
+  respond(exchange, batch_too_big("the batch with its keys (" + std::to_string(bytes) + " bytes)", bytes_max));
   return false;
 }
 
@@ -189,6 +192,7 @@ void HttpApi::on_done(const queue::PublishDone& done) {
   if (done.outcome.ok()) {
     env_.counters.publish_messages += waiter.messages;
     env_.counters.publish_bytes += waiter.bytes;
+    env_.counters.dropped_trace_contexts += waiter.dropped_trace_contexts;
   }
   Exchange* exchange = find_alive(waiter.exchange);
   if (exchange == nullptr) return;

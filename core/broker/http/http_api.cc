@@ -49,10 +49,10 @@ bool serves_while_stopping(Route route) {
   return verb ? !pull::waits(*verb) : route == Route::info;
 }
 
-HttpRefusal too_long(Route route) {
+HttpRefusal too_long(Route route, std::uint64_t bytes_max) {
   if (is_json(route)) return json_body_too_long();
   if (route == Route::config_put) return http::error_response(413, "INVALID_VALUE");
-  return body_too_long(route == Route::mpub);
+  return route == Route::mpub ? batch_too_big("the batch", bytes_max) : message_too_big("the message", bytes_max);
 }
 
 }  // namespace
@@ -230,7 +230,7 @@ void HttpApi::begin_body(Exchange& exchange) {
   const Route route = exchange.routed->route;
   if (pull_verb(route)) return server_.take_body_start(exchange.id, pull::kBodyBytesKept);
   const std::uint64_t limit = body_limit(route), length = server_.request(exchange.id).content_length.value_or(0);
-  if (length > limit) return respond_closing(exchange, too_long(route));
+  if (length > limit) return respond_closing(exchange, too_long(route, limit));
   if (route == Route::mpub) {  // its Topic is looked at before its body is read
     exchange.refusal = mpub_topic_refusal(exchange.routed->target.query);
     if (exchange.refusal) return exchange.routed.reset();
@@ -274,7 +274,7 @@ void HttpApi::on_bad_head(http::ExchangeId id, int status) {
 void HttpApi::on_bad_body(Exchange& exchange, int status) {
   if (status == 408)
     return respond_closing(exchange, {http::error_response(408, "E_BODY_TIMEOUT"), "limits.http_body_timeout_ms"});
-  if (status == 413) return respond_closing(exchange, too_long(exchange.routed->route));
+  if (status == 413) return respond_closing(exchange, too_long(exchange.routed->route, body_limit(exchange.routed->route)));
   if (!exchange.routed) return respond_closing(exchange, std::move(*exchange.refusal));
   const bool wanted = takes_body(exchange.routed->route);
   respond_closing(exchange, wanted ? http::error_response(500, "INTERNAL_ERROR") : http::error_response(400, "INVALID_REQUEST"));

@@ -137,7 +137,7 @@ class HttpApi {
   struct Waiter {
     http::ExchangeId exchange = http::ExchangeId::none;
     std::uint64_t charge = 0;  // of the node's budget
-    std::uint64_t messages = 0, bytes = 0;
+    std::uint64_t messages = 0, bytes = 0, dropped_trace_contexts = 0;
     std::unique_ptr<RemovedName> removes;    // the lookups hear of it once it is done
     bool bodies = false, whole_log = false;  // of a peek
     std::unique_ptr<AuditLog::Entry> audit;
@@ -176,7 +176,7 @@ class HttpApi {
   // http_actions.cc: what each route does
   void act(Exchange& exchange);
   void act_publish(Exchange& exchange);
-  bool admit_envelopes(Exchange& exchange, const PublishRequest& request, std::uint64_t envelopes);  // False: it has responded.
+  bool admit_envelopes(Exchange& exchange, const PublishRequest& request);  // False: it has responded.
   void act_admin(Exchange& exchange);
   void act_config(Exchange& exchange);
   void act_log_level(Exchange& exchange);

@@ -51,7 +51,8 @@ wire::Statistics statistics_head(const NodeView& node, WallTime now) {
           .start_id = hex16(node.engine.start_id()),
           .disk_total_bytes = node.disk.total,
           .disk_available_bytes = node.disk.available,
-          .dead_letter_suffix = node.config.queue.dead_letter_suffix};
+          .dead_letter_suffix = node.config.queue.dead_letter_suffix,
+          .dropped_trace_contexts = node.counters.dropped_trace_contexts};
 }
 
 // A Unix socket has no port, for which nsqd says -1.

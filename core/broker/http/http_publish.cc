@@ -12,6 +12,7 @@
 #include "core/base/text.h"
 #include "core/http/query.h"
 #include "core/nsq/names.h"
+#include "core/storage/format/envelope.h"
 #include "core/storage/format/format_files.h"
 #include "core/storage/format/types.h"
 
@@ -62,12 +63,16 @@ PublishParse read_parameters(const TopicParse& topic, const PublishLimits& limit
   if (topic.refusal) return {topic.refusal, {}};
   PublishRequest request{topic.topic, {}, 0};
   for (const auto& [key, value] : topic.query) {
-    if (key == "key" || key == "traceparent") {
-      std::string& attribute = key == "key" ? request.key : request.traceparent;
-      const std::string_view defect = key == "key" ? defect_of_key(value) : defect_of_traceparent(value);
-      if (!defect.empty()) return publish_refused(400, "E_BAD_ARGUMENT", defect);
-      if (!attribute.empty()) return publish_refused(400, "E_BAD_ARGUMENT", key + " may be given only once");
-      attribute = value;
+    if (key == "key") {
+      if (const std::string_view defect = defect_of_key(value); !defect.empty())
+        return publish_refused(400, "E_BAD_ARGUMENT", defect);
+      if (!request.key.empty()) return publish_refused(400, "E_BAD_ARGUMENT", "key may be given only once");
+      request.key = value;
+    }
+    if (key == "traceparent" && !value.empty()) {
+      const bool is_doubled = request.lost_traceparent || !request.traceparent.empty();
+      request.traceparent = is_doubled ? "" : usable_traceparent(value);
+      request.lost_traceparent = request.traceparent.empty();
     }
     if (is_misspelt_delay(key))
       return publish_refused(400, "E_BAD_ARGUMENT", "the parameter for a delay is defer, in milliseconds");
@@ -91,14 +96,15 @@ PublishParse read_parameters(const TopicParse& topic, const PublishLimits& limit
 
 PublishParse split_lines(PublishRequest request, const Slice& body, const PublishLimits& limits) {
   const std::string_view text = text_of(body.bytes());
-  for (std::size_t at = 0; at < text.size();) {
+  for (std::size_t at = 0, line = 1; at < text.size(); ++line) {
     std::size_t end = text.find('\n', at);
     if (end == std::string_view::npos) end = text.size();
     const std::size_t length = end - at;
-    if (length > limits.message_bytes_max) return {body_too_long(false), {}};
+    if (length > limits.message_bytes_max)
+      return {message_too_big(fmt::format("line {} ({} bytes)", line, length), limits.message_bytes_max), {}};
     if (length > 0) {
       if (request.bodies.size() == storage::kBatchMessagesMax)
-        return publish_refused(400, "E_BAD_BODY", "more than 65536 messages");
+        return publish_refused(400, "E_BAD_BODY", "the batch has more than 65536 messages");
       request.bodies.push_back(body.sub(static_cast<std::uint32_t>(at), static_cast<std::uint32_t>(length)));
     }
     at = end + 1;
@@ -106,19 +112,37 @@ PublishParse split_lines(PublishRequest request, const Slice& body, const Publis
   return {std::nullopt, std::move(request)};
 }
 
+// People count the messages of a batch from 1.
+std::string message_name(std::size_t index, std::size_t count) { return fmt::format("message {} of {}", index + 1, count); }
+
+std::optional<HttpRefusal> refuse_size(std::size_t index, std::size_t count, std::uint64_t bytes, std::uint64_t bytes_max) {
+  if (bytes == 0) return http::error_response(413, "BAD_MESSAGE", message_name(index, count) + " must not be empty");
+  if (bytes <= bytes_max) return std::nullopt;
+  return message_too_big(fmt::format("{} ({} bytes)", message_name(index, count), bytes), bytes_max, "BAD_MESSAGE");
+}
+
 // count, then count times (size, bytes), all 32-bit big-endian; bytes behind the last message are ignored.
 PublishParse split_binary(PublishRequest request, const Slice& body, const PublishLimits& limits) {
   const std::uint64_t most = std::min<std::uint64_t>(storage::kBatchMessagesMax, (limits.body_bytes_max - 4) / 5);
-  if (body.size() < 4) return publish_refused(413, "BAD_BODY");
+  if (body.size() < 4) return publish_refused(413, "BAD_BODY", "the batch ends before its message count, which takes 4 bytes");
   const std::uint32_t count = load32(body.data());
-  if (count == 0 || count > most) return publish_refused(413, "BAD_BODY");
+  if (count == 0 || count > most) {
+    const std::string limit =
+        most < storage::kBatchMessagesMax ? fmt::format(" ({} is {})", kBodyBytesKey, limits.body_bytes_max) : "";
+    return publish_refused(413, "BAD_BODY", fmt::format("the message count is {}, and must be 1 to {}{}", count, most, limit));
+  }
   std::uint32_t at = 4;
   request.bodies.reserve(std::min<std::uint32_t>(count, body.size() / 5));
   for (std::uint32_t i = 0; i < count; ++i) {
-    if (body.size() - at < 4) return publish_refused(413, "BAD_MESSAGE");
+    if (body.size() - at < 4)
+      return publish_refused(413, "BAD_MESSAGE", "the batch ends before the size of " + message_name(i, count));
     const std::uint32_t length = load32(body.data() + at);
     at += 4;
-    if (length == 0 || length > limits.message_bytes_max || length > body.size() - at) return publish_refused(413, "BAD_MESSAGE");
+    if (auto refusal = refuse_size(i, count, length, limits.message_bytes_max)) return {std::move(refusal), {}};
+    if (length > body.size() - at)
+      return publish_refused(
+          413, "BAD_MESSAGE",
+          fmt::format("{} announces {} bytes, but only {} follow", message_name(i, count), length, body.size() - at));
     request.bodies.push_back(body.sub(at, length));
     at += length;
   }
@@ -127,19 +151,23 @@ PublishParse split_binary(PublishRequest request, const Slice& body, const Publi
 
 // Four zero bytes, and then the binary form, in which each message begins with its attributes.
 PublishParse split_with_attributes(PublishRequest request, const Slice& body, PublishLimits limits) {
-  if (!request.attributes().empty())
-    return publish_refused(400, "E_BAD_ARGUMENT", "with binary=attributes, key and traceparent belong into the body");
+  if (!request.key.empty()) return publish_refused(400, "E_BAD_ARGUMENT", "with binary=attributes, the key belongs in the body");
   if (body.size() < 4 || load32(body.data()) != 0)
     return publish_refused(400, "E_BAD_BODY", "with binary=attributes, the body begins with four zero bytes");
+  request.drop_traceparents();  // Only those in the body count.
   const std::uint64_t message_bytes_max = std::exchange(limits.message_bytes_max, UINT32_MAX);
   PublishParse parsed = split_binary(std::move(request), body.sub(4, body.size() - 4), limits);
-  for (Slice& message : parsed.request.bodies) {
+  const std::size_t count = parsed.request.bodies.size();
+  for (std::size_t i = 0; i < count; ++i) {
+    Slice& message = parsed.request.bodies[i];
     std::string_view text = text_of(message.bytes());
-    const std::optional<Attributes> attributes = take_attributes(text);
-    if (!attributes || text.empty() || text.size() > message_bytes_max) return publish_refused(413, "BAD_MESSAGE");
-    if (const std::string_view defect = defect_of(*attributes); !defect.empty())
-      return publish_refused(400, "E_BAD_ARGUMENT", defect);
-    parsed.request.own.push_back(*attributes);
+    const std::optional<Attributes> given = take_attributes(text);
+    if (!given) return publish_refused(413, "BAD_MESSAGE", message_name(i, count) + " ends inside its key or its traceparent");
+    if (auto refusal = refuse_size(i, count, text.size(), message_bytes_max)) return {std::move(refusal), {}};
+    const Attributes& kept = parsed.request.own.emplace_back(given->key, usable_traceparent(given->traceparent));
+    if (const std::string_view defect = defect_of(kept); !defect.empty())
+      return publish_refused(400, "E_BAD_ARGUMENT", fmt::format("{}: {}", message_name(i, count), defect));
+    if (kept.traceparent.empty() && !given->traceparent.empty()) ++parsed.request.lost_own;
     const auto bytes = static_cast<std::uint32_t>(text.size());
     message = message.sub(message.size() - bytes, bytes);
   }
@@ -153,10 +181,22 @@ std::vector<Attributes> PublishRequest::attributes() const {
   return std::ranges::all_of(own, &Attributes::empty) ? std::vector<Attributes>() : own;
 }
 
+std::uint64_t PublishRequest::stored_bytes() const {
+  std::uint64_t bytes = storage::envelopes_bytes(bodies, attributes());
+  for (const Slice& body : bodies) bytes += body.size();
+  return bytes;
+}
+
+void PublishRequest::drop_traceparents() {
+  if (!std::exchange(traceparent, {}).empty()) lost_traceparent = true;
+  for (Attributes& each : own)
+    if (!std::exchange(each.traceparent, {}).empty()) ++lost_own;
+}
+
 HttpRefusal level_too_low(std::uint32_t level, bool in_pod) {
-  const std::string detail = fmt::format(
-      "key and traceparent need storage feature level {0}, and this Broker is at {1}; set {2} to {0}, which cannot be undone",
-      storage::kKeyLevel, level, in_pod ? "queue.storageFeatureLevel" : "storage.feature_level");
+  const std::string detail =
+      fmt::format("a key needs storage feature level {0}, and this Broker is at {1}; set {2} to {0}, which cannot be undone",
+                  storage::kKeyLevel, level, in_pod ? "queue.storageFeatureLevel" : "storage.feature_level");
   return {http::error_response(409, "E_FEATURE_LEVEL", detail), "storage.feature_level"};
 }
 
@@ -197,8 +237,14 @@ PublishParse parse_mpub(std::string_view query, const Slice& body, const Publish
   return text_mode ? split_lines(std::move(request), body, limits) : split_binary(std::move(request), body, limits);
 }
 
-HttpRefusal body_too_long(bool batch) {
-  return {http::error_response(413, batch ? "BODY_TOO_BIG" : "MSG_TOO_BIG"), batch ? kBodyBytesKey : kMessageBytesKey};
+HttpRefusal message_too_big(std::string_view subject, std::uint64_t bytes_max, std::string_view code) {
+  const std::string detail = fmt::format("{} exceeds {}, which is {} bytes", subject, kMessageBytesKey, bytes_max);
+  return {http::error_response(413, code, detail), kMessageBytesKey};
+}
+
+HttpRefusal batch_too_big(std::string_view subject, std::uint64_t bytes_max) {
+  const std::string detail = fmt::format("{} exceeds {}, which is {} bytes", subject, kBodyBytesKey, bytes_max);
+  return {http::error_response(413, "BODY_TOO_BIG", detail), kBodyBytesKey};
 }
 
 http::Response outcome_response(const queue::Outcome& outcome) {

@@ -28,8 +28,13 @@ struct PublishRequest {
   std::int64_t defer_ms = 0;
   std::string key{}, traceparent{};  // of all bodies
   std::vector<Attributes> own{};     // or else of each, as parts of the request's body
+  bool lost_traceparent = false;     // The parameter was dropped.
+  std::uint64_t lost_own = 0;        // So many of `own` have lost theirs.
 
   std::vector<Attributes> attributes() const;  // none, one for all bodies, or one for each
+  std::uint64_t stored_bytes() const;          // of the bodies and their envelopes
+  void drop_traceparents();
+  std::uint64_t dropped_traceparents() const { return lost_traceparent ? bodies.size() : lost_own; }  // in messages
 };
 // Either a refusal or a request.
 struct PublishParse {
@@ -43,9 +48,10 @@ std::optional<http::Response> mpub_topic_refusal(std::string_view query);
 
 // "OK", or with ids=true a JSON object, for clients that cannot read the header with the first id.
 http::Response published_response(std::string_view query, std::uint64_t first_id, std::uint64_t count);
-HttpRefusal level_too_low(std::uint32_t level, bool in_pod);  // for attributes
-// The body of a request is longer than its route allows.
-HttpRefusal body_too_long(bool batch);
+HttpRefusal level_too_low(std::uint32_t level, bool in_pod);  // for a key
+// `subject` says what is too large, such as "the message" or "line 3 (2000 bytes)".
+HttpRefusal message_too_big(std::string_view subject, std::uint64_t bytes_max, std::string_view code = "MSG_TOO_BIG");
+HttpRefusal batch_too_big(std::string_view subject, std::uint64_t bytes_max);
 http::Response outcome_response(const queue::Outcome& outcome);  // of a failed engine call
 
 }  // namespace rq::broker

@@ -8,6 +8,7 @@ namespace rq::broker {
 struct BrokerCounters {
   std::uint64_t publish_messages = 0, publish_bytes = 0, delivered_messages = 0, protocol_errors = 0;
   std::uint64_t publish_throttled_requests = 0, publish_throttled_bytes = 0;
+  std::uint64_t dropped_trace_contexts = 0;                   // messages that were stored without theirs
   std::uint64_t auth_failures = 0;                            // AUTH commands and live feeds that were refused or lost it
   std::uint64_t storage_errors = 0;                           // storage failures that a client was told of
   std::uint64_t websocket_messages = 0, websocket_bytes = 0;  // completed frames, their bodies

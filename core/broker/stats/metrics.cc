@@ -78,6 +78,9 @@ void put_runtime(MetricsText& out, const MetricsInput& input) {
               n.publish_throttled_requests);
   out.counter("rustqueue_publish_throttled_bytes_total", "Bytes that the refused publishes would have reserved.",
               n.publish_throttled_bytes);
+  out.counter("rustqueue_dropped_trace_contexts_total",
+              "Messages that were stored without their `traceparent`, because it was invalid or could not be stored.",
+              n.dropped_trace_contexts);
   out.counter("rustqueue_delivered_messages_total",
               "Messages delivered to NSQ consumers and HTTP workers, including redeliveries.", n.delivered_messages);
   out.counter("rustqueue_consumer_fetch_requests_total", "Times that the Broker looked for messages for a ready consumer.",

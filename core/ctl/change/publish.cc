@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <boost/json/value.hpp>
 
+#include "core/base/attributes.h"
 #include "core/ctl/common/holding.h"
 #include "core/ctl/common/json_text.h"
 #include "core/ctl/common/table.h"
@@ -20,6 +21,8 @@ void put_size(std::string& out, std::size_t size) {
 
 void Publish::start(Now now) {
   if (command_.message) messages_.push_back(*command_.message);
+  if (!command_.traceparent.empty() && usable_traceparent(command_.traceparent).empty())
+    session_.terminal.complain("Warning: --traceparent is not one valid W3C trace context, so it is dropped");
   unanswered_ = session_.brokers.size();
   for (const Broker& broker : session_.brokers) session_.calls.ask(broker.name, {.target = "/info", .limit_ns = kReadNs}, now);
 }
@@ -86,20 +89,20 @@ void Publish::send_batch(Now now) {
   for (in_flight_ = 1; in_flight_ < most && bytes + messages_[in_flight_].size() <= kBatchBytesMax; ++in_flight_)
     bytes += messages_[in_flight_].size();
   const std::string& token = session_.tokens.publish.empty() ? session_.command.tokens.admin : session_.tokens.publish;
+  // The Broker counts an invalid one, so it gets that too, but not so much of it that the URL is refused.
+  const std::string traceparent = command_.traceparent.substr(0, Attributes::kKeyBytesMax);
   Question request{.method = "POST", .token = token, .limit_ns = 60 * kSecond, .repeatable = false};
   if (in_flight_ == 1) {
     request.target = target_of("/pub", {{"topic", command_.argument},
                                         {"defer", command_.defer_ms > 0 ? std::to_string(command_.defer_ms) : ""},
                                         {"key", command_.key},
-                                        {"traceparent", command_.traceparent},
+                                        {"traceparent", traceparent},
                                         {"ids", "true"}});
     request.body = messages_.front();
   } else {
-    request.target = target_of("/mpub", {{"topic", command_.argument},
-                                         {"binary", "true"},
-                                         {"key", command_.key},
-                                         {"traceparent", command_.traceparent},
-                                         {"ids", "true"}});
+    request.target = target_of(
+        "/mpub",
+        {{"topic", command_.argument}, {"binary", "true"}, {"key", command_.key}, {"traceparent", traceparent}, {"ids", "true"}});
     put_size(request.body, in_flight_);
     for (std::size_t i = 0; i < in_flight_; ++i) {
       put_size(request.body, messages_[i].size());

@@ -26,6 +26,7 @@ EVERYWHERE = [
     ("answer", "the text form of /stats names its own compiler", r"built w/\S+\)", "built w/X)"),
     ("more", "keys of this Broker behind nsqd's", r', "(name|mode)": "[^"]*"|, "(memory_depth|timeouts_since_finish|requeues_since_finish|requeuing_seconds|last_finish_ts|unready_seconds|ready_seconds|last_finish_seconds|last_receive_seconds|lost_consumers|first_lost_seconds|last_lost_seconds|unanswered_seconds|node_id|data_format|committing_bytes)": [0-9]+|, "blocked_by_ack_window": (true|false)|, "outcomes": \{[^}]*\}', ""),
     ("answer", "a text beside the code of an error", r', "detail": "[^"]*"', ""),
+    ("answer", "an error that nsqd does not have names its sizes", r"(MPUB (?:trailing bytes|message\(\d+\) exceeds body size|invalid message count \d+))(?:: body size \d+ > \d+ used| \d+| > 65536)$", r"\1"),
     ("answer", "some unprintable characters of a refused name have another escape", r' name ".*" is not valid', in_hexadecimal),
     ("answer", "empty lists instead of null", r'"(topics|clients|producers)": null', r'"\1": []'),
     ("answer", "an empty list is a list also alone (/config/nsqlookupd_tcp_addresses)", r"^null$", "[]"),
