@@ -151,6 +151,8 @@ struct Config {
     bool requires_auth() const { return users_file || !auth_http_addresses.empty(); }
     // Whoever needs a credential on the NSQ port must not get around it by publishing or administering over HTTP.
     bool guards_http() const { return users_file || (!leaves_http_open && (requires_auth() || tls.requires_certificate())); }
+    // Administration is never more open than publishing.
+    bool guards_admin() const { return admin_token_file || publish_token_file || guards_http(); }
     bool admits_by_certificate() const { return tls.requires_certificate() && !requires_auth(); }  // and by nothing else
     bool identifies_consumers() const { return requires_auth() || tls.effective_client_auth() != ClientAuth::none; }
     // An admin token alone does not close the routes that receive, as it does not close the NSQ port.
@@ -162,7 +164,7 @@ struct Config {
     // `open_bodies` applies only if anybody could consume the messages anyway.
     bool shows_bodies() const { return admin_token_file || users_file || (open_bodies && !identifies_consumers()); }
     // Without a console token anybody counts as the Console, who must not get around a protected administration.
-    bool can_trust_console() const { return console_token_file || (!admin_token_file && !guards_http()); }
+    bool can_trust_console() const { return console_token_file || !guards_admin(); }
     bool shows_console_errors() const { return console_errors && shows_bodies(); }  // An error can quote a body.
   } security;
 

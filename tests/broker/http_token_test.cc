@@ -156,6 +156,22 @@ TEST(HttpToken, B_58_AnUnreadableRegistryFileClosesTheRegistryToTheConsoleToo) {
   EXPECT_EQ(result_of(g.h.http("GET", "/v1/registry", "", bearer("console"))), "503 E_AUTH_UNAVAILABLE");
 }
 
+TEST(HttpToken, APublishTokenAloneClosesTheAdminRoutes) {
+  BrokerHarness h(1, [](broker::Config& config) { config.security.publish_token_file = "publish"; });
+  h.disk().put("publish", "publish");
+  ASSERT_TRUE(h.start());
+  EXPECT_EQ(h.http("POST", "/pub?topic=t", "x", bearer("publish")).status, 200);
+  for (const char* target : {"/topic/delete?topic=t", "/topic/empty?topic=t", "/channel/create?topic=t&channel=c", "/v1/drain"})
+    for (const Headers& headers : {Headers(), bearer("publish")}) {
+      const HttpReply reply = h.http("POST", target, "", headers);
+      EXPECT_EQ(reply.status, 401) << target;
+      EXPECT_TRUE(reply.body.contains("set security.admin_token_file")) << reply.body;
+    }
+  for (const char* target : {"/v1/registry", "/v1/observe", "/stats", "/v1/health"})
+    EXPECT_EQ(h.http("GET", target).status, 200) << target;
+  EXPECT_EQ(broker::open_token_classes(h.config().security), "registry,console");
+}
+
 // Said once at start.
 TEST(HttpToken, ClassesWithoutAFileAreNamed) {
   broker::Config::Security security;

@@ -324,7 +324,7 @@ TEST(PullAccess, FollowsTheBrokersOtherCredentials) {
       {true, true, false, false, {204, 204, 404, 404}, ""},
       {true, true, true, false, {401, 204, 401, 404}, "the admin token"},
       {true, true, false, true, {401, 204, 401, 404}, "the admin token"},
-      {true, false, true, false, {403, 403, 404, 404}, "security.admin_token_file"},
+      {true, false, true, false, {403, 403, 403, 403}, "security.admin_token_file"},
       {true, false, false, true, {403, 403, 403, 403}, "security.users_file"},
   };
   for (const Case& each : cases) {

@@ -63,7 +63,7 @@ http::Response consumer_refusal(const Config& config, Route route, bool has_toke
                   switch_helps ? ", or set queue.http_consumers (in the chart, queue.httpConsumers)" : ""));
 }
 
-// Empty unless a class is closed only because the NSQ port asks for credentials, so that no token can open it.
+// Empty unless a class is closed only because other ways in need credentials, so that no token can open it.
 std::string missing_token_file(const Config::Security& security, TokenClass wanted) {
   const bool lacks_file = (wanted == TokenClass::publish && !security.publish_token_file) ||
                           (wanted == TokenClass::admin && !security.admin_token_file);

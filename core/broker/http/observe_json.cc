@@ -110,7 +110,7 @@ void put_access(JsonWriter& json, const Config& config, const wire::AccessState&
   json.key("auth").value(security.requires_auth());
   json.key("live_feed").value(config.websocket.enabled && !security.admits_by_certificate());
   json.key("publish_token").value(security.publish_token_file || security.guards_http());
-  json.key("admin_token").value(security.admin_token_file || security.guards_http());
+  json.key("admin_token").value(security.guards_admin());
   wire::put_fields(json, state);
   json.end_object();
 }

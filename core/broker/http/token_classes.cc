@@ -91,6 +91,7 @@ TokenClasses::Verdict TokenClasses::check(TokenClass wanted, std::string_view pr
   const bool needs_credential = guards_http_ && !is_certified;
   const auto one = [&](std::size_t which) {
     const std::optional<io::TokenFile>& file = sources_[which].file;
+    if (!file && which == kAdmin && sources_[kPublish].file) return Verdict::unauthorized;  // also for a certified client
     if (!file) return needs_credential && (which == kPublish || which == kAdmin) ? Verdict::unauthorized : Verdict::ok;
     if (!file->token()) return Verdict::unavailable;
     return io::same_token(*file->token(), presented) ? Verdict::ok : Verdict::unauthorized;
@@ -140,7 +141,7 @@ bool TokenClasses::is_registry_token(std::string_view presented) const {
 std::string open_token_classes(const Config::Security& security) {
   const std::pair<const char*, bool> classes[] = {
       {"publish", !security.publish_token_file && !security.guards_http()},
-      {"admin", !security.admin_token_file && !security.guards_http()},
+      {"admin", !security.guards_admin()},
       {"registry", !security.registry_token_file && !security.console_token_file},
       {"console", !security.console_token_file},
   };

@@ -1,7 +1,7 @@
 // Which token opens which HTTP routes: a class of routes has one file, read at start and once a second (core/io/token_file.h).
 //
-//  I1 A class without a file is open, except that publishing and administration need a credential if the NSQ port does. A class
-//     whose latest reading failed is closed, never open.
+//  I1 A class without a file is open, except that publishing and administration need a credential if the NSQ port does, and that
+//     a publish token closes administration too. A class whose latest reading failed is closed, never open.
 //  I2 The previous registry token stays valid for a while, so that rotating it does not hide the Broker from discovery. Every
 //     other token ends as soon as its file changes.
 //  I3 The consumers' routes have no file of their own. They are open on a Broker that asks no client for a credential. On any
