@@ -163,7 +163,8 @@ rq_part(bench "bench/*.cc;bench/*/*.cc" nsq http)
 # What main() of any program needs.
 rq_part(run services/program/run.cc real)
 target_compile_definitions(rq_run PRIVATE ASIO_STANDALONE ASIO_NO_DEPRECATED)
-rq_part(command_line "services/program/command_line.cc;services/program/stray_variables.cc" base)
+rq_part(stray_variables services/program/stray_variables.cc base)
+rq_part(command_line services/program/command_line.cc stray_variables)
 rq_part(lists services/program/lists.cc base)
 rq_part(toml "services/program/topics_file.cc;services/program/users_file.cc;services/program/toml.cc" declared users)
 # Where a program finds its API server. Only those that ask one are linked with it, and so with a reader of YAML.
@@ -186,7 +187,7 @@ rq_options(rustqueue-operator operator kubeconfig toml)
 # The tests of rustqueuectl link its command line too. These files share one translation unit, since each needs CLI11.
 set(ctl_options command_line completion queue_options queue_usage since usage)
 list(TRANSFORM ctl_options REPLACE ".+" "services/rustqueuectl/\\0.cc")
-rq_part(rustqueuectl_options "${ctl_options}" ctl)
+rq_part(rustqueuectl_options "${ctl_options}" ctl stray_variables)
 
 if(RQ_FAULT_INJECTION)
   rq_part(ledger ledger/*.cc base)

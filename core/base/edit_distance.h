@@ -26,4 +26,16 @@ inline std::size_t edit_distance(std::string_view a, std::string_view b) {
   return row.back();
 }
 
+// The key that `given` misspells or is the first words of, as "ttl" is of "ttl_seconds". Empty if none is near.
+inline std::string_view nearest_key(std::string_view given, const std::vector<std::string_view>& keys) {
+  std::string_view nearest;
+  std::size_t least = given.size() / 4 + 2;
+  for (const std::string_view key : keys) {
+    const bool begins = key.starts_with(given) && key.substr(given.size()).starts_with('_');
+    const std::size_t distance = begins ? 1 : edit_distance(given, key);
+    if (distance < std::exchange(least, std::min(least, distance))) nearest = key;
+  }
+  return nearest;
+}
+
 }  // namespace rq

@@ -9,7 +9,6 @@
 
 #include "core/base/text.h"
 #include "core/base/time.h"
-#include "core/base/utc.h"
 
 namespace rq {
 namespace {
@@ -103,10 +102,8 @@ std::string duration_doubt(std::string_view text) {
   text = trimmed(text, " \t\r\n");
   std::string_view rest = text;
   take_leading(rest, "0123456789._ ");
-  const auto ns = parse_nanoseconds(text);
-  if (!ns || rest.substr(0, rest.find_first_of("0123456789. ")) != "M") return {};
-  return fmt::format("\"{}\" is read as {}, because M means minutes; write m for minutes, or d for days", text,
-                     duration_text(*ns));
+  if (!parse_nanoseconds(text) || rest.substr(0, rest.find_first_of("0123456789. ")) != "M") return {};
+  return fmt::format("\"{}\" could mean months or minutes; write m for minutes, or d for days", text);
 }
 
 std::optional<SettingUnit> SettingUnit::of(std::string_view name) {

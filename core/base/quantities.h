@@ -17,7 +17,7 @@ std::optional<std::uint64_t> parse_bytes(std::string_view text);
 std::optional<std::uint64_t> parse_seconds(std::string_view text);
 std::optional<std::int64_t> parse_nanoseconds(std::string_view text);
 
-// A sentence that says how a valid duration was read, if its writer may have meant another one. Otherwise empty.
+// The error for a duration that parses, but whose writer may have meant another one, as with "1M". Otherwise empty.
 std::string duration_doubt(std::string_view text);
 
 // The unit of a setting, which is also that of a bare number.

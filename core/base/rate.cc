@@ -24,7 +24,9 @@ std::optional<Rate> parse_rate(std::string_view text) {
   const std::size_t slash = text.find('/');
   if (slash == text.npos) return std::nullopt;
   const auto runs = parse_decimal(trimmed(text.substr(0, slash), " \t\r\n"));
-  const std::string name = lower(trimmed(text.substr(slash + 1), " \t\r\n"));
+  const std::string_view written = trimmed(text.substr(slash + 1), " \t\r\n");
+  if (written == "M") return std::nullopt;  // It could be a monthly quota.
+  const std::string name = lower(written);
   const RateUnit* unit = std::ranges::find(kRateUnits, std::string_view(name), &RateUnit::name);
   if (!runs || *runs == 0 || *runs > Rate::kRunsMax || unit == std::end(kRateUnits)) return std::nullopt;
   return Rate{*runs, unit->ns};

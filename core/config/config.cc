@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "core/base/edit_distance.h"
 #include "core/base/host_port.h"
 #include "core/base/json_writer.h"
 #include "core/base/listen_default.h"
@@ -198,6 +199,14 @@ struct EnvironmentSetter {
   }
 };
 
+std::string section_hint(std::string_view name) {
+  std::vector<std::string_view> sections;
+  for (const ConfigKey& key : config_table())
+    if (key.name.contains('.')) sections.push_back(key.name.substr(0, key.name.rfind('.')));
+  const std::string_view meant = name == "tls" ? "security.tls" : nearest_key(name, sections);
+  return meant.empty() ? "" : "; did you mean [" + std::string(meant) + "]?";
+}
+
 Failure apply_file(Config& config, const ConfigFile& file) {
   for (const auto& [name, value] : file) {
     const bool table = std::holds_alternative<std::monostate>(value);
@@ -206,7 +215,7 @@ Failure apply_file(Config& config, const ConfigFile& file) {
     const ConfigKey* key = find_config_key(name);
     if (key == nullptr) {
       if (is_config_section(name)) return name + ": expected a table, found " + type_name(value);
-      return (table ? "unknown section or type of value: " : "unknown key: ") + name;
+      return table ? "unknown section or type of value: " + name + section_hint(name) : "unknown key: " + name + key_hint(name);
     }
     if (Failure failure = std::visit(FileSetter{*key, value}, key->slot(config))) return name + ": " + *failure;
     config.given_keys.push_back(key->name);

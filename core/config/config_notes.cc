@@ -3,28 +3,22 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <iterator>
 
+#include "core/base/edit_distance.h"
 #include "core/base/host_port.h"
 #include "core/base/json_writer.h"
+#include "core/base/known_variables.h"
 #include "core/base/quantities.h"
 #include "core/base/text.h"
-#include "core/base/variables.h"
 #include "core/config/config_keys.h"
+#include "core/config/values.h"
 #include "core/io/address_forms.h"
 
 namespace rq::broker {
 namespace {
 
-// Our programs and scripts often share one environment. Here and below, a name is what follows kVariablePrefix.
-bool is_read_elsewhere(std::string_view name) {
-  constexpr std::string_view kFamilies[] = {"CONSOLE_", "DISCOVERY_", "KODO_", "OPERATOR_", "PROXY_"};
-  constexpr std::string_view kNames =
-      " ATTEMPTS AUTH_SECRET_FILE BIND BROKERS BROKER_HTTP_PORT BROKER_SERVICE CONFIG DEFAULT_DATA_PATH "
-      "ENDPOINT_SLICE_TIMEOUT_MS FALLBACK_TOKEN_FILES KEY LISTEN_EVERYWHERE LOOKUP MESSAGE_ID NAME NAMESPACE "
-      "PUBLISH_TOKEN_FILE REGISTRY_TOKEN_FILE SETUP TLS_CA TLS_CERT TLS_KEY TOKEN_FILE TRACEPARENT ";
-  return kNames.find(fmt::format(" {} ", name)) != kNames.npos ||
-         std::ranges::any_of(kFamilies, [&](std::string_view family) { return name.starts_with(family); });
-}
+constexpr std::string_view kBrokerProgram = "rustqueued";
 
 // A key's short variable comes before its full one, so a hint prefers it.
 std::vector<OwnVariable> own_variables(const Config& config) {
@@ -63,8 +57,8 @@ void add_unread_variables(const Config& config, const Environment& environment, 
     const std::string_view name = variable.substr(kVariablePrefix.size());
     const auto sets = [&](const ConfigKey& key) { return variable == key.environment || variable == key.full_variable(); };
     if (is_service_link(name, each.second) || std::ranges::any_of(config_table(), sets)) continue;
-    if (name == "URL" || name == "CA_FILE") continue;  // The client libraries read these, often in the same shell.
-    if (is_read_elsewhere(name)) {
+    if (name == "CA_FILE") continue;  // The client libraries read it, often in the same shell.
+    if (is_known_variable(name) || is_of_another_family(kBrokerProgram, name)) {
       if (each.second.empty() || each.second == "false") continue;
       if (std::string doubt = doubt_of_foreign_variable(name, config); !doubt.empty()) out.push_back(std::move(doubt));
       continue;
@@ -88,14 +82,38 @@ std::string_view host_defect(std::string_view host) {
   return std::ranges::all_of(host, fits) ? "" : "is neither a host name nor an IP address";
 }
 
-// The operator always names a CA file. It also writes require_client_certificate, which shows that the choice was made.
-bool seems_to_verify_clients(const Config& config) {
-  const Config::Tls& tls = config.security.tls;
-  if (!tls.present || !tls.client_ca_file || tls.effective_client_auth() == ClientAuth::require_verify) return false;
-  if (tls.client_auth != ClientAuth::none) return true;
-  const auto is_https = [](const std::string& address) { return address.starts_with("https://"); };
-  return !config.gives("security.tls.require_client_certificate") && !config.gives("security.tls.client_auth") &&
-         std::ranges::none_of(config.security.auth_http_addresses, is_https);
+constexpr std::string_view kIdleCa =
+    "security.tls.client_ca_file is set, but clients are verified only with security.tls.client_auth = \"require-verify\"";
+
+bool has_idle_ca(const Config::Tls& tls) {
+  return tls.present && tls.client_ca_file && tls.effective_client_auth() != ClientAuth::require_verify;
+}
+
+// The CA also verifies auth servers. And the operator always names one, but says in so many words that it verifies no client.
+bool explains_idle_ca(const Config& config) {
+  const auto is_https = [](const std::string& address) {
+    const auto server = parse_auth_server(address);
+    return server && server->url.https;
+  };
+  return config.gives("security.tls.require_client_certificate") ||
+         (config.gives("security.tls.client_auth") && config.security.tls.client_auth == ClientAuth::none) ||
+         std::ranges::any_of(config.security.auth_http_addresses, is_https);
+}
+
+// A key of the same name in another section comes first.
+std::string_view nearest_config_key(std::string_view name) {
+  const auto last_part = [](std::string_view key) { return key.substr(key.rfind('.') + 1); };
+  const std::vector<std::string_view> keys = config_keys();
+  std::vector<std::string_view> namesakes;
+  std::ranges::copy_if(keys, std::back_inserter(namesakes),
+                       [&](std::string_view key) { return last_part(key) == last_part(name); });
+  if (namesakes.empty()) return nearest_key(name, keys);
+  return std::ranges::min(namesakes, {}, [&](std::string_view key) { return edit_distance(name, key); });
+}
+
+std::string unit_doubt(std::string_view key, const std::string& text) {
+  const auto unit = SettingUnit::of(key);
+  return unit ? unit->doubt(text) : "";
 }
 
 }  // namespace
@@ -120,15 +138,14 @@ std::vector<std::string> doubts(const Config& config) {
         "2 allows one delivery, and 0 any number");
   if (config.security.tls.required_for_http && !config.network.https_address)
     out.emplace_back("security.tls.required_for_http is true and there is no HTTPS listener, so no HTTP route can be reached");
-  if (seems_to_verify_clients(config))
+  if (auto idle = idle_security_setting(config))
+    out.push_back(std::move(*idle));
+  else if (has_idle_ca(config.security.tls) && config.security.tls.client_auth != ClientAuth::none)
+    out.emplace_back(kIdleCa);
+  if (config.security.publish_token_file && !config.security.admin_token_file && !config.security.users_file)
     out.emplace_back(
-        "security.tls.client_ca_file is set, but clients are verified only with security.tls.client_auth = \"require-verify\"");
-  if (config.security.console_dead_letters && !config.security.can_trust_console())
-    out.emplace_back("security.console_dead_letters needs security.console_token_file, because administration is protected");
-  if (config.security.console_errors && !(config.security.console_dead_letters && config.security.shows_bodies()))
-    out.emplace_back(
-        "security.console_errors has no effect: it needs security.console_dead_letters, and a Broker that shows bodies "
-        "(see security.open_bodies)");
+        "security.publish_token_file also closes the admin routes, so nobody can drain this Broker or change a Topic until you "
+        "set security.admin_token_file");
   const std::string_view defect = host_defect(config.node.broadcast_address);
   if (!defect.empty() && !config.network.tcp_address.starts_with(io::kUnixForm))
     out.push_back(fmt::format("node.broadcast_address {} {}, so consumers that use a lookup may not reach this Broker",
@@ -136,23 +153,55 @@ std::vector<std::string> doubts(const Config& config) {
   return out;
 }
 
-std::vector<std::string> spelling_doubts(const ConfigFile& file, const Environment& environment) {
+std::vector<std::string> spelling_doubts(const Environment& environment, const Config& config) {
   std::vector<std::string> out;
-  const auto judge = [&](std::string_view key, const std::string& text) {
-    const auto unit = SettingUnit::of(key);
-    if (const std::string doubt = unit ? unit->doubt(text) : ""; !doubt.empty()) out.push_back(fmt::format("{}: {}", key, doubt));
-  };
-  for (const auto& [key, value] : file)
-    if (const auto* text = std::get_if<std::string>(&value)) judge(key, *text);
   for (const ConfigKey& key : config_table()) {
     const auto* used = key.variable_in(environment);
     if (used == nullptr) continue;
-    judge(key.name, used->second);
+    if (const std::string doubt = unit_doubt(key.name, used->second); !doubt.empty())
+      out.push_back(fmt::format("{}: {}", used->first, doubt));
     if (const auto full = environment.find(key.full_variable()); full != environment.end() && full->second != used->second)
       out.push_back(fmt::format("{} is ignored, because {} is set too", full->first, used->first));
   }
-  if (const auto config = load_config(file, environment)) add_unread_variables(*config, environment, out);
+  add_unread_variables(config, environment, out);
   return out;
+}
+
+std::optional<std::string> ambiguous_value(std::string_view key, const ConfigValue& value) {
+  const auto* text = std::get_if<std::string>(&value);
+  const std::string doubt = text != nullptr ? unit_doubt(key, *text) : "";
+  return doubt.empty() ? std::nullopt : std::optional(fmt::format("{}: {}", key, doubt));
+}
+
+std::optional<std::string> misspelt_variable(const Environment& environment) {
+  std::vector<OwnVariable> own;
+  for (const ConfigKey& key : config_table()) {
+    if (!key.environment.empty()) own.push_back({std::string(key.environment)});
+    own.push_back({key.full_variable()});
+    if (const auto* used = key.variable_in(environment))
+      if (const std::string doubt = unit_doubt(key.name, used->second); !doubt.empty())
+        return fmt::format("{} ({}): {}", used->first, key.name, doubt);
+  }
+  for (OwnVariable& other : variables_of(kBrokerProgram)) own.push_back(std::move(other));
+  for (const auto& [variable, value] : environment)
+    if (std::string refusal = variable_refusal(kBrokerProgram, own, variable, value); !refusal.empty()) return refusal;
+  return std::nullopt;
+}
+
+std::optional<std::string> idle_security_setting(const Config& config) {
+  const Config::Security& security = config.security;
+  if (has_idle_ca(security.tls) && !explains_idle_ca(config)) return fmt::format("{}; set that, or remove the CA", kIdleCa);
+  if (security.console_dead_letters && !security.can_trust_console())
+    return "security.console_dead_letters needs security.console_token_file, because administration is protected";
+  if (security.console_errors && !(security.console_dead_letters && security.shows_bodies()))
+    return "security.console_errors has no effect: it needs security.console_dead_letters, and a Broker that shows bodies "
+           "(see security.open_bodies)";
+  return std::nullopt;
+}
+
+std::string key_hint(std::string_view name) {
+  const std::string_view meant = nearest_config_key(name);
+  return meant.empty() ? "" : fmt::format("; did you mean {}?", meant);
 }
 
 }  // namespace rq::broker

@@ -1,6 +1,7 @@
 #include "core/declared/document.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <boost/json/serialize.hpp>
@@ -10,6 +11,7 @@
 #include <utility>
 
 #include "core/base/delivery_policy.h"
+#include "core/base/edit_distance.h"
 #include "core/base/json_writer.h"
 #include "core/base/quantities.h"
 #include "core/declared/schedule.h"
@@ -69,12 +71,15 @@ class EntryReader {
   Defect read_list(const Value& list, const std::string& label, std::span<const Setting<Owner>> settings,
                    std::vector<Owner>& out) {
     if (list.is_null()) return std::nullopt;
+    at_ = &list;
     if (!list.is_array()) return fmt::format("{}: expected a list, found {}", label, shown_value(list));
     std::set<std::string> names;
     for (const Value& item : list.get_array()) {
+      at_ = &item;
       std::string place = fmt::format("{}[{}]", label, out.size());
       const Value* name = item.is_object() ? item.get_object().if_contains("name") : &item;
       if (name == nullptr) return place + ": name is missing";
+      at_ = name;
       if (!name->is_string()) return fmt::format("{}: name: expected text in quotes, found {}", place, shown_value(*name));
       place += " " + shown_value(*name);
       Owner& owner = out.emplace_back();
@@ -87,11 +92,32 @@ class EntryReader {
     return std::nullopt;
   }
 
+  const Value* at() const { return at_; }  // the value that a defect is about
+
+ private:
   void warn(std::string warning) {
     if (warnings_.size() < Document::kWarningsMax) warnings_.push_back(std::move(warning));
   }
 
- private:
+  template <class Owner>
+  std::vector<std::string_view> keys_of(std::span<const Setting<Owner>> settings) const {
+    std::vector<std::string_view> keys;
+    for (const Setting<Owner>& setting : settings) keys.push_back(spelled(setting));
+    return keys;
+  }
+
+  // What the writer of an unknown key probably meant.
+  std::string advice_for(std::string_view key, bool in_channel) const {
+    const std::vector<std::string_view> of_topic = keys_of(entry_settings()), of_channel = keys_of(channel_settings());
+    const std::vector<std::string_view>&own = in_channel ? of_channel : of_topic, &other = in_channel ? of_topic : of_channel;
+    const std::string_view near = nearest_key(key, own), misplaced = nearest_key(key, other);
+    if (!near.empty() && misplaced != key) return fmt::format("did you mean {}?", near);
+    if (!misplaced.empty())
+      return fmt::format("{} belongs to {}", misplaced,
+                         in_channel ? "the Topic, above its Channels" : "a Channel in the list channels");
+    return fmt::format("a {} has {}", in_channel ? "Channel" : "Topic", fmt::join(own, ", "));
+  }
+
   template <class Owner>
   std::string_view spelled(const Setting<Owner>& setting) const {
     return reading_.spelling == Reading::Spelling::file ? setting.key : setting.field;
@@ -100,18 +126,20 @@ class EntryReader {
   template <class Owner>
   Defect read_table(const boost::json::object& table, const std::string& place, std::span<const Setting<Owner>> settings,
                     Owner& owner) {
+    const Value* const name = at_;
     for (const auto& member : table) {
+      at_ = &member.value();
       const std::string_view key = member.key();
       const auto setting =
           std::ranges::find_if(settings, [key](const auto& each) { return each.key == key || each.field == key; });
-      if (setting == settings.end()) {
-        warn(fmt::format("{}: unknown key {} is ignored", place, shown_value(Value(member.key()))));
-      } else if (spelled(*setting) != key) {
-        return fmt::format("{}: {}: this key is spelled {} here", place, key, spelled(*setting));
-      } else if (setting->kind != Kind::name && !member.value().is_null()) {
-        if (Defect defect = read_value(*setting, member.value(), fmt::format("{}: {}", place, key), owner)) return defect;
-      }
+      if (setting == settings.end())
+        return fmt::format("{}: unknown key {}; {}", place, shown_value(Value(member.key())),
+                           advice_for(key, std::is_same_v<Owner, Channel>));
+      if (spelled(*setting) != key) return fmt::format("{}: {}: this key is spelled {} here", place, key, spelled(*setting));
+      if (setting->kind == Kind::name || member.value().is_null()) continue;
+      if (Defect defect = read_value(*setting, member.value(), fmt::format("{}: {}", place, key), owner)) return defect;
     }
+    at_ = name;
     if constexpr (std::is_same_v<Owner, Entry>) return finish_entry(place, owner);
     return std::nullopt;
   }
@@ -178,38 +206,45 @@ class EntryReader {
     if (setting.kind == Kind::node && (!number || *number == 0 || *number > kHomeMax))
       return expected(fmt::format("a Broker's node ID, from 1 to {}", kHomeMax));
     if (setting.kind == Kind::duration && value.is_string())
-      if (const std::string doubt = duration_doubt(value.get_string()); !doubt.empty()) warn(place + ": " + doubt);
+      if (const std::string doubt = duration_doubt(value.get_string()); !doubt.empty()) return place + ": " + doubt;
     setting.set(owner, number.value_or(0));
     return std::nullopt;
   }
 
   const Reading& reading_;
   std::vector<std::string>& warnings_;
+  const Value* at_ = nullptr;
 };
 
-}  // namespace
-
-Parsed read_entries(const boost::json::value& list, const Reading& reading) {
+std::expected<Document, RootError> read_document(const Value& list, const Reading& reading) {
   Document document;
   std::vector<Entry> entries;
-  if (Defect defect = EntryReader(reading, document.warnings).read_list(list, "topics", entry_settings(), entries))
-    return std::unexpected(std::move(*defect));
+  EntryReader reader(reading, document.warnings);
+  if (Defect defect = reader.read_list(list, "topics", entry_settings(), entries))
+    return std::unexpected(RootError{std::move(*defect), reader.at()});
   document.declarations = Declarations(std::move(entries));
   return document;
 }
 
-Parsed read_file_root(const boost::json::value& root, const Reading& reading) {
-  if (!root.is_object()) return std::unexpected("expected a table, found " + shown_value(root));
-  const Value none;
-  const Value* topics = root.get_object().if_contains("topics");
-  if (topics != nullptr && topics->is_object())
-    return std::unexpected(std::string("topics: each entry begins with [[topics]], not [topics]"));
-  Parsed parsed = read_entries(topics != nullptr ? *topics : none, reading);
-  if (!parsed) return parsed;
-  for (const auto& member : root.get_object())
+}  // namespace
+
+Parsed read_entries(const boost::json::value& list, const Reading& reading) {
+  auto document = read_document(list, reading);
+  if (!document) return std::unexpected(std::move(document.error().text));
+  return std::move(*document);
+}
+
+std::expected<Document, RootError> read_file_root(const boost::json::value& root, const Reading& reading) {
+  const auto refuse = [](const Value& at, std::string text) { return std::unexpected(RootError{std::move(text), &at}); };
+  for (const auto& member : root.as_object())
     if (member.key() != "topics")
-      EntryReader(reading, parsed->warnings).warn(fmt::format("unknown key {} is ignored", shown_value(Value(member.key()))));
-  return parsed;
+      return refuse(member.value(), fmt::format("unknown key {}; the file holds only entries that begin with [[topics]]",
+                                                shown_value(Value(member.key()))));
+  const Value* topics = root.as_object().if_contains("topics");
+  // A template that has failed leaves such a file, which must not lift every limit.
+  if (topics == nullptr) return refuse(root, "it is empty; write topics = [] to declare no Topics");
+  if (topics->is_object()) return refuse(*topics, "topics: each entry begins with [[topics]], not [topics]");
+  return read_document(*topics, reading);
 }
 
 void warn_of_delays(Document& document, std::uint64_t feature_level) {
@@ -228,6 +263,7 @@ void warn_of_delays(Document& document, std::uint64_t feature_level) {
 
 // Valid names need no escapes.
 std::string file_text(const Declarations& declarations) {
+  if (declarations.entries().empty()) return "topics = []\n";
   std::string text;
   for (const Entry& entry : declarations.entries()) {
     text += fmt::format("[[topics]]\nname = \"{}\"\n", entry.name);

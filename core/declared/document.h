@@ -26,13 +26,19 @@ struct Reading {
 struct Document {
   static constexpr std::size_t kWarningsMax = 20;
   Declarations declarations;
-  std::vector<std::string> warnings;  // about unknown keys, which a newer version may know, and keys without effect
+  std::vector<std::string> warnings;  // about keys without effect, and entries that this Broker serves badly
 };
 // An error names the entry and the key.
 using Parsed = std::expected<Document, std::string>;
 
 Parsed read_entries(const boost::json::value& list, const Reading& reading = {});
-Parsed read_file_root(const boost::json::value& root, const Reading& reading = {});  // a table with the list `topics`
+
+struct RootError {
+  std::string text;
+  const boost::json::value* at = nullptr;  // inside the root, so that the caller can name its line
+};
+// `root` is the table of a whole file, which must hold the list `topics` and nothing else.
+std::expected<Document, RootError> read_file_root(const boost::json::value& root, const Reading& reading = {});
 
 // Adds the warnings about delays that a Broker at this feature level serves badly.
 void warn_of_delays(Document& document, std::uint64_t feature_level);

@@ -32,11 +32,15 @@ std::string toml_value(const broker::ConfigKey& key, const broker::ConfigSlot& s
 
 std::string config_text(broker::Config config) {
   broker::Config defaults;
+  // rustqueued refuses a CA that verifies no client, unless the file says so.
+  const broker::Config::Tls& tls = config.security.tls;
+  const bool has_idle_ca = tls.present && tls.client_ca_file && tls.effective_client_auth() != broker::ClientAuth::require_verify;
   std::string out;
   std::string_view section;
   for (const broker::ConfigKey& key : broker::config_table()) {
     const std::string value = toml_value(key, key.slot(config));
-    if (value == toml_value(key, key.slot(defaults))) continue;
+    const bool explains_ca = has_idle_ca && key.name == "security.tls.require_client_certificate";
+    if (value == toml_value(key, key.slot(defaults)) && !explains_ca) continue;
     const std::size_t dot = key.name.rfind('.');
     const std::string_view own = key.name.substr(0, dot == std::string_view::npos ? 0 : dot);
     if (own == "security.tls" && !config.security.tls.present) {  // The section would turn TLS on.

@@ -7,6 +7,7 @@
 #include <CLI/CLI.hpp>
 #include <cstdlib>
 #include <iostream>
+#include <memory>
 
 #include "core/base/listen_default.h"
 #include "core/base/quantities.h"
@@ -16,14 +17,21 @@
 namespace rq::service {
 namespace {
 
+int refuse_use(std::string_view why) {
+  std::cerr << "error: " << why << "\n";
+  return 2;
+}
+
 // A flag whose name ends in a unit also takes other units. Whatever has none is left to the flag's own reader.
-void accept_units(CLI::Option& option) {
+// An ambiguous value goes to `refusal`, because CLI11 would silently skip a variable whose value fails a check.
+void accept_units(CLI::Option& option, const std::shared_ptr<std::string>& refusal) {
   const auto unit = SettingUnit::of(option.get_name());
   if (!unit) return;
-  option.transform([unit, name = option.get_name()](std::string text) {
+  const std::string name = option.get_name() + (option.get_envname().empty() ? "" : " or " + option.get_envname());
+  option.transform([unit, refusal, name](std::string text) {
     const auto value = unit->parse(text);
     if (!value || text.find_first_not_of("0123456789 ") == std::string::npos) return text;
-    if (const std::string doubt = unit->doubt(text); !doubt.empty()) std::cerr << "Warning: " << name << ": " << doubt << "\n";
+    if (const std::string doubt = unit->doubt(text); !doubt.empty()) *refusal = name + ": " + doubt;
     return std::to_string(*value);
   });
 }
@@ -49,7 +57,8 @@ std::string place_listeners(const CLI::App& app, std::initializer_list<ListenFla
 std::optional<int> parse(CLI::App& app, int argc, char** argv) {
   app.set_version_flag("--version", app.get_name() + " " RQ_VERSION);
   keep_paragraphs(*app.get_formatter());
-  for (CLI::Option* option : app.get_options()) accept_units(*option);
+  const auto refusal = std::make_shared<std::string>();
+  for (CLI::Option* option : app.get_options()) accept_units(*option, refusal);
   try {
     app.parse(argc, argv);
   } catch (const CLI::Success& asked) {
@@ -58,7 +67,7 @@ std::optional<int> parse(CLI::App& app, int argc, char** argv) {
     std::cerr << "error: " << error.what() << "\n\n" << app.help();
     return 2;
   }
-  return std::nullopt;
+  return refusal->empty() ? std::nullopt : std::optional(refuse_use(*refusal));
 }
 
 std::optional<int> parse_server(CLI::App& app, int argc, char** argv, std::initializer_list<ListenFlag> listeners,
@@ -66,14 +75,13 @@ std::optional<int> parse_server(CLI::App& app, int argc, char** argv, std::initi
   if (const auto status = parse(app, argc, argv)) return status;
   const char* variable = std::getenv(std::string(kListenEverywhereVariable).c_str());
   const std::string_view everywhere = variable != nullptr ? variable : "false";
-  if (everywhere != "true" && everywhere != "false") {
-    std::cerr << "error: " << kListenEverywhereVariable << ": must be true or false\n";
-    return 2;
-  }
+  if (everywhere != "true" && everywhere != "false")
+    return refuse_use(fmt::format("{}: must be true or false", kListenEverywhereVariable));
   loopback_reason = place_listeners(app, listeners, everywhere == "true");
-  std::vector<OwnVariable> own;
+  std::vector<OwnVariable> own{{std::string(kListenEverywhereVariable), variable != nullptr}};
   for (const CLI::Option* option : app.get_options())
     if (!option->get_envname().empty()) own.push_back({option->get_envname(), option->count() > 0});
+  if (const std::string refusal = environment_refusal(app.get_name(), own); !refusal.empty()) return refuse_use(refusal);
   for (char** entry = environ; *entry != nullptr; ++entry)
     if (const std::string doubt = stray_variable_doubt(app.get_name(), own, *entry); !doubt.empty())
       std::cerr << "Warning: " << doubt << "\n";

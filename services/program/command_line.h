@@ -21,9 +21,9 @@ struct ListenFlag {
   std::string& address;
 };
 
-// The same for a server whose options are its whole configuration. It also warns of the variables that seem to configure or to
-// protect it, and do not. If the environment asks for it, the listeners that nobody has set move to all interfaces. Otherwise
-// `loopback_reason` tells the log how to move them.
+// The same for a server whose options are its whole configuration. It also refuses a misspelt variable, and warns of another
+// program's that looks like its own. If the environment asks for it, the listeners that nobody has set move to all interfaces.
+// Otherwise `loopback_reason` tells the log how to move them.
 std::optional<int> parse_server(CLI::App& app, int argc, char** argv, std::initializer_list<ListenFlag> listeners,
                                 std::string& loopback_reason);
 

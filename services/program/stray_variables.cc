@@ -1,9 +1,12 @@
 #include "services/program/stray_variables.h"
 
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cctype>
+
+#include "core/base/known_variables.h"
 
 namespace rq::service {
 namespace {
@@ -41,6 +44,17 @@ std::string stray_variable_doubt(std::string_view program, std::span<const OwnVa
   const OwnVariable* meant = meant_variable(name, own);
   return fmt::format("{} has no effect on {}{}", variable, program,
                      meant == nullptr ? "" : "; did you mean " + meant->name + "?");
+}
+
+std::string environment_refusal(std::string_view program, std::span<const OwnVariable> own) {
+  for (char** each = environ; *each != nullptr; ++each) {
+    const std::string_view entry = *each;
+    const std::size_t equals = entry.find('=');
+    if (equals == entry.npos) continue;
+    if (std::string refusal = variable_refusal(program, own, entry.substr(0, equals), entry.substr(equals + 1)); !refusal.empty())
+      return refusal;
+  }
+  return {};
 }
 
 }  // namespace rq::service

@@ -68,6 +68,9 @@ std::string_view line_of_error(std::string_view text, const toml::parse_error& e
 
 std::string explain_toml_error(std::string_view text, const toml::parse_error& error) {
   const std::string description(error.description());
+  if (text.contains('\r') && !text.contains('\n')) return "its lines end in CR alone; save it with LF or CRLF";
+  if (line_of_error(text, error).starts_with("```")) return "remove the fence of the code block";
+  if (description.contains("u00A0")) return "this is a non-breaking space; replace it with a plain one";
   const std::string_view read = line_of_error(text, error).substr(0, error.source().begin.column);
   const std::size_t value = read.find_last_of("=,");
   const bool unquoted =

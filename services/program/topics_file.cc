@@ -28,6 +28,29 @@ boost::json::value json_of_toml(const toml::node& node) {
   return "a date or time";
 }
 
+// The line of `wanted`, which lies somewhere inside `value`, the JSON of `node`. It is 0 for any other value, and for `value`
+// itself.
+toml::source_index line_of_value(const toml::node& node, const boost::json::value& value, const boost::json::value* wanted) {
+  const auto search = [&](const toml::node& inner, const boost::json::value& twin, const toml::source_region& source) {
+    return &twin == wanted ? source.begin.line : line_of_value(inner, twin, wanted);
+  };
+  if (const toml::table* table = node.as_table())
+    for (const auto& [key, member] : *table)
+      if (const toml::source_index line = search(member, value.at(key.str()), key.source())) return line;
+  if (const toml::array* list = node.as_array())
+    for (std::size_t i = 0; i < list->size(); ++i)
+      if (const toml::source_index line = search((*list)[i], value.at(i), (*list)[i].source())) return line;
+  return 0;
+}
+
+bool holds_only_comments(std::string_view text) {
+  try {
+    return text.contains('#') && parse_toml_text(text).empty();
+  } catch (const toml::parse_error&) {
+    return false;
+  }
+}
+
 // The line of a syntax error is shown, because the parser does not know the entry and the key yet.
 std::string syntax_error(std::string_view text, const toml::parse_error& error) {
   constexpr std::size_t kShownBytesMax = 100;
@@ -35,7 +58,10 @@ std::string syntax_error(std::string_view text, const toml::parse_error& error) 
   std::string line(line_of_error(text, error).substr(0, kShownBytesMax));
   for (char& c : line)
     if (c < ' ' || c > '~') c = '?';
-  return fmt::format("line {}, column {}: {}: {}", at.line, at.column, line, explain_toml_error(text, error));
+  const bool follows_a_list = line.contains("[[topics]]") && error.description().contains("redefine");
+  return fmt::format(
+      "line {}, column {}: {}: {}", at.line, at.column, line,
+      follows_a_list ? "topics is already set; remove topics = [] when you add an entry" : explain_toml_error(text, error));
 }
 
 }  // namespace
@@ -45,7 +71,13 @@ declared::Parsed parse_topics_text(std::string_view text, const declared::Readin
   if (!decoded) return std::unexpected(fmt::format("it {}", decoded.error()));
   text = *decoded;
   try {
-    return declared::read_file_root(json_of_toml(parse_toml_text(text)), reading);
+    const toml::table table = parse_toml_text(text);
+    const boost::json::value root = json_of_toml(table);
+    auto document = declared::read_file_root(root, reading);
+    if (document) return std::move(*document);
+    const auto& [error, at] = document.error();
+    const toml::source_index line = line_of_value(table, root, at);
+    return std::unexpected(line == 0 ? error : fmt::format("line {}: {}", line, error));
   } catch (const toml::parse_error& error) {
     return std::unexpected(syntax_error(text, error));
   }
@@ -53,5 +85,10 @@ declared::Parsed parse_topics_text(std::string_view text, const declared::Readin
 
 declared::Parsed parse_topics_file(std::string_view text) { return parse_topics_text(text, {}); }
 declared::Parsed parse_dev_topics_file(std::string_view text) { return parse_topics_text(text, {.dev = true}); }
+
+declared::Parsed parse_pod_topics_file(std::string_view text) {
+  declared::Parsed parsed = parse_topics_file(text);
+  return !parsed && holds_only_comments(text) ? declared::Document() : std::move(parsed);
+}
 
 }  // namespace rq::service

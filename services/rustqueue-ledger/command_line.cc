@@ -5,6 +5,7 @@
 #include <CLI/CLI.hpp>
 
 #include "core/base/quantities.h"
+#include "core/base/text.h"
 #include "services/program/command_line.h"
 #include "services/program/credential_flags.h"
 #include "services/program/lists.h"
@@ -13,7 +14,8 @@ namespace rq::service {
 namespace {
 
 std::string duration(const std::string& text) {
-  return soak::parse_duration(text) ? std::string() : "\"" + text + "\" is not a duration such as 90s, 15m or 24h";
+  return soak::parse_duration(text) ? duration_doubt(trimmed(text, "+-"))
+                                    : "\"" + text + "\" is not a duration such as 90s, 15m or 24h";
 }
 
 // "-rate" is "--rate", as the flags of Go programs are written; "-1" and "-h" stay what they are.

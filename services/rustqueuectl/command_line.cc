@@ -12,11 +12,13 @@
 
 #include "core/base/edit_distance.h"
 #include "core/base/hex.h"
+#include "core/base/known_variables.h"
 #include "core/base/quantities.h"
 #include "core/base/text.h"
 #include "core/base/time.h"
 #include "core/ctl/common/id_list.h"
 #include "core/ctl/common/table.h"
+#include "services/program/stray_variables.h"
 #include "services/rustqueuectl/completion.h"
 #include "services/rustqueuectl/queue_options.h"
 #include "services/rustqueuectl/since.h"
@@ -155,17 +157,14 @@ std::string take(const CtlWords& words, bool terminal, CtlLine& out) {
   return wrong.empty() ? take_queue_options(words, terminal, command) : wrong;
 }
 
-void warn_of_doubtful_times(const CtlWords& words) {
-  const auto warn = [](const std::string& doubt) {
-    if (!doubt.empty()) std::cerr << "Warning: " << doubt << "\n";
-  };
+std::string ambiguous_time(const CtlWords& words) {
   for (const std::string* text : {&words.wait, &words.every, &words.ttl, &words.grace, &words.interval, &words.defer,
                                   &words.backoff, &words.timeout, &words.hold})
-    warn(duration_doubt(*text));
-  if (!words.since.empty()) warn(since_doubt(words.since));
+    if (std::string doubt = duration_doubt(*text); !doubt.empty()) return doubt;
+  return words.since.empty() ? "" : since_doubt(words.since);
 }
 
-// A misspelled variable for TLS would leave the connection in clear text.
+// The libraries' variable for TLS would leave the connection in clear text.
 void warn_of_stray_variables(CtlWords& words) {
   constexpr std::string_view kPrefix = "RUSTQUEUE_";
   if (!ctl::subscribes(words.command.action) || words.command.credentials.want_tls()) return;
@@ -271,11 +270,13 @@ std::variant<CtlLine, int> parse_ctl_line(std::string_view program, std::vector<
   }
   CtlLine line;
   line.names_target = names_target(app, words);
+  if (const std::string wrong = environment_refusal("rustqueuectl", variables_of("rustqueuectl")); !wrong.empty())
+    return refuse(ctl::printable(wrong), 2);
   if (const std::string wrong = take_environment(words); !wrong.empty()) return refuse(wrong, 2);
+  if (const std::string wrong = ambiguous_time(words); !wrong.empty()) return refuse(wrong, 2);
   if (const std::string wrong = take(words, terminal, line); !wrong.empty()) return refuse(wrong, 2);
   if (const std::string wrong = take_ids(words.ids, line); !wrong.empty()) return refuse(wrong, 1);
   if (const std::string wrong = ctl::check(line.command); !wrong.empty()) return refuse(wrong, 1);
-  warn_of_doubtful_times(words);
   warn_of_stray_variables(words);
   return line;
 }

@@ -120,12 +120,12 @@ std::string since_doubt(std::string_view text) {
   if (!since || span.find_first_not_of("0123456789._") != span.npos) return duration_doubt(span);
   const auto [ms, ago] = *since;
   if (ago)
-    return fmt::format("\"{}\" is read as {} ago; add a unit, or write a time such as 11:30", span,
-                       duration_text(ms * kMillisecond));
+    return fmt::format("\"{0}\" could be a duration or a time; add a unit, as in {0}s, or write a time such as 11:30", span);
   // A date with a digit too many or too few is a Unix time before 2001, or one in the future.
   const bool plausible = ms >= 10 * kLeastUnixMs && ms / 1'000 <= std::time(nullptr) + 86'400;
   if (plausible || read_date_ms(with_dashed_date(std::string(span))) == ms) return {};
-  return fmt::format("\"{}\" is no valid date, so it is read as the Unix time {}", span, rfc3339_seconds(ms / 1'000));
+  return fmt::format("\"{}\" is no valid date, and as a Unix time it would be {}; write a date such as 2026-03-01", span,
+                     rfc3339_seconds(ms / 1'000));
 }
 
 }  // namespace rq::service

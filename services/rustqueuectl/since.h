@@ -17,7 +17,7 @@ std::optional<ctl::Since> read_since(std::string_view text);
 // Why the text cannot be trusted: it is a local time, and the file of this machine's zone is missing. Otherwise empty.
 std::string since_refusal(std::string_view text);
 
-// A sentence that says how the text was read, if its writer may have meant another time. Otherwise empty.
+// The error for a text that can be read, but whose writer may have meant another time. Otherwise empty.
 std::string since_doubt(std::string_view text);
 
 }  // namespace rq::service

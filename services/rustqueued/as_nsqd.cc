@@ -137,7 +137,7 @@ int run_as_nsqd(std::string_view program, std::span<const std::string> words) {
   const auto translated = flags::translate(*options, environment, ThisMachine());
   if (!translated) return fatal(*options, translated.error());
   const Loaded loaded{translated->config, translated->overrides, all_warnings(*options, translated->warnings),
-                      broker::spelling_doubts({}, environment)};
+                      broker::spelling_doubts(environment, translated->config)};
 
   // The file may be meant for another machine, so printing it needs neither the certificates nor the directory.
   const bool printing = options->on("print-config");

@@ -14,7 +14,7 @@ CommandLine parse_command_line(int argc, char** argv) {
                  "TOML configuration file (default: built-in defaults); environment variables override it")
       ->envname("RUSTQUEUE_CONFIG")
       ->type_name("PATH");
-  app.add_flag("--check-config", line.check_config, "Validate the configuration and exit");
+  app.add_flag("--check-config", line.check_config, "Validate the configuration and the files that it names, and exit");
   app.add_flag("--strict", line.strict, "Also fail on every warning about the topics file")->needs("--check-config");
   app.add_option("--capabilities-output", line.capabilities_output, "Write this binary's capabilities to PATH as JSON and exit")
       ->type_name("PATH");

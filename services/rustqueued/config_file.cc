@@ -8,14 +8,11 @@
 #include <cerrno>
 #include <cstring>
 
-#include "core/broker/node/topics_file.h"
 #include "core/config/level_choice.h"
 #include "core/config/new_installation.h"
 #include "core/storage/format/new_data.h"
 #include "core/storage/format/paths.h"
 #include "io/real/process.h"
-#include "services/program/topics_file.h"
-#include "services/program/users_file.h"
 #include "services/rustqueued/options.h"
 
 namespace rq::service {
@@ -35,19 +32,22 @@ std::expected<std::string, std::string> read_text(const std::string& path, const
   const int os = errno;
   ::close(fd);
   if (got < 0) return fail(std::strerror(os));
-  if (text.size() > bytes_max) return fail(fmt::format("it is larger than {} MiB", bytes_max >> 20));
+  if (text.size() > bytes_max)
+    return fail(fmt::format("it is larger than {} {}", bytes_max >> (bytes_max < (1 << 20) ? 10 : 20),
+                            bytes_max < (1 << 20) ? "KiB" : "MiB"));
   return text;
 }
 
 std::expected<Loaded, std::string> load(const std::string& path, const broker::Environment& environment) {
   const auto text = path.empty() ? std::string() : read_text(path);
   if (!text) return std::unexpected(text.error());
-  const auto config = path.empty() ? broker::load_config({}, environment) : load_text(path, *text, environment);
+  const auto config = load_text(path, *text, environment);
   if (!config) return std::unexpected(config.error());
   Loaded out{*config,
              broker::overrides(load_text(path, *text, {}).value(), *config, environment),
              {},
-             doubts_of_text(*text, environment)};
+             broker::spelling_doubts(environment, *config),
+             *text};
   const storage::DataPaths paths(config->storage.data_path);
   std::optional<std::string> compatibility;
   if (FileProbe().exists(paths.format())) compatibility = read_text(paths.compatibility()).value_or("");
@@ -61,33 +61,6 @@ std::vector<std::string> Loaded::doubts() const {
   std::vector<std::string> out = broker::doubts(config);
   out.insert(out.end(), spelling_doubts.begin(), spelling_doubts.end());
   return out;
-}
-
-std::expected<std::vector<std::string>, std::string> check_topics_file(const broker::Config& config) {
-  const std::string path = config.queue.topics_file.value_or("");
-  if (path.empty()) return {};
-  if (!FileProbe().exists(path)) {
-    if (!config.in_pod) return std::unexpected(fmt::format("topics file {}: {}", path, broker::kTopicsFileMissing));
-    return std::vector{fmt::format("topics file {} does not exist, and counts as empty", path)};
-  }
-  const auto text = read_text(path, "topics file", declared::kFileBytesMax);
-  if (!text) return std::unexpected(text.error());
-  declared::Parsed parsed = parse_topics_text(*text, {.dev = config.throwaway});
-  if (!parsed) return std::unexpected(fmt::format("topics file {}: {}", path, parsed.error()));
-  broker::warn_of_excess(*parsed, config.queue.max_topics);
-  declared::warn_of_delays(*parsed, config.storage.feature_level);
-  for (std::string& warning : parsed->warnings) warning = fmt::format("topics file {}: {}", path, warning);
-  return std::move(parsed->warnings);
-}
-
-std::expected<void, std::string> check_users_file(const broker::Config& config) {
-  if (!config.security.users_file) return {};
-  const std::string& path = *config.security.users_file;
-  const auto text = read_text(path, "users file", users::kFileBytesMax);
-  if (!text) return std::unexpected(text.error());
-  if (const users::Parsed parsed = parse_users_file(*text); !parsed)
-    return std::unexpected(fmt::format("users file {}: {}", path, parsed.error()));
-  return {};
 }
 
 broker::Environment config_environment() {

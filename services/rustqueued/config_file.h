@@ -17,6 +17,7 @@ struct Loaded {
   std::vector<broker::Override> overrides;
   std::vector<std::string> warnings{};  // about the options of nsqd
   std::vector<std::string> spelling_doubts{};
+  std::string text{};  // of the file
   std::optional<std::uint64_t> memory_limit{};
   std::vector<std::string_view> lowered_keys{};  // to fit that limit
 
@@ -38,9 +39,5 @@ struct FileProbe final : broker::PathProbe {
   bool exists(const std::string& path) const override;
   bool regular_file(const std::string& path) const override;
 };
-
-// Returns the warnings about the topics file of a configuration, or the error for which a start would be refused.
-std::expected<std::vector<std::string>, std::string> check_topics_file(const broker::Config& config);
-std::expected<void, std::string> check_users_file(const broker::Config& config);
 
 }  // namespace rq::service

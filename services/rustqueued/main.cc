@@ -22,6 +22,8 @@
 #include "services/rustqueued/config_file.h"
 #include "services/rustqueued/data_directory.h"
 #include "services/rustqueued/import_nsqd.h"
+#include "services/rustqueued/named_files.h"
+#include "services/rustqueued/options.h"
 #include "services/rustqueued/salvage.h"
 #include "services/rustqueued/scratch_directory.h"
 #include "services/rustqueued/serve.h"
@@ -43,8 +45,7 @@ int write_capabilities(const std::string& path) {
 }
 
 int approve(const rq::service::Loaded& loaded, bool strict) {
-  if (const auto users = rq::service::check_users_file(loaded.config); !users) return fail(users.error());
-  const auto warnings = rq::service::check_topics_file(loaded.config);
+  const auto warnings = rq::service::check_named_files(loaded.config);
   if (!warnings) return fail(warnings.error());
   for (const std::string& warning : *warnings) fmt::print(stderr, "Warning: {}\n", warning);
   for (const std::string& doubt : loaded.doubts()) fmt::print(stderr, "Warning: {}\n", doubt);
@@ -87,9 +88,9 @@ int run(int argc, char** argv) {
   if (!loaded) return fail(loaded.error());
   if (const auto refused = line.dev ? broker::make_throwaway(loaded->config) : std::nullopt) return fail(*refused);
   broker::raise_unset_sizes(loaded->config);
-  const service::FileProbe files;
-  if (const auto violated = broker::validate(loaded->config, &files))
-    return fail("invalid configuration: " + *violated + broker::size_advice(loaded->config));
+  if (const auto refused = service::config_refusal(loaded->config, service::FileProbe()))
+    return fail("invalid configuration: " + service::with_origin(line.config_path, loaded->text, environment, *refused) +
+                broker::size_advice(loaded->config));
   if (line.check_config && line.config_path.empty())
     fmt::print(stderr,
                "Warning: no configuration file was read, only the defaults and the environment; name one with --config\n");

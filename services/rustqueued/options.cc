@@ -6,6 +6,7 @@
 
 #include "core/base/crc32c.h"
 #include "core/base/text_file.h"
+#include "core/config/config_keys.h"
 #include "core/config/config_notes.h"
 #include "core/config/values.h"
 #include "services/program/toml.h"
@@ -54,13 +55,24 @@ flags::FileEntry nsqd_entry(std::string key, const toml::node& node) {
   return {std::move(key), Kind::list, "", std::move(items)};
 }
 
-// Adds one table under its dotted name; an error message, or nothing.
-std::optional<std::string> flatten(const toml::table& table, const std::string& prefix, broker::ConfigFile& out) {
+struct FlatFile {
+  broker::ConfigFile entries;
+  std::vector<toml::source_index> lines;  // of each entry
+};
+
+std::string in_line(const std::string& path, toml::source_index line, std::string_view error) {
+  return fmt::format("{}: line {}: {}", path, line, error);
+}
+
+// Adds one table under its dotted name. An error is about the last line that it has added.
+std::optional<std::string> flatten(const toml::table& table, const std::string& prefix, FlatFile& file) {
+  broker::ConfigFile& out = file.entries;
   for (const auto& [key, node] : table) {
     const std::string name = prefix + std::string(key.str());
+    file.lines.push_back(key.source().begin.line);
     if (const toml::table* inner = node.as_table()) {
       out.emplace_back(name, std::monostate{});
-      if (auto error = flatten(*inner, name + ".", out)) return error;
+      if (auto error = flatten(*inner, name + ".", file)) return error;
     } else if (const auto* number = node.as_integer()) {
       out.emplace_back(name, std::int64_t{number->get()});
     } else if (const auto* flag = node.as_boolean()) {
@@ -87,6 +99,12 @@ std::optional<std::string> flatten(const toml::table& table, const std::string& 
   return std::nullopt;
 }
 
+std::optional<std::string> misplaced_key(std::string_view key) {
+  if (key == "users") return "[[users]] belongs in a file of its own, which security.users_file names";
+  if (key == "topics") return "[[topics]] belongs in a file of its own, which queue.topics_file names";
+  return flags::hint_for_key(key);
+}
+
 }  // namespace
 
 std::expected<broker::Config, std::string> load_text(const std::string& path, std::string_view text,
@@ -94,24 +112,41 @@ std::expected<broker::Config, std::string> load_text(const std::string& path, st
   const auto table = parse_toml(path, text);
   if (!table) return std::unexpected(table.error());
   for (const auto& [key, node] : *table)
-    if (const auto hint = flags::hint_for_key(key.str())) return std::unexpected(fmt::format("{}: {}", path, *hint));
-  if (table->contains("users"))
-    return std::unexpected(path + ": [[users]] belongs in a file of its own, which security.users_file names");
-  if (table->contains("topics"))
-    return std::unexpected(path + ": [[topics]] belongs in a file of its own, which queue.topics_file names");
-  broker::ConfigFile file;
-  if (auto error = flatten(*table, "", file)) return std::unexpected(fmt::format("{}: {}", path, *error));
-  // By itself first, so that what is wrong with the file is reported as the file's.
-  if (auto alone = broker::load_config(file, {}); !alone) return std::unexpected(fmt::format("{}: {}", path, alone.error()));
-  auto config = broker::load_config(file, environment);
-  if (config) config->file_crc32c = crc32c(bytes_of(text));
+    if (const auto hint = misplaced_key(key.str())) return std::unexpected(in_line(path, key.source().begin.line, *hint));
+  FlatFile file;
+  if (const auto error = flatten(*table, "", file)) return std::unexpected(in_line(path, file.lines.back(), *error));
+  // Each entry by itself first, so that its error has a line.
+  for (std::size_t i = 0; i < file.entries.size(); ++i) {
+    const auto& [key, value] = file.entries[i];
+    const auto alone = broker::load_config({file.entries[i]}, {});
+    if (const auto error = alone ? broker::ambiguous_value(key, value) : alone.error())
+      return std::unexpected(in_line(path, file.lines[i], *error));
+  }
+  if (auto error = broker::misspelt_variable(environment)) return std::unexpected(std::move(*error));
+  auto config = broker::load_config(file.entries, environment);
+  if (config && !path.empty()) config->file_crc32c = crc32c(bytes_of(text));
   return config;
 }
 
-std::vector<std::string> doubts_of_text(std::string_view text, const broker::Environment& environment) {
-  broker::ConfigFile file;
-  flatten(parse_toml("", text).value(), "", file);
-  return broker::spelling_doubts(file, environment);
+std::optional<std::string> config_refusal(const broker::Config& config, const broker::PathProbe& paths) {
+  if (auto violated = broker::validate(config, &paths)) return violated;
+  return broker::idle_security_setting(config);
+}
+
+std::string with_origin(const std::string& path, std::string_view text, const broker::Environment& environment,
+                        const std::string& error) {
+  FlatFile file;
+  flatten(parse_toml(path, text).value(), "", file);
+  constexpr std::string_view kOfKeys = "abcdefghijklmnopqrstuvwxyz_.";
+  for (std::size_t at = 0, end = 0; (at = error.find_first_of(kOfKeys, end)) != error.npos;) {
+    end = error.find_first_not_of(kOfKeys, at);
+    const broker::ConfigKey* key = broker::find_config_key(std::string_view(error).substr(at, end - at));
+    if (key == nullptr) continue;
+    if (const auto* variable = key->variable_in(environment)) return fmt::format("{}: {}", variable->first, error);
+    for (std::size_t i = 0; i < file.entries.size(); ++i)
+      if (file.entries[i].first == key->name) return in_line(path, file.lines[i], error);
+  }
+  return error;
 }
 
 std::optional<std::string> add_nsqd_text(flags::Options& options, const std::string& path, std::string_view text) {

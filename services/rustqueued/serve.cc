@@ -14,14 +14,13 @@
 #include "core/broker/engine_options.h"
 #include "core/broker/http/token_classes.h"
 #include "core/config/start_drained.h"
-#include "core/config/values.h"
 #include "io/real/cores.h"
 #include "io/real/process.h"
 #include "services/program/run.h"
-#include "services/program/topics_file.h"
 #include "services/program/users_file.h"
 #include "services/rustqueued/config_file.h"
 #include "services/rustqueued/data_directory.h"
+#include "services/rustqueued/named_files.h"
 #include "services/rustqueued/volume_id.h"
 
 namespace rq::service {
@@ -37,36 +36,6 @@ real::BarrierStrategy strategy_of(broker::BarrierStrategy configured) {
       return real::BarrierStrategy::syncfs;
   }
   return real::BarrierStrategy::automatic;
-}
-
-real::TlsOptions tls_options(const broker::Config::Tls& tls) {
-  real::TlsOptions options;
-  options.certificate.file = tls.certificate_file;
-  options.private_key.file = tls.private_key_file;
-  options.tls1_3_only = tls.min_version == broker::TlsVersion::tls1_3;
-  switch (tls.effective_client_auth()) {
-    case broker::ClientAuth::none:
-      break;
-    case broker::ClientAuth::request:
-      options.client_certificates = real::ClientCertificates::request;
-      break;
-    case broker::ClientAuth::require:
-      options.client_certificates = real::ClientCertificates::require;
-      break;
-    case broker::ClientAuth::require_verify:
-      options.client_certificates = real::ClientCertificates::require_verify;
-      options.ca.file = tls.client_ca_file.value_or("");
-      break;
-  }
-  return options;
-}
-
-bool asks_over_tls(const broker::Config& config) {
-  const auto& addresses = config.security.auth_http_addresses;
-  return std::any_of(addresses.begin(), addresses.end(), [](const std::string& address) {
-    const auto server = broker::parse_auth_server(address);
-    return server && server->url.https;
-  });
 }
 
 constexpr std::uint64_t kReadThreadsMax = 256, kComputingThreadsMax = 8;
@@ -134,8 +103,7 @@ io::End serve(const Loaded& loaded, real::LogOptions log, const RunOptions& run_
   const broker::Config& config = loaded.config;
   const std::optional<std::string> owner_lost = keep_owner(config.storage.data_path);
   keep_private(config.storage.data_path);
-  broker::Process process{real::process_id(), real::raise_file_limit(),
-                          config.throwaway ? &parse_dev_topics_file : &parse_topics_file};
+  broker::Process process{real::process_id(), real::raise_file_limit(), topics_parser_of(config)};
   if (config.storage.barrier != broker::BarrierStrategy::fdatasync)
     process.write_back = [](void* data_path) noexcept {
       real::write_back_own_volume(*static_cast<const std::string*>(data_path));
@@ -162,16 +130,10 @@ io::End serve(const Loaded& loaded, real::LogOptions log, const RunOptions& run_
   log_volume(ports.log(), config.storage);
   if (owner_lost) ports.log().log(io::Level::warn, "data_owner_not_kept", "reason=" + rq::json_quoted(*owner_lost));
 
-  const auto& tls = config.security.tls;
-  if (tls.present) {
-    if (const auto read = ports.certificates().serve(tls_options(tls)); !read) return {1, "security.tls: " + read.error()};
-  }
-  if (asks_over_tls(config)) {
-    real::TlsOptions asked;
-    asked.ca.file = tls.client_ca_file.value_or("");
-    asked.tls1_3_only = tls.min_version == broker::TlsVersion::tls1_3;
-    if (const auto read = ports.certificates().trust(asked); !read) return {1, "security.tls: " + read.error()};
-  }
+  if (const auto served = served_tls(config))
+    if (const auto read = ports.certificates().serve(*served); !read) return {1, "security.tls: " + read.error()};
+  if (const auto trusted = auth_server_tls(config))
+    if (const auto read = ports.certificates().trust(*trusted); !read) return {1, "security.tls: " + read.error()};
 
   // The Broker makes the directory itself; missing parents are made here.
   std::error_code ignored;

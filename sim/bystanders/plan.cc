@@ -33,9 +33,7 @@ constexpr AddTrouble kTroubles[] = {
     [](Plan& plan, const PlanDraws& draws) { plan.delays = draw_burst(plan, draws); },
     [](Plan& plan, const PlanDraws&) { plan.outage = 1; },
     [](Plan& plan, const PlanDraws&) { plan.abandoned = 1; },
-    [](Plan& plan, const PlanDraws& draws) {
-      plan.full_topic = draws.one_of("full_topic", {1, 2});
-    },
+    [](Plan& plan, const PlanDraws& draws) { plan.full_topic = draws.one_of("full_topic", {1, 2}); },
     [](Plan& plan, const PlanDraws& draws) {
       add_poison(plan, draws);
       plan.full_letters = draws.one_of("full_letters", {1, 2});
@@ -157,7 +155,7 @@ std::string Plan::topics_file() const {
   for (const char* topic : {"orders", "orders.billing.DLQ", "exports"})
     if (limit_of(topic) > 0) declare(topic, "max_backlog_bytes", limit_of(topic));
   if (full_topic > 1) out += "overflow = \"drop_oldest\"\n";
-  return out;
+  return out.empty() ? "topics = []\n" : out;
 }
 
 }  // namespace rq::sim::bystanders

@@ -20,7 +20,7 @@ void User::run() {
 }
 
 void User::begin() {
-  stock_.declared(write_file(), 0);
+  stock_.declared(write_file().value_or(Stock::Terms()), 0);
   stock_.channel_created("a", 0);
   if (plan_.imported > 0) leave_files_of_nsqd();
   start_broker();
@@ -30,7 +30,7 @@ void User::begin() {
 }
 
 void User::clean_up() {
-  h_.disk().put("topics.toml", "");
+  h_.disk().put("topics.toml", kNoTopics);
   h_.run_for(3'500);
   must("/topic/delete?topic=t");
   for (const auto& [channel, letters] : letters_) must("/topic/delete?topic=t." + channel + ".DLQ");
@@ -72,6 +72,7 @@ void User::step() {
 }
 
 void User::start_broker() {
+  if (std::exchange(has_invalid_file_, false)) h_.disk().put("topics.toml", valid_file_);
   stock_.expect(h_.start(), "S10: the Broker does not start");
   h_.run_for(100);
   stock_.counts_gaps = h_.config().storage.feature_level < 3;

@@ -21,6 +21,7 @@ class User {
  private:
   using Stock = ledger::Stock;
   static constexpr std::int64_t kDelayMs = 3'000'000;
+  static constexpr const char* kNoTopics = "topics = []";
 
   // user.cc
   void step();
@@ -71,7 +72,7 @@ class User {
 
   // user_settings.cc
   void leave_files_of_nsqd();
-  Stock::Terms write_file();
+  std::optional<Stock::Terms> write_file();  // nothing if the Broker must ignore it
   void edit();
   void change_channel();
   void expire();
@@ -90,6 +91,8 @@ class User {
   std::set<std::string> lettered_;                          // A body becomes a letter only once.
   std::unique_ptr<Caller> bystander_;                       // It cancels while the user waits for a redrive.
   std::uint64_t bodies_ = 0, dropped_ = 0;
+  std::string valid_file_ = kNoTopics;  // The user puts it back before a start.
+  bool has_invalid_file_ = false;
 };
 
 }  // namespace rq::sim::retention

@@ -24,7 +24,7 @@ void User::leave_files_of_nsqd() {
   h_.disk().put("nsq/nsqd.dat", R"({"topics":[{"name":"t","channels":[{"name":"a"}]}],"version":"1.3.0"})");
 }
 
-User::Stock::Terms User::write_file() {
+std::optional<User::Stock::Terms> User::write_file() {
   constexpr std::int64_t kKeepSeconds[] = {0, 20, 7'200, 86'400, 86'400};
   Stock::Terms terms;
   if (plan_.limits != 0 && random_.chance(800)) {
@@ -39,16 +39,19 @@ User::Stock::Terms User::write_file() {
                   terms.drop_oldest ? "drop_oldest" : "refuse", terms.keep_ms / 1'000);
   h_.disk().put("topics.toml", slip == 2 ? "" : text);
   if (slip == 3) h_.disk().remove("topics.toml");
+  has_invalid_file_ = slip == 1 || slip == 2;
+  if (has_invalid_file_) return std::nullopt;
+  valid_file_ = slip == 0 ? text : kNoTopics;
   return slip == 0 ? terms : Stock::Terms();
 }
 
 void User::edit() {
   const std::int64_t edited_ms = wall_ms();
-  const Stock::Terms terms = write_file();
+  const std::optional<Stock::Terms> terms = write_file();
   if (plan_.restarts > 0 && random_.chance(300)) restart();
   h_.run_for(3'500);
   if (well()) stock_.pass_time(wall_ms());
-  stock_.declared(terms, edited_ms);
+  if (terms) stock_.declared(*terms, edited_ms);
 }
 
 // The last ordinary Channel hands its place to a provisional one in ways that the joint simulation follows.

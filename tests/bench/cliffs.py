@@ -341,7 +341,7 @@ def cpu(args: Args) -> Iterator[Goal]:
 def starts_of(args: Args, name: str, program: Path, history: bool) -> Figures:
     """Each program writes its own data, because the sizes of its segments decide what a start costs."""
     with Rig() as rig:
-        topics = rig.workspace.file("topics.toml", '[[topics]]\nname = "t*"\nkeep_finished_seconds = 86400\n' if history else "")
+        topics = rig.workspace.file("topics.toml", '[[topics]]\nname = "t*"\nkeep_finished_seconds = 86400\n' if history else "topics = []")
         server = rig.broker(program, {"queue": {"topics_file": topics}, **NO_MAINTENANCE})
         traffic(server, 8, scaled(args, 13_000), LARGE_BYTES, consumed=history)
         server.kill()

@@ -269,7 +269,7 @@ def test_rule_13_a_missing_topic_is_named_once(start, workspace):
     asked = len(rig.relay.requests("receive"))
     until("it asks twice more", lambda: len(rig.relay.requests("receive")) > asked + 2)
     assert worker.warnings().count("jbos") == 1
-    workspace.file("topics.toml", "")
+    workspace.file("topics.toml", "topics = []\n")
     until("the Broker takes the Topic", lambda: rig.broker.post("/v1/receive?topic=jbos&channel=workers&wait=0", want=204) and rig.broker.topic("jbos"))
     rig.put("found", topic="jbos")
     worker.wait_for("done")

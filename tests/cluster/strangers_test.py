@@ -25,8 +25,9 @@ class Secured(Cluster):
         self.broker.post("/v1/topics/policy?topic=live&create=true&delivery_mode=TTL_DISCARD&message_ttl_seconds=60")
         self.ca, https_port = Authority(workspace), free_port()
         certificate, key = self.ca.issue("node")
+        is_open = kind == "nothing"  # Any other Broker refuses the Console's switches without a console token.
         self.broker.configure({"websocket": {"enabled": True}, "network": {"https_address": f"127.0.0.1:{https_port}"},
-                               "security": {"open_bodies": True, "console_dead_letters": True, "console_errors": True},
+                               "security": {"open_bodies": True, "console_dead_letters": is_open, "console_errors": is_open},
                                "security.tls": {"certificate_file": certificate, "private_key_file": key}})
         self.broker.restart(getattr(self, kind)())
         self.add_discovery().wait_healthy()
@@ -117,6 +118,13 @@ def test_a_certificate_admits_its_holder_to_the_https_port(workspace):
     queue.ports["broker_https"].https_context.load_cert_chain(*queue.ca.issue("client"))
     assert [queue.ask("broker_https", "POST", path)[0] for path in ("/pub", "/topic/pause")] == [200, 200]
     assert queue.ports["broker_https"].request("GET", "/v1/ws/topics/live", None, UPGRADE)[0] == 101
+
+
+def test_a_certificate_does_not_open_the_admin_routes_beside_a_publish_token(workspace):
+    queue = Secured(workspace, "verified_certificate")
+    queue.broker.restart({"security": {"publish_token_file": workspace.file("publish.token", "the producer")}})
+    queue.ports["broker_https"].https_context.load_cert_chain(*queue.ca.issue("client"))
+    assert [queue.ask("broker_https", "POST", path)[0] for path in ("/pub", "/topic/pause")] == [401, 401]
 
 
 @pytest.mark.parametrize("origin", ["https://other.example", "http://app.example", "null"])

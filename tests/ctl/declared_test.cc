@@ -159,7 +159,7 @@ TEST_F(Declared, ARewindWarnsOfAShortHistoryAndOfTheLimit) {
 }
 
 TEST_F(Declared, DeclaredNamesAndTtlsAreRefusedBeforeAnyBrokerChanges) {
-  rewrite(0, "");
+  rewrite(0, "topics = []");
   for (const char* line : {"topic delete orders --yes", "channel delete orders billing --yes"})
     EXPECT_TRUE(run(line).err.starts_with("Error: the topics file declares the ")) << line;
   EXPECT_TRUE(has(must("topics orders"), "billing\trustqueue-0\t"));
@@ -215,7 +215,7 @@ TEST_F(Declared, TopicsAndDoctorShowTheSettingsAndTheUseOfTheLimit) {
 }
 
 TEST_F(Declared, DoctorNamesTheBrokersWhoseFileDiffersIsInvalidOrIsMissing) {
-  rewrite(0, "");
+  rewrite(0, "topics = []");
   topics_file.reset();
   add_broker("rustqueue-3");
   std::string findings = run("doctor").out;
@@ -232,7 +232,7 @@ TEST_F(Declared, DoctorNamesASlipInTheFileAndTheMessageThatFillsALimit) {
   publish(*brokers[0], "small", 3, std::string(1'000, 'x'));
   consume_all("billing", "small");
   consume_all("shipping", "small");
-  rewrite(1, "[[topics]]\nname = 'orders'\nkeep_finished = '24h'\n");
+  rewrite(1, "[[topics]]\nname = 'orders'\noverflow = 'drop_oldest'\n");
   const std::string findings = run("doctor").out;
   for (const char* part :
        {"topics_file_doubtful\trustqueue-1\t", "history_shortened\torders\t", "has not finished the message ", "use level 3"})

@@ -132,9 +132,12 @@ TEST(CtlLine, EveryCommandTakesEveryConnectionFlagAndEachHasAVariable) {
 
 TEST(CtlLine, AMisspelledVariableForTlsIsNotSilent) {
   ::setenv("RUSTQUEUE_TLS_CA_FILE", "ca.pem", 1);
-  EXPECT_TRUE(parse({"tail", "orders"}).err.starts_with("Warning: RUSTQUEUE_TLS_CA_FILE is ignored"));
-  EXPECT_EQ(parse({"tail", "orders", "--tls-ca", "ca.pem"}).err, "");
+  EXPECT_EQ(parse({"topics"}).err, "Error: unknown variable RUSTQUEUE_TLS_CA_FILE; did you mean RUSTQUEUE_TLS_CA?\n");
   ::unsetenv("RUSTQUEUE_TLS_CA_FILE");
+  ::setenv("RUSTQUEUE_CA_FILE", "ca.pem", 1);  // of the client libraries
+  EXPECT_TRUE(parse({"tail", "orders"}).err.starts_with("Warning: RUSTQUEUE_CA_FILE is ignored"));
+  EXPECT_EQ(parse({"tail", "orders", "--tls-ca", "ca.pem"}).err, "");
+  ::unsetenv("RUSTQUEUE_CA_FILE");
 }
 
 TEST(CtlLine, HelpHasNoNotationOfTheParser) {

@@ -25,12 +25,14 @@ class DeclaredBroker {
     h.config().storage.journal_bytes = 65'536;
     h.config().storage.max_segment_bytes = 1'000;
     if (tweak) tweak(h.config());
-    h.disk().put("topics.toml", std::string(file));
+    put(file);
     EXPECT_TRUE(h.start()) << h.last_exit_reason();
   }
 
+  // `entries` may be none.
+  void put(std::string_view entries) { h.disk().put("topics.toml", std::string(entries.empty() ? "topics = []" : entries)); }
   void rewrite(std::string_view file) {
-    h.disk().put("topics.toml", std::string(file));
+    put(file);
     h.run_for(3'000);
   }
   void plant(const char* bug) {

@@ -48,7 +48,7 @@ TEST(TopicsText, EveryKeyIsReadAlsoAsWindowsSavesIt) {
   const Entry expected{"orders", 10ull << 30, Overflow::drop_oldest, 86'400, 0, {{"audit"}, {"billing", 5}}};
   EXPECT_EQ(parsed->declarations.entries(), std::vector{expected});
   EXPECT_TRUE(parsed->warnings.empty());
-  EXPECT_TRUE(parse_topics_file("")->declarations.entries().empty());
+  EXPECT_TRUE(parse_topics_file("topics = []")->declarations.entries().empty());
 }
 
 TEST(TopicsText, AnErrorNamesTheEntryAndTheKey) {
@@ -87,7 +87,7 @@ TEST(TopicsText, AnErrorNamesTheEntryAndTheKey) {
   };
   for (const auto& [lines, part] : cases)
     EXPECT_NE(second(lines).find(part), std::string::npos) << lines << "\n" << second(lines);
-  EXPECT_EQ(error_of("[topics]\nname = 'a'"), "topics: each entry begins with [[topics]], not [topics]");
+  EXPECT_EQ(error_of("[topics]\nname = 'a'"), "line 1: topics: each entry begins with [[topics]], not [topics]");
   EXPECT_EQ(error_of("\xff\xfe["), "it is not UTF-8 text; save it as UTF-8");
 }
 
@@ -99,12 +99,42 @@ TEST(TopicsText, DevIsTheHomeOfEveryTopic) {
   EXPECT_TRUE(parsed->declarations.entries()[1].at_home_on(1));
 }
 
-TEST(TopicsText, UnknownKeysOnlyWarn) {
-  const Parsed parsed = parse_topics_file("[[topic]]\n[[topics]]\nname = 'a'\nlater = 1\noverflow = 'drop_oldest'");
-  ASSERT_TRUE(parsed);
-  EXPECT_EQ(parsed->warnings, (std::vector<std::string>{R"(topics[0] "a": unknown key "later" is ignored)",
-                                                        R"(topics[0] "a": overflow has no effect without a size limit)",
-                                                        R"(unknown key "topic" is ignored)"}));
+TEST(TopicsText, ASlipIsRefusedWithItsLineAndWhatWasMeant) {
+  const std::pair<const char*, const char*> cases[] = {
+      {"ttl = 5", R"(line 4: topics[0] "a": unknown key "ttl"; did you mean ttl_seconds?)"},
+      {"HOME = 2", R"(line 4: topics[0] "a": unknown key "HOME"; did you mean home?)"},
+      {"max_running = 1", R"(line 4: topics[0] "a": unknown key "max_running"; max_running belongs to a Channel in)"},
+      {"colour = 1", R"(line 4: topics[0] "a": unknown key "colour"; a Topic has name, max_backlog_bytes, )"},
+      {"channels = [\n'b',\n{ name = 'c', max_runing = 1 }]",
+       R"(line 6: topics[0] "a": channels[1] "c": unknown key "max_runing"; did you mean max_running?)"},
+      {"[[topics.channels]]\nname = 'c'\nttl_seconds = 1",
+       R"(line 6: topics[0] "a": channels[0] "c": unknown key "ttl_seconds"; ttl_seconds belongs to the Topic)"},
+      {"[[topic]]\nname = 'b'", R"(line 4: unknown key "topic"; the file holds only entries that begin with [[topics]])"},
+      {"ttl_seconds = '1M'", R"(line 4: topics[0] "a": ttl_seconds: "1M" could mean months or minutes; write m)"},
+      {"channels = [{ name = 'c', rate = '1000/M' }]", R"(line 4: topics[0] "a": channels[0] "c": rate: expected a rate)"},
+      {"\n[[topics]]\nhome = 1", "line 5: topics[1]: name is missing"},
+      {"[[topics]]\nname = 'b'\nschedule = '@daily'", R"(line 5: topics[1] "b": home is missing)"},
+  };
+  for (const auto& [lines, beginning] : cases) {
+    const std::string error = error_of(std::string("[[topics]]\nname = 'a'\nhome = 1\n") + lines);
+    EXPECT_TRUE(error.starts_with(beginning)) << error;
+  }
+  EXPECT_TRUE(error_of("topics = []\n[[topics]]\nname = 'a'").ends_with("remove topics = [] when you add an entry"));
+}
+
+TEST(TopicsText, OnlyInAPodDoCommentsAloneDeclareNothing) {
+  constexpr std::string_view kOfTheOlderOperator = "# Written by the operator from spec.topics.\n";
+  for (const std::string_view text : {std::string_view(), std::string_view(" \r\n"), kOfTheOlderOperator}) {
+    EXPECT_EQ(error_of(text), "it is empty; write topics = [] to declare no Topics");
+    EXPECT_EQ(service::parse_pod_topics_file(text).has_value(), text == kOfTheOlderOperator);
+  }
+  EXPECT_FALSE(service::parse_pod_topics_file("# ours\n[[topic]]\nname = 'a'"));
+  EXPECT_EQ(file_text({}), "topics = []\n");
+}
+
+TEST(TopicsText, AnOverflowWithoutALimitOnlyWarns) {
+  EXPECT_EQ(parse_topics_file("[[topics]]\nname = 'a'\noverflow = 'drop_oldest'").value().warnings,
+            std::vector<std::string>{R"(topics[0] "a": overflow has no effect without a size limit)"});
 }
 
 TEST(TopicsText, AnObjectHasCamelCaseAndTheNumbersOfHelm) {

@@ -45,7 +45,7 @@ TEST(ShortenedHistory, ItStaysForAnHourFromTheFirstSightAlsoAcrossRestarts) {
 
 TEST(ShortenedHistory, ARestoredFileEndsTheWarning) {
   KeptForADay b;
-  b.rewrite(std::string(kADay) + "[[topics]]\nname = 't'\nkeep_finished = '24h'");
+  b.rewrite(std::string(kADay) + "[[topics]]\nname = 't'\noverflow = 'drop_oldest'");
   EXPECT_TRUE(b.exports("rustqueue_history_shortened_topics 1") && b.exports("rustqueue_topics_file_doubtful 1"));
   b.rewrite(kADay);
   EXPECT_TRUE(b.exports("rustqueue_history_shortened_topics 0") && b.exports("rustqueue_topics_file_doubtful 0"));

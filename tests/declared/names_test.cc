@@ -163,9 +163,29 @@ TEST(DeclaredFile, AnInvalidFileRefusesAStartAndIsIgnoredLater) {
   EXPECT_EQ(b.post("/topic/delete?topic=orders"), "409 E_DECLARED");
   b.h.kill();
   EXPECT_EQ(b.h.start_expecting_refusal(),
-            R"(topics file topics.toml: topics[0] "orders": overflow: expected refuse or drop_oldest, found 1)");
+            R"(topics file topics.toml: line 3: topics[0] "orders": overflow: expected refuse or drop_oldest, found 1)");
   b.h.disk().put("topics.toml", std::string((4 << 20) + 1, '\n'));
   EXPECT_EQ(b.h.start_expecting_refusal(), "topics file topics.toml: it is larger than the limit of 4 MiB");
+}
+
+TEST(DeclaredFile, ASlipLiftsNoLimit) {
+  const std::string limited = "[[topics]]\nname = 't'\nhome = 1\nchannels = [{ name = 'c', max_running = 1 }]\n";
+  for (const std::string slip :
+       {"", "\n", "# rendered\n", "[[topics]]\nname = 't'\nhome = 1\nchannels = [{ name = 'c', max_runing = 1 }]"}) {
+    DeclaredBroker b(limited, 4, [](broker::Config& config) { config.queue.http_consumers = true; });
+    const auto receive = [&] { return b.h.http("POST", "/v1/receive?topic=t&channel=c&wait=0").status; };
+    b.publish("t", 1, 3);
+    EXPECT_EQ(receive(), 200);
+    b.h.disk().put("topics.toml", slip);
+    b.h.run_for(5'000);
+    EXPECT_EQ(receive(), 204) << slip;
+    EXPECT_EQ(b.logged("the last valid entries stay in force"), 1u) << slip;
+    b.rewrite("topics = []");
+    EXPECT_EQ(receive(), 200) << slip;
+    b.h.kill();
+    b.h.disk().put("topics.toml", slip);
+    EXPECT_TRUE(b.h.start_expecting_refusal().starts_with("topics file topics.toml: ")) << slip;
+  }
 }
 
 TEST(DeclaredFile, AMissingFileIsInvalidExceptInAPod) {
@@ -187,10 +207,11 @@ TEST(DeclaredFile, AFileThatAnEditorHasOnlyTruncatedIsNotApplied) {
     DeclaredBroker b(kOrders);
     if (planted) b.plant("trust_a_half_written_topics_file");
     b.h.run_for(500);
-    b.h.disk().put("topics.toml", "");
+    const std::size_t applied = b.logged("topics_file_applied");
+    b.h.disk().put("topics.toml", "[[topics]]\nname = 'orders'\n");
     b.h.run_for(900);
     b.rewrite(kOrders);
-    EXPECT_EQ(b.logged("entries=0"), planted ? 1u : 0u);
+    EXPECT_EQ(b.logged("topics_file_applied") > applied + 1, planted);
   }
 }
 

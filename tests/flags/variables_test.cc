@@ -3,7 +3,9 @@
 
 #include <set>
 
+#include "core/base/known_variables.h"
 #include "core/config/config_keys.h"
+#include "core/config/config_notes.h"
 #include "services/rustqueued/options.h"
 
 namespace rq::broker {
@@ -23,10 +25,18 @@ TEST(Variables, EveryKeyHasOneOfItsOwn) {
   EXPECT_TRUE(load_config({}, {{"RUSTQUEUE_SECURITY_TLS_REQUIRED", "true"}}).value().security.tls.present);
 }
 
+TEST(Variables, NoOtherProgramRefusesOneOfTheBrokers) {
+  for (const char* program :
+       {"rustqueue-proxy", "rustqueue-discovery", "rustqueue-console", "rustqueue-operator", "rustqueuectl"})
+    for (const ConfigKey& key : config_table())
+      for (const std::string& name : {key.full_variable(), std::string(key.environment)})
+        EXPECT_EQ(variable_refusal(program, variables_of(program), name, "1"), "") << program;
+}
+
 TEST(Variables, TheShortNameWinsWithAWarning) {
   const Environment both{{"RUSTQUEUE_MAX_TOPICS", "5"}, {"RUSTQUEUE_QUEUE_MAX_TOPICS", "6"}};
   EXPECT_EQ(load_config({}, both).value().queue.max_topics, 5u);
-  EXPECT_EQ(service::doubts_of_text("", both).size(), 1u);
+  EXPECT_EQ(spelling_doubts(both, service::load_text("f", "", both).value()).size(), 1u);
 }
 
 TEST(Variables, OnlySizesAndDurationsTakeUnits) {

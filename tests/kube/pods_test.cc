@@ -138,7 +138,7 @@ TEST_F(Pods, AWrongConfigurationIsSaidByTheProgram) {
   ASSERT_TRUE(until([&] { return waiting("q-0") == "CrashLoopBackOff"; }));
   const Json pod = get("Pod", "q-0");
   EXPECT_EQ(text_at(list_at(pod, {"status", "containerStatuses"})[0], {"lastState", "terminated", "message"}),
-            "Error: /etc/rustqueue/rustqueue.toml: unknown key: storage.nonsense\n");
+            "Error: /etc/rustqueue/rustqueue.toml: line 2: unknown key: storage.nonsense\n");
 }
 
 // ---- nodes

@@ -17,7 +17,7 @@ def secured_cluster(workspace, **options):
     grant = {"ttl": 3600, "authorizations": [{"topic": ".*", "channels": [".*"], "permissions": ["subscribe"]}]}
     auth = Site(lambda method, path, query, body: (200, json.dumps(grant).encode()) if query["secret"] == SECRET else (403, b""))
     workspace.callback(auth.close)
-    workspace.file("topics.toml", "")
+    workspace.file("topics.toml", "topics = []\n")
     tls = {"certificate_file": certificate, "private_key_file": key, "client_ca_file": ca, "client_auth": "require-verify", "required": True}
     security = {"auth_http_addresses": [auth.address], "publish_token_file": workspace.file("publish.token", "the admin")}
     secured = {"queue": {"topics_file": "topics.toml"}, "security": security, "security.tls": tls}

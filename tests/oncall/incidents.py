@@ -21,7 +21,7 @@ OWN_MOUNTS = ["unshare", "--map-root-user", "--mount"]
 def start_cluster(workspace, config=None, brokers=3):
     """A cluster with the tokens and the limits that the incidents need."""
     workspace.file("console.token", CONSOLE_TOKEN + "\n")
-    workspace.file("topics.toml", "")
+    workspace.file("topics.toml", "topics = []\n")
     limits = {"queue": {"topics_file": "topics.toml", "max_delivery_attempts": ATTEMPTS, "max_ack_gap": ACK_WINDOW}}
     return Cluster(workspace, merge(limits, config), brokers, admin_token=TOKEN).complete()
 

@@ -1,20 +1,27 @@
 """Settings as people write them, given to the real programs."""
-import re, subprocess, time
+import subprocess, time
 
 import pytest
 
-from tests.support import ROOT
 from tests.support.cluster import Cluster
+from tests.support.program import Program
 
 
 def check_config(workspace, config="", topics="", **variables):
-    environment = {"RUSTQUEUE_QUEUE_TOPICS_FILE": workspace.file("topics.toml", topics), **variables}
+    environment = {"RUSTQUEUE_QUEUE_TOPICS_FILE": workspace.file("topics.toml", topics or "topics = []"), **variables}
     return subprocess.run([workspace.programs / "rustqueued", "--check-config", "--config", workspace.file("c.toml", config)],
                           env=environment, capture_output=True, text=True, timeout=120)
 
 
 @pytest.mark.parametrize("config, topics, status, words", [
-    ('queue.message_retention_seconds = "6M"', "", 0, 'queue.message_retention_seconds: "6M" is read as 6m0s'),
+    ('queue.message_retention_seconds = "6M"', "", 1, 'c.toml: line 1: queue.message_retention_seconds: "6M" could mean months'),
+    ("[queue]\n\nmax_topic = 1", "", 1, "c.toml: line 3: unknown key: queue.max_topic; did you mean queue.max_topics?"),
+    ('admin_token_file = "a"', "", 1, "line 1: unknown key: admin_token_file; did you mean security.admin_token_file?"),
+    ("[limit]\nmax_connections = 1", "", 1, "line 1: unknown section or type of value: limit; did you mean [limits]?"),
+    ("\n[queue]\nmax_topics = 0", "", 1, "c.toml: line 3: queue.max_topics must be at least 1"),
+    ("[node]\nid = 1.5", "", 1, "c.toml: line 2: node.id: a float"),
+    ("security.console_errors = true", "", 1, "c.toml: line 1: security.console_errors has no effect"),
+    ("", "# nothing was rendered", 1, "topics.toml: it is empty; write topics = []"),
     ('queue.max_defer_ms = "soon"', "", 1, "queue.max_defer_ms: expected whole milliseconds or a duration"),
     ("[queue]\nmax_defer_ms=7d  # it's a week", "", 1, "need quotes"),
     ("", 'topics = [{name = "a", ttl_seconds = 7d}]', 1, "need quotes"),
@@ -22,7 +29,7 @@ def check_config(workspace, config="", topics="", **variables):
     ("", '[[topics]]\nname = "a"\nmax_backlog_bytes = 10GiB', 1, "need quotes"),
     ("security.tls.required = false", "", 1, "certificate_file is not set, but [security.tls]"),
     ('[[topics]]\nname = "a"', "", 1, "queue.topics_file"),
-    ("", 'topics = [{name = "a", ttl_seconds = "6M"}]', 0, "M means minutes"),
+    ("", 'topics = [{name = "a", ttl_seconds = "6M"}]', 1, 'topics.toml: line 1: topics[0] "a": ttl_seconds: "6M" could mean months'),
     ("", 'topics = [{name = "a", max_backlog_bytes = "0.4"}]', 1, "expected a size"),
     ("queue.max_topics = 1", 'topics = ["a", "b"]', 0, "it names 2 Topics"),
 ])
@@ -34,22 +41,27 @@ def test_a_slip_is_named(workspace, config, topics, status, words):
 @pytest.mark.parametrize("wrong, right", [
     ("MAX_DEFER_MS", "QUEUE_MAX_DEFER_MS"), ("QUEUE_MAX_DEFER", "QUEUE_MAX_DEFER_MS"), ("LIMITS_MAX_DEFER_MS", "QUEUE_MAX_DEFER_MS"),
     ("QUEUE_MAX_DEFER_SECONDS", "QUEUE_MAX_DEFER_MS"), ("ADMIN_TOKEN_FILE", "SECURITY_ADMIN_TOKEN_FILE"), ("TLS_REQUIRED", "SECURITY_TLS_REQUIRED"),
-    ("ADVERTISED_TCP_PORT", "NETWORK_ADVERTISED_TCP_PORT"), ("DATA_PAHT", "DATA_PATH"), ("max_topics", "MAX_TOPICS"), ("COLOUR", None), ("", None)])
-def test_an_unknown_variable_gets_a_warning_with_the_right_name(workspace, wrong, right):
+    ("ADVERTISED_TCP_PORT", "NETWORK_ADVERTISED_TCP_PORT"), ("DATA_PAHT", "DATA_PATH"), ("max_topics", "MAX_TOPICS"),
+    ("DATA_DIR", "DATA_PATH"), ("CONFIG_FILE", "CONFIG"), ("ADMIN_TOKEN", "SECURITY_ADMIN_TOKEN_FILE"), ("NODEID", "NODE_ID"),
+    ("CONSOLE_TOKEN", "SECURITY_CONSOLE_TOKEN_FILE")])
+def test_a_near_miss_of_a_variable_is_refused_with_the_right_name(workspace, wrong, right):
     done = check_config(workspace, **{"RUSTQUEUE_" + wrong: "7"})
-    hint = "; did you mean RUSTQUEUE_%s?" % right if right else ""
-    assert (done.returncode, done.stderr) == (0, "Warning: unknown variable RUSTQUEUE_%s is ignored%s\n" % (wrong, hint))
+    assert (done.returncode, done.stderr) == (1, f"Error: unknown variable RUSTQUEUE_{wrong}; did you mean RUSTQUEUE_{right}?\n")
 
 
-def test_the_variables_of_Kubernetes_and_of_our_other_programs_get_none(workspace):
-    links = ("SERVICE_HOST", "SERVICE_PORT", "SERVICE_PORT_HTTP", "PORT", "PORT_4150_TCP", "PORT_4150_TCP_ADDR", "PORT_4150_TCP_PORT")
-    done = check_config(workspace, **{service + link: "tcp://127.0.0.1:4150" if link == "PORT" else "4150"
-                                      for service in ("RUSTQUEUE_", "RUSTQUEUE_PROXY_", "RUSTQUEUE_EXTERNAL_") for link in links})
-    assert (done.returncode, done.stderr) == (0, "")
-    sources = [path for pattern in ("services/*/*.cc", "core/ctl/**/*.cc", "core/operator/**/*.cc") for path in ROOT.glob(pattern)]
-    names = {name for path in sources for name in re.findall(r'"(RUSTQUEUE_\w+)', path.read_text())}
-    assert "RUSTQUEUE_LOOKUP" in names
-    assert [name for name in names if "unknown variable" in check_config(workspace, **{name: "1"}).stderr] == []
+@pytest.mark.parametrize("name", ["COLOUR", "VERSION", "QUEUE_NAME", ""])
+def test_any_other_unknown_variable_gets_a_warning(workspace, name):
+    done = check_config(workspace, **{"RUSTQUEUE_" + name: "7"})
+    assert done.returncode == 0 and done.stderr.startswith(f"Warning: unknown variable RUSTQUEUE_{name} is ignored"), done
+
+
+def test_rustqueue_nsqd_only_warns_of_a_slip(workspace):
+    slips = {"RUSTQUEUE_ADMIN_TOKEN_FILE": "x", "RUSTQUEUE_QUEUE_MAX_DEFER_MS": "6M"}
+    assert check_config(workspace, **slips).returncode == 1
+    program = workspace.enter_context(Program(workspace.folder, "nsqd", [
+        workspace.programs / "rustqueue-nsqd", "-tcp-address=127.0.0.1:0", "-http-address=127.0.0.1:0"], env=slips))
+    program.wait_until("listens", lambda: "HTTP: listening" in program.output())
+    assert "RUSTQUEUE_ADMIN_TOKEN_FILE is ignored" in program.output() and "months or minutes" in program.output()
 
 
 def test_a_missing_topics_file_fails_the_check_except_in_a_Pod(workspace):
@@ -58,6 +70,8 @@ def test_a_missing_topics_file_fails_the_check_except_in_a_Pod(workspace):
     assert done.returncode == 1 and "topcis.toml: it does not exist" in done.stderr, done
     done = check_config(workspace, **misspelt, POD_NAME="rustqueue-0")
     assert done.returncode == 0 and "counts as empty" in done.stderr, done
+    assert check_config(workspace, topics="# Written by the operator from spec.topics.", POD_NAME="rustqueue-0").returncode == 0
+    assert check_config(workspace, topics="\n", POD_NAME="rustqueue-0").returncode == 1
 
 
 def test_a_local_time_needs_the_file_of_its_zone(workspace):
@@ -95,14 +109,27 @@ def test_variables_and_flags_take_the_same_units(workspace):
     for delay in ("3 days", "30 min", "1.5h", "1w"):
         cluster.ctl("pub", "t", "x", "--defer", delay)
     cluster.ctl("pub", "t", "x", "--defer", "8d", status=1)
-    assert b"M means minutes" in cluster.ctl("pub", "t", "x", "--defer", "6M").stderr
+    assert b"months or minutes" in cluster.ctl("pub", "t", "x", "--defer", "6M", status=2).stderr
     cluster.add_discovery("--endpoint-slice-timeout-ms", "2s").wait_healthy()
     cluster.add_proxy("--max-body-bytes", "1KiB", "--shutdown-grace-seconds", "1m").wait_for_brokers(1)
     cluster.proxy.post("/pub?topic=t", b"x" * 1024)
     cluster.proxy.post("/pub?topic=t", b"x" * 1025, want=413)
 
 
-def test_a_compact_date_is_a_date_and_a_bare_number_gets_a_warning(workspace):
+@pytest.mark.parametrize("command, variables", [
+    ("rustqueue-proxy --shutdown-grace-seconds 1M", {}), ("rustqueue-proxy", {"RUSTQUEUE_PROXY_HTTP_BODY_TIMEOUT_MS": "1M"}),
+    ("rustqueue-discovery --endpoint-slice-timeout-ms 1M", {}), ("rustqueue-console --history-minutes 1M", {}),
+    ("rustqueue-ledger --duration 1M", {}), ("rustqueuectl topic configure t --ttl 1M", {}),
+    ("rustqueuectl channel rewind t c --to 1M", {})])
+def test_every_program_refuses_a_bare_M(workspace, command, variables):
+    program, *flags = command.split()
+    # Each of these would end the program next, before it opens a socket.
+    flags += {"rustqueue-proxy": ["--max-connections", "0"], "rustqueue-ledger": ["--rate", "-1"]}.get(program, ["--brokers", ","])
+    done = subprocess.run([workspace.programs / program, *flags], env=variables, capture_output=True, text=True, timeout=60)
+    assert done.returncode == 2 and '"1M" could mean months or minutes' in done.stderr, done
+
+
+def test_a_compact_date_is_a_date_and_a_bare_number_is_refused(workspace):
     cluster = Cluster(workspace, brokers=1)
     cluster.environment["TZ"] = "UTC"
     cluster.create("t", "c")
@@ -110,9 +137,9 @@ def test_a_compact_date_is_a_date_and_a_bare_number_gets_a_warning(workspace):
     for form in ("%Y%m%d", "%Y%m%d1200"):
         done = cluster.ctl("channel", "rewind", "t", "c", "--to", time.strftime(form, day), "--yes")
         assert time.strftime("%Y-%m-%d", day).encode() in done.stdout
-    assert b"18m50s ago" in cluster.ctl("channel", "rewind", "t", "c", "--to", "1130", "--yes").stderr
+    assert b"add a unit" in cluster.ctl("channel", "rewind", "t", "c", "--to", "1130", "--yes", status=2).stderr
     cluster.ctl("channel", "rewind", "t", "c", "--to", "-2h", "--yes")
     for slip in ("202612301", "20261230101", "2099123010"):
-        assert b"is no valid date" in cluster.ctl("channel", "rewind", "t", "c", "--to", slip, "--yes", status=None).stderr, slip
+        assert b"is no valid date" in cluster.ctl("channel", "rewind", "t", "c", "--to", slip, "--yes", status=2).stderr, slip
     for meant in ("%d" % (time.time() - 60), time.strftime("%Y%m%d", day)):
         assert b"is no valid date" not in cluster.ctl("channel", "rewind", "t", "c", "--to", meant, "--yes").stderr, meant

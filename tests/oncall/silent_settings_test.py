@@ -3,6 +3,7 @@ import json, re, shutil, subprocess
 
 import pytest
 
+from tests.oncall.authority import Authority
 from tests.support.client import batch, sized
 from tests.support.cluster import Cluster
 from tests.support.consumer import consume
@@ -14,8 +15,8 @@ def check_config(workspace, config="", **variables):
 
 
 @pytest.mark.parametrize("stray, meant", [
-    ("ADMIN_TOKEN", "SECURITY_ADMIN_TOKEN_FILE"), ("REGISTRY_TOKEN_FILE", "SECURITY_REGISTRY_TOKEN_FILE"),
-    ("CONSOLE_TOKEN_FILE", "SECURITY_CONSOLE_TOKEN_FILE"), ("CONSOLE_TOKEN", "SECURITY_CONSOLE_TOKEN_FILE"),
+    ("REGISTRY_TOKEN_FILE", "SECURITY_REGISTRY_TOKEN_FILE"),
+    ("CONSOLE_TOKEN_FILE", "SECURITY_CONSOLE_TOKEN_FILE"),
     ("DISCOVERY_URLS", "BROKER_DISCOVERY_URLS"), ("BIND", "TCP_ADDRESS"), ("TOKEN_FILE", "SECURITY_ADMIN_TOKEN_FILE"),
     ("PUBLISH_TOKEN_FILE", "SECURITY_PUBLISH_TOKEN_FILE"), ("TLS_CERT", "SECURITY_TLS_CERTIFICATE_FILE"),
     ("TLS_KEY", "SECURITY_TLS_PRIVATE_KEY_FILE"), ("AUTH_SECRET_FILE", "SECURITY_AUTH_HTTP_ADDRESSES")])
@@ -58,18 +59,30 @@ ENDING = {"proxy": ["--max-connections", "0"], "discovery": ["--brokers", ","], 
 @pytest.mark.parametrize("program, variables, warning", [
     ("proxy", {"SECURITY_PUBLISH_TOKEN_FILE": "x"}, "RUSTQUEUE_SECURITY_PUBLISH_TOKEN_FILE has no effect on rustqueue-proxy"),
     ("proxy", {"HTTP_ADDRESS": "127.0.0.1:1"}, "did you mean RUSTQUEUE_PROXY_HTTP_ADDRESS?"),
-    ("proxy", {"PROXY_MAX_BODY_BYTE": "1"}, "did you mean RUSTQUEUE_PROXY_MAX_BODY_BYTES?"),
     ("proxy", {"BROKER_DISCOVERY_URLS": "x"}, "did you mean RUSTQUEUE_DISCOVERY_URLS?"),
     ("proxy", {"HTTP_ADDRESS": "x", "PROXY_HTTP_ADDRESS": "127.0.0.1:0", "DATA_PATH": "x", "PROXY_PORT": "tcp://127.0.0.1:1"}, ""),
     ("discovery", {"SECURITY_REGISTRY_TOKEN_FILE": "x"}, "did you mean RUSTQUEUE_REGISTRY_TOKEN_FILE?"),
     ("discovery", {"DISCOVERY_URLS": "x", "DISCOVERY_SERVICE_HOST": "x", "CONSOLE_BROKERS": "x"}, ""),
-    ("console", {"CONSOLE_PASSWORD": "x"}, "RUSTQUEUE_CONSOLE_PASSWORD has no effect on rustqueue-console"),
-    ("console", {"CONSOLE_MANAGEMENT_USER": "x"}, "did you mean RUSTQUEUE_CONSOLE_MANAGEMENT_USERS?"),
-    ("operator", {"ADMIN_TOKEN": "x"}, "RUSTQUEUE_ADMIN_TOKEN has no effect on rustqueue-operator")])
+    ("console", {"CONSOLE_COLOUR": "x"}, "RUSTQUEUE_CONSOLE_COLOUR has no effect on rustqueue-console")])
 def test_the_other_servers_warn_too(workspace, program, variables, warning):
     said = subprocess.run([workspace.programs / ("rustqueue-" + program), *ENDING[program]], capture_output=True, text=True, timeout=60,
                           env={"RUSTQUEUE_" + name: value for name, value in variables.items()}).stderr
     assert warning in said and said.count("Warning:") == bool(warning), said
+
+
+@pytest.mark.parametrize("program, name, advice", [
+    ("proxy", "PROXY_MAX_BODY_BYTE", "did you mean RUSTQUEUE_PROXY_MAX_BODY_BYTES?"),
+    ("proxy", "DISCOVERY_URL", "did you mean RUSTQUEUE_DISCOVERY_URLS?"),
+    ("proxy", "TLS_CERT_FILE", "did you mean RUSTQUEUE_PROXY_TLS_CERT_FILE?"),
+    ("discovery", "REGISTRY_TOKEN", "did you mean RUSTQUEUE_REGISTRY_TOKEN_FILE?"),
+    ("console", "CONSOLE_PASSWORD", "rustqueue-console has no such security setting"),
+    ("console", "CONSOLE_MANAGEMENT_USER", "did you mean RUSTQUEUE_CONSOLE_MANAGEMENT_USERS?"),
+    ("operator", "CLUSTER_READ", "did you mean RUSTQUEUE_OPERATOR_CLUSTER_READ?")])
+def test_the_other_servers_refuse_a_near_miss(workspace, program, name, advice):
+    done = subprocess.run([workspace.programs / ("rustqueue-" + program), *ENDING[program]], capture_output=True, text=True,
+                          timeout=60, env={"RUSTQUEUE_" + name: "hunter2"})
+    assert done.returncode == 2 and f"unknown variable RUSTQUEUE_{name}; {advice}" in done.stderr, done
+    assert "hunter2" not in done.stderr
 
 
 def test_a_proxy_refuses_an_origin_that_no_browser_would_send(workspace):
@@ -78,10 +91,46 @@ def test_a_proxy_refuses_an_origin_that_no_browser_would_send(workspace):
     assert done.returncode == 1 and '--http-origins: "app.example" is not an origin' in done.stderr
 
 
-def test_a_CA_that_verifies_nobody_gets_a_warning(workspace):
-    tls = "[security.tls]\n" + "".join(f'{key}_file = "{workspace.file("pem", "")}"\n' for key in ("certificate", "private_key", "client_ca"))
-    for policy, warned in ("", True), ('client_auth = "require"', True), ('client_auth = "require-verify"', False), ('client_auth = "none"', False):
-        assert ("client_ca_file is set" in check_config(workspace, tls + policy).stderr) == warned, policy
+def test_a_CA_that_verifies_nobody_is_refused_unless_the_file_says_so(workspace):
+    ca = Authority(workspace)
+    certificate, key = ca.issue("node")
+    tls = f'[security.tls]\ncertificate_file = "{certificate}"\nprivate_key_file = "{key}"\nclient_ca_file = "{ca.file}"\n'
+    for policy in "", 'client_auth = "request"', 'client_auth = "require"':
+        done = check_config(workspace, tls + policy)
+        assert done.returncode == 1 and "c.toml: line 4: security.tls.client_ca_file is set, but" in done.stderr, done
+    as_the_operator = "require_client_certificate = false\n"
+    for policy in 'client_auth = "require-verify"', 'client_auth = "none"', as_the_operator:
+        done = check_config(workspace, tls + policy)
+        assert (done.returncode, done.stderr) == (0, ""), policy
+    done = check_config(workspace, tls + as_the_operator + 'client_auth = "require"')
+    assert done.returncode == 0 and "Warning: security.tls.client_ca_file is set, but" in done.stderr, done
+    assert check_config(workspace, tls, RUSTQUEUE_SECURITY_AUTH_HTTP_ADDRESSES="https://127.0.0.1:1").returncode == 0
+
+
+def test_what_rustqueue_nsqd_prints_for_such_a_CA_loads(workspace):
+    ca = Authority(workspace)
+    certificate, key = ca.issue("node")
+    for policy in [], ["-tls-client-auth-policy=require"]:
+        printed = subprocess.check_output([workspace.programs / "rustqueue-nsqd", "-tls-cert", certificate, "-tls-key", key,
+                                           "-tls-root-ca-file", ca.file, *policy, "--print-config"], cwd=workspace.folder, text=True)
+        assert check_config(workspace, printed).returncode == 0, printed
+
+
+def test_a_publish_token_closes_the_admin_routes_and_the_check_says_so(workspace):
+    token = workspace.file("token", "the producer")
+    done = check_config(workspace, f'security.publish_token_file = "{token}"')
+    assert done.returncode == 0 and "until you set security.admin_token_file" in done.stderr, done
+    done = check_config(workspace, f'security.publish_token_file = "{token}"\nsecurity.console_dead_letters = true')
+    assert done.returncode == 1 and "line 2: security.console_dead_letters needs security.console_token_file" in done.stderr, done
+
+    cluster = Cluster(workspace, {"security": {"publish_token_file": token}}, brokers=1).complete()
+    assert cluster.proxy.request("POST", "/pub?topic=t", b"http", {"Authorization": "Bearer the producer"})[0] == 200
+    with cluster.proxy.connect() as client:
+        client.pub("t", b"nsq")
+    for server in cluster.proxy, cluster.brokers[0]:
+        status, body = server.request("POST", "/topic/delete?topic=t")
+        assert status == 401 and b"security.admin_token_file" in body, body
+    assert sorted(message.body for message in consume(cluster.brokers[0].tcp, "t", "c", 2)) == [b"http", b"nsq"]
 
 
 @pytest.mark.parametrize("address, warning", [

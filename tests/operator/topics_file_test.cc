@@ -45,6 +45,14 @@ channels = [{ name = "audit" }, { name = "billing", max_deliveries = 0 }]
 )");
 }
 
+TEST(DeclaredInSpec, WithoutTheLastEntryTheFileSaysSo) {
+  Scene scene(kOrdersSpec);
+  scene.settle();
+  scene.set("topics", Array());
+  scene.pass();
+  EXPECT_EQ(topics_text(scene), "# Written by the operator from spec.topics.\ntopics = []\n");
+}
+
 TEST(DeclaredInSpec, AnInvalidEntryIsNamedAndTheLastValidFileStays) {
   Scene scene(kOrdersSpec);
   scene.set("maxTopics", 2);

@@ -84,7 +84,8 @@ TEST_F(WrittenKeys, a_wrong_key_is_named_before_any_Pod_is_touched) {
       {"security.tls.required", "false"}, {"websocket.enabled", "true"},
       {"network.tcp_address", ":1"},      {"network.advertised_tcp_port", "1"},
       {"storage.nsqd_data_path", "/a"},   {"queue.topics_file", "/a"},
-      {"network.io_threads", "1"},        {"metrics.statsd_prefix", "$(POD_NAME)"}};
+      {"network.io_threads", "1"},        {"metrics.statsd_prefix", "$(POD_NAME)"},
+      {"queue.max_defer_ms", "6M"}};
   for (const auto& [key, value] : cases) {
     set_keys(fmt::format(R"("{}":"{}")", key, value));
     EXPECT_TRUE(says(key)) << story();
@@ -96,13 +97,52 @@ TEST_F(WrittenKeys, a_wrong_key_is_named_before_any_Pod_is_touched) {
   EXPECT_EQ(uids(), before);
 }
 
+TEST_F(WrittenKeys, a_setting_that_a_program_would_refuse_holds_the_rollout) {
+  install();
+  const std::string before = uids();
+  const auto with_variable = [](const char* component, const char* name, const char* rest) {
+    return fmt::format(R"({{"podTemplate":{{"{}":{{"env":[{{"name":"RUSTQUEUE_{}",{}}}]}}}}}})", component, name, rest);
+  };
+  const std::pair<std::string, const char*> cases[] = {
+      {with_variable("broker", "MAX_DEFER_MS", R"("value":"1")"),
+       "spec.podTemplate.broker.env: unknown variable RUSTQUEUE_MAX_DEFER_MS; did you mean RUSTQUEUE_QUEUE_MAX_DEFER_MS?"},
+      {with_variable("broker", "ADMIN_TOKEN", R"("valueFrom":{"secretKeyRef":{"name":"q-auth","key":"admin-token"}})"),
+       "unknown variable RUSTQUEUE_ADMIN_TOKEN"},
+      {with_variable("broker", "MESSAGE_RETENTION_SECONDS", R"("value":"6M")"), "months or minutes"},
+      {with_variable("broker", "SECURITY_CONSOLE_ERRORS", R"("value":"true")"), "security.console_errors has no effect"},
+      {with_variable("broker", "IO_THREADS", R"("value":"many")"), "must be an integer"},
+      {with_variable("broker", "IO_THREADS", R"("value":"999")"), "network.io_threads must be at most"},
+      {with_variable("proxy", "PROXY_MAX_CONNECTION", R"("value":"1")"), "spec.podTemplate.proxy.env: unknown variable"},
+      {with_variable("gateway", "PROXY_SHUTDOWN_GRACE_SECONDS", R"("value":"1M")"), "spec.podTemplate.gateway.env: "},
+      {with_variable("discovery", "REGISTRY_TOKEN", R"("value":"x")"), "spec.podTemplate.discovery.env: unknown variable"},
+      {R"({"topics":[{"name":"orders","ttlSeconds":"1M"}]})", R"(spec.topics[0] "orders": ttlSeconds: "1M" could mean)"},
+  };
+  for (const auto& [patch, words] : cases) {
+    change(patch);
+    EXPECT_TRUE(says(words)) << story();
+    EXPECT_EQ(condition("Stalled"), "InvalidSpec") << patch;
+    EXPECT_TRUE(condition("Stalled", "message").contains(words)) << patch;
+    world.run_for(30 * kSecond);
+    change(R"({"podTemplate":null,"topics":null})");
+    ASSERT_TRUE(settles()) << story();
+  }
+  EXPECT_EQ(uids(), before);
+}
+
+TEST(ExtraVariables, what_only_the_kubelet_knows_and_what_others_read_holds_nothing) {
+  const Json queue = boost::json::parse(R"({"spec":{"image":"rq:1","podTemplate":{"broker":{"env":[
+      {"name":"RUSTQUEUE_QUEUE_MESSAGE_TIMEOUT_MS","value":"2h"},
+      {"name":"RUSTQUEUE_QUEUE_MAX_MESSAGE_TIMEOUT_MS","valueFrom":{"configMapKeyRef":{"name":"tuning","key":"timeout"}}},
+      {"name":"RUSTQUEUE_URL","value":"http://q"},{"name":"RUSTQUEUE_VERSION","value":"1"},{"name":"TZ","value":"UTC"}]}}}})");
+  EXPECT_EQ(defect_of_extra_variables(read_spec(queue), 1), "");
+}
+
 TEST_F(WrittenKeys, another_spelling_restarts_nothing_and_a_removal_restores_the_default) {
   install(R"(,"brokerConfig":{"queue.max_defer_ms":360000})");
   const std::string before = uids();
-  set_keys(R"("queue.max_defer_ms":"6M")");
+  set_keys(R"("queue.max_defer_ms":"6m")");
   ASSERT_TRUE(settles()) << story();
   EXPECT_EQ(uids(), before);
-  EXPECT_NE(condition("BrokerConfigApplied", "message").find("M means minutes"), std::string::npos);
   change(R"({"brokerConfig":null})");
   ASSERT_TRUE(settles()) << story();
   EXPECT_EQ(value_on("q-0", "queue.max_defer_ms"), "3600000");

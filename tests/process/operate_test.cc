@@ -33,11 +33,11 @@ class Operate : public testing::TestWithParam<const char*> {
 };
 INSTANTIATE_TEST_SUITE_P(IoThreads, Operate, testing::Values("0", "2"), [](const auto& mode) { return std::string(mode.param); });
 
-TEST_P(Operate, B_11_AnEmptyTokenFilePassesTheCheckAndFailsTheStart) {
+TEST_P(Operate, B_11_AnEmptyTokenFileFailsTheCheckAndTheStart) {
   const std::string path = config("[security]\nadmin_token_file = \"" + scratch.write("admin.token", "\n") + "\"\n");
   Program check({"--check-config", "--config", path}, environment());
-  EXPECT_EQ(check.wait(), 0) << check.err();
-  EXPECT_EQ(check.out(), "configuration is valid\n");
+  EXPECT_EQ(check.wait(), 1);
+  EXPECT_NE(check.err().find("admin.token"), std::string::npos) << check.err();
   EXPECT_FALSE(std::filesystem::exists(scratch.path("data")));
   Program start({"--config", path}, environment());
   EXPECT_EQ(start.wait(), 1);

@@ -117,10 +117,10 @@ TEST_F(Process, B_06_AMalformedVariableIsNamed) {
   }
 }
 
-TEST_F(Process, B_11_AnEmptyTokenFileIsAValidConfigurationAndNoStart) {
+TEST_F(Process, B_11_AnEmptyTokenFileFailsTheCheckAndTheStart) {
   const std::string path = config(roomy() + "[security]\nadmin_token_file = \"" + scratch.write("admin", "") + "\"\n");
   Program check({"--check-config", "--config", path}, environment());
-  EXPECT_EQ(check.wait(), 0) << check.err();
+  EXPECT_EQ(check.wait(), 1) << check.err();
   Program start({"--config", path}, environment());
   EXPECT_EQ(start.wait(), 1);
   EXPECT_TRUE(start.err().starts_with("Error: ")) << start.err();

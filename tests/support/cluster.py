@@ -96,10 +96,13 @@ class Cluster:
         for broker in self.brokers:
             broker.create(topic, *channels)
 
+    def add_entry(self, entry: str) -> None:
+        file = self.folder / self.brokers[0].config["queue"]["topics_file"]
+        file.write_text(file.read_text().removeprefix("topics = []\n") + entry)
+
     def declare(self, topic: str, settings: str) -> None:
         """Adds an entry with Channels to the configured `queue.topics_file`, and waits until it is in force."""
-        with open(self.folder / self.brokers[0].config["queue"]["topics_file"], "a") as file:
-            file.write(f'[[topics]]\nname = "{topic}"\n{settings}\n')
+        self.add_entry(f'[[topics]]\nname = "{topic}"\n{settings}\n')
         until("the Brokers have " + topic, lambda: all((broker.topic(topic) or {}).get("channels") for broker in self.brokers))
 
     def publish(self, topic: str, count: int) -> list[str]:

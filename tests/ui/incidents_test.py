@@ -150,9 +150,8 @@ def test_of_limits(browser, world):
 def test_of_a_home(browser, world, pictures):
     """a Topic shows its home, its next tick and its Channel's limits, and a backlog behind one gets no advice to add workers"""
     home = world.cluster.brokers[0]
-    with open(world.cluster.folder / home.config["queue"]["topics_file"], "a") as file:
-        file.write('[[topics]]\nname = "reports"\nhome = 1\nschedule = "0 0 29 2 *"\n'
-                   'channels = [{ name = "billing", rate = "30/m", max_running = 4 }]\n')
+    world.cluster.add_entry('[[topics]]\nname = "reports"\nhome = 1\nschedule = "0 0 29 2 *"\n'
+                            'channels = [{ name = "billing", rate = "30/m", max_running = 4 }]\n')
     until("the home has the Topic", lambda: (home.topic("reports") or {}).get("channels"))
     worker = Consumer(home, "reports", "billing", lambda id_, _: b"FIN %s\n" % id_)
     home.publish("reports", ["job"] * 500)
@@ -177,8 +176,7 @@ def test_of_a_blocked_key(browser, workspace, pictures):
     """a job that keeps failing is named with the jobs behind it, and its key appears nowhere"""
     world = World(workspace)
     home = world.cluster.brokers[0]
-    with open(world.cluster.folder / home.config["queue"]["topics_file"], "a") as file:
-        file.write('[[topics]]\nname = "accounts"\nhome = 1\nchannels = [{ name = "billing", max_running_per_key = 1, max_deliveries = 0 }]\n')
+    world.cluster.add_entry('[[topics]]\nname = "accounts"\nhome = 1\nchannels = [{ name = "billing", max_running_per_key = 1, max_deliveries = 0 }]\n')
     until("the home has the Topic", lambda: (home.topic("accounts") or {}).get("channels"))
     home.post("/mpub?topic=accounts&key=tenant-42", b"job\n" * 8)
     delays = iter([0, 0])
@@ -283,6 +281,7 @@ def test_of_the_topics_file_in_chinese(browser, world):
     """a warning is translated, and a parser's error is labelled as the Broker's"""
     with opened(browser, world.url, "#overview", 1366, {"language": "zh"}) as page:
         page.locator(".anomalies ~ button").click()  # The earlier incidents fill the first rows.
-        for content, words in (("colour = 1\ntopics = []", '未知的键 "colour" 已被忽略'), ("topics = [", "Broker 的原始消息：topics file")):
+        for content, words in (('topics = [{name = "a", overflow = "drop_oldest"}]', "overflow 不起作用"),
+                               ("topics = [", "Broker 的原始消息：topics file")):
             world.cluster.workspace.file("topics.toml", content)
             page.locator(".anomaly", has_text=words).first.wait_for()

@@ -31,6 +31,7 @@ TopicsFile::TopicsFile(io::Host& host, std::optional<std::string> path, declared
 
 std::string TopicsFile::apply(bool missing) {
   if (missing && !in_pod_) return std::string(kTopicsFileMissing);
+  if (missing) parsed_ = declared::Document();
   if (!parsed_) return parsed_.error();
   warn_of_excess(*parsed_, topics_max_);
   declared::warn_of_delays(*parsed_, feature_level_);
@@ -47,6 +48,9 @@ std::string TopicsFile::apply(bool missing) {
   return {};
 }
 
-void TopicsFile::log_invalid() { host_.log.log(io::Level::error, "topics_file_invalid", "reason=" + json_quoted(error())); }
+void TopicsFile::log_invalid() {
+  host_.log.log(io::Level::error, "topics_file_invalid",
+                "reason=" + json_quoted(error()) + R"( effect="the last valid entries stay in force")");
+}
 
 }  // namespace rq::broker

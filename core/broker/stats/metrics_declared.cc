@@ -48,8 +48,8 @@ void put_channel_limits(MetricsText& out, const std::vector<queue::TopicStats>& 
 
 void put_declared_metrics(MetricsText& out, const std::vector<queue::TopicStats>& topics, bool file_invalid, bool file_doubtful) {
   out.gauge("rustqueue_topics_file_invalid", "1 while the topics file is ignored because it is invalid.", file_invalid ? 1 : 0);
-  out.gauge("rustqueue_topics_file_doubtful",
-            "1 while the topics file is missing in a Pod, or has an unknown key or one without effect.", file_doubtful ? 1 : 0);
+  out.gauge("rustqueue_topics_file_doubtful", "1 while the topics file is missing in a Pod, or causes a warning.",
+            file_doubtful ? 1 : 0);
   const auto shortened =
       std::ranges::count_if(topics, [](const queue::TopicStats& each) { return each.history_shortens_at_ms.has_value(); });
   out.gauge("rustqueue_history_shortened_topics", "Topics whose replay window gets shorter within an hour.",
@@ -65,7 +65,7 @@ void put_declared_metrics(MetricsText& out, const std::vector<queue::TopicStats>
     return each.figures->backlog_bytes / (each.figures->max_backlog_bytes / 1'000 + 1);
   });
   limited.resize(std::min(limited.size(), kLimitSeriesTopicsMax));
-  const auto put = [&](const char* name, const char* type, const char* help, std::uint64_t wire::DeclaredFigures::*figure) {
+  const auto put = [&](const char* name, const char* type, const char* help, std::uint64_t wire::DeclaredFigures::* figure) {
     out.family(name, type, help);
     for (const Limited& each : limited)
       out.sample(name, "topic=\"" + metrics_label(*each.topic) + "\"", std::to_string(each.figures->*figure));

@@ -27,4 +27,7 @@ struct BrokerConfig {
 // `level`: the feature level that the Brokers already have.
 BrokerConfig read_broker_config(const Spec& spec, std::int64_t level);
 
+// Why a program would refuse to start with the variables of spec.podTemplate, or empty. The rest of the spec must be valid.
+std::string defect_of_extra_variables(const Spec& spec, std::int64_t level);
+
 }  // namespace rq::op

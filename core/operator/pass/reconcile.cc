@@ -116,6 +116,7 @@ std::string Pass::defect_of_queue() const {
   const Spec& spec = blueprint_.spec;
   if (std::string defect = defect_of_name(blueprint_.queue); !defect.empty()) return defect;
   if (std::string defect = defect_of(spec, level_->expected()); !defect.empty()) return defect;
+  if (std::string defect = defect_of_extra_variables(spec, level_->expected()); !defect.empty()) return defect;
   if (!broker_config_.defect.empty()) return broker_config_.defect;
   if (!topics_->defect().empty()) return topics_->defect();
   if (!seen_.whole_cluster && spec.min_brokers != spec.max_brokers)

@@ -108,7 +108,7 @@ struct SimPaths final : broker::PathProbe {
 };
 
 declared::Parsed parse_with_small_limits(std::string_view text) {
-  declared::Parsed parsed = service::parse_topics_file(text);
+  declared::Parsed parsed = service::parse_pod_topics_file(text);
   if (!parsed) return parsed;
   std::vector<declared::Entry> entries = parsed->declarations.entries();
   for (declared::Entry& entry : entries) entry.max_backlog_bytes /= kSmallLimitsDivisor;
@@ -134,11 +134,12 @@ std::unique_ptr<io::Program> make_broker(const Container& container, io::Host& h
   const bool is_marked = container.disk->exists(data.in_root(storage::kNewInstallationMarker));
   broker::choose_installation_defaults(*config, compatibility && !is_marked);
   const SimPaths paths(*container.disk);
-  if (const auto wrong = broker::validate(*config, &paths)) return failing_program("invalid configuration: " + *wrong);
+  if (const auto wrong = service::config_refusal(*config, paths)) return failing_program("invalid configuration: " + *wrong);
   // The few messages of a simulation must still take the journal round many laps, and fill segments for compaction.
   config->storage.journal_bytes = storage::kJournalBytesMin;
   if (config->storage.feature_level >= storage::kJournalLevel) config->storage.max_segment_bytes = 1'000;
-  const auto parser = container.variable(kSmallLimitsVariable).empty() ? &service::parse_topics_file : &parse_with_small_limits;
+  const auto parser =
+      container.variable(kSmallLimitsVariable).empty() ? &service::parse_pod_topics_file : &parse_with_small_limits;
   auto made = std::make_unique<broker::Broker>(
       host, turn, std::move(*config), broker::Process{.topics_parser = parser, .users_parser = &service::parse_users_file});
   if (broker::starts_drained(variables)) made->set_drain(true, false);

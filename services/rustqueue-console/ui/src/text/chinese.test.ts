@@ -46,9 +46,8 @@ test("every warning about the topics file has a translation", () => {
   const warnings = [
     ...all(source("declared/document.cc"), /\bwarn\([^"\n]*"([^"]{9,})"/g),
     ...all(source("broker/node/topics_file.cc"), /(?:doubt_ = .* \+ |warnings\.begin\(\),\s*fmt::format\()"([^"]+)"/g),
-    ...all(source("base/quantities.cc"), /"( is read as [^"]+)"/g),
   ].map((warning) => warning.replaceAll("{}", "3"));
-  expect(warnings.length).toBeGreaterThan(7);
+  expect(warnings.length).toBeGreaterThan(4);
   expect(warnings.flatMap((warning) => english(chineseWarning(warning) ?? warning))).toEqual(["overflow"]);
   expect(chineseWarning("something new")).toBeNull();
 });

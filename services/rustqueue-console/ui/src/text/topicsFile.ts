@@ -1,4 +1,5 @@
 // The Chinese for a Broker's warnings about its topics file. The place in the file, which may precede one, stays as it is.
+// Only a Broker of 0.17.0 warns of an unknown key or a bare M.
 const WARNINGS: [RegExp, string][] = [
   [/ does not exist, and counts as empty$/, " 不存在，按空文件处理"],
   [/^it names (\d+) Topics, but queue\.max_topics is (\d+), so the others refuse publishes$/, "其中声明了 $1 个 Topic，但 queue.max_topics 为 $2，因此其余的 Topic 拒绝发布"],
