@@ -17,11 +17,11 @@ inline bool documented(const sim::Frame& frame) {
   if (frame.type == 0)
     return frame.payload == "OK" || frame.payload == "CLOSE_WAIT" || frame.payload.starts_with("{\"max_rdy_count\":") ||
            granted(frame);
-  static constexpr std::string_view kCodes[] = {"E_INVALID ",     "E_BAD_TOPIC ",       "E_BAD_CHANNEL ",   "E_BAD_BODY ",
-                                                "E_BAD_MESSAGE ", "E_IDENTIFY_FAILED ", "E_SUB_FAILED ",    "E_PUB_FAILED ",
-                                                "E_MPUB_FAILED ", "E_DPUB_FAILED ",     "E_AUTH_DISABLED ", "E_FIN_FAILED ",
-                                                "E_REQ_FAILED ",  "E_TOUCH_FAILED ",    "E_THROTTLED ",     "E_DRAINING ",
-                                                "E_PUB_RETRY ",   "E_AUTH_FIRST ",      "E_AUTH_FAILED ",   "E_UNAUTHORIZED "};
+  static constexpr std::string_view kCodes[] = {
+      "E_INVALID ",    "E_BAD_TOPIC ",  "E_BAD_CHANNEL ", "E_BAD_BODY ",     "E_BAD_MESSAGE ",   "E_IDENTIFY_FAILED ",
+      "E_SUB_FAILED ", "E_PUB_FAILED ", "E_MPUB_FAILED ", "E_DPUB_FAILED ",  "E_AUTH_DISABLED ", "E_FIN_FAILED ",
+      "E_REQ_FAILED ", "E_REJ_FAILED ", "E_RET_FAILED ",  "E_TOUCH_FAILED ", "E_THROTTLED ",     "E_DRAINING ",
+      "E_PUB_RETRY ",  "E_AUTH_FIRST ", "E_AUTH_FAILED ", "E_UNAUTHORIZED "};
   for (const std::string_view code : kCodes) {
     if (frame.is_error(code)) return true;
   }

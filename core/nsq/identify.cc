@@ -104,7 +104,7 @@ std::string identify_reply(const Negotiated& n, const IdentifyLimits& limits, st
       limits.max_rdy_count, server_version(), limits.max_msg_timeout_ms, n.msg_timeout_ms, n.tls, n.deflate, n.deflate_level,
       limits.max_deflate_level, n.snappy, n.sample_rate, limits.auth_required, n.output_buffer_size, n.output_buffer_timeout_ms,
       start_id.empty() ? "" : fmt::format(R"(,"start_id":"{}")", start_id),
-      n.reject ? fmt::format(R"(,"reject":true,"max_req_timeout":{})", limits.max_req_timeout_ms) : "",
+      n.reject ? fmt::format(R"(,"reject":true,"give_back":true,"max_req_timeout":{})", limits.max_req_timeout_ms) : "",
       n.attributes ? R"(,"attributes":true)" : "", n.followed ? kFollowed : "");
 }
 

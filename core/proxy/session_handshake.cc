@@ -98,7 +98,7 @@ bool Session::greet(Instant now) {
     resume(greeting->text, now);
   } else {
     nsq::Negotiated granted = nsq::negotiate(wish_, {}, {}).value_or(nsq::Negotiated{});
-    granted.followed = false;
+    granted.followed = granted.reject = false;
     resume(nsq::identify_reply(granted, {.auth_required = context_.auth_required}), now);
   }
   return true;

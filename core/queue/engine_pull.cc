@@ -1,4 +1,4 @@
-// The Engine's calls for workers that pull over HTTP.
+// The Engine's calls for workers that pull over HTTP. An NSQ client can give a job back too.
 #include "core/queue/engine_impl.h"
 
 namespace rq::queue {
@@ -35,8 +35,8 @@ Code Engine::give_back(ConsumerId consumer, MessageId id, std::int64_t delay_ms,
   const std::int64_t delay = std::clamp<std::int64_t>(delay_ms, 0, requeue_ms_max(consumer));
   if (lane.channel().give_back(consumer, id, delay, now, command) != Held::ok) return Code::not_in_flight;
   // A worker that stops gives back the jobs that it has been running. One that gives back each job at once is stuck in a loop.
-  const Instant delivered_at = impl_->shared.consumers.find(consumer)->rdy_since;  // A lease gets RDY 0 with its jobs.
-  const bool blameless = delay == 0 && now.mono - delivered_at >= kSecond;
+  const Consumer& holder = *impl_->shared.consumers.find(consumer);  // Only a lease gets RDY 0 with its jobs.
+  const bool blameless = delay == 0 && holder.is_lease() && now.mono - holder.rdy_since >= kSecond;
   lane.commit(command, {.consumer = consumer, .id = id, .requeue = true, .blameless = blameless}, now);
   lane.mark();
   return Code::ok;

@@ -1,4 +1,4 @@
-// The two ends of a delivery that NSQ's commands lack: its consumer rejects the message, or goes away.
+// The ends of a delivery that NSQ's commands lack: its consumer rejects the message, gives it back, or goes away.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -57,6 +57,34 @@ TEST_P(WorkerAnswers, WithoutDeadLettersARejectionIsARequeue) {
   client.send("REJ " + id + " 5000\n");
   EXPECT_FALSE(client.message(4'900));
   EXPECT_EQ(client.message(200).value().attempts, 2);
+}
+
+TEST_P(WorkerAnswers, GivingBackMustBeNegotiated) {
+  Client& client = holder();
+  client.send("RET " + id + " 0\n");
+  EXPECT_TRUE(client.wait_closed());
+  EXPECT_TRUE(client.raw().contains("E_INVALID invalid command RET"));
+  EXPECT_FALSE(client.raw().contains("give_back"));
+}
+
+TEST_P(WorkerAnswers, GivingBackUsesNoAttemptEvenIfItWasTheLast) {
+  h.config().queue.max_delivery_attempts = 2;  // That allows one delivery.
+  ASSERT_TRUE(h.restart());
+  Client& client = holder(R"(,"reject":true)");
+  EXPECT_TRUE(client.raw().contains(R"("give_back":true)"));
+  client.send("RET " + id + " 0\n");
+  EXPECT_EQ(client.message().value().attempts, 1);
+  client.send("RET " + id + " 5000\nRET " + id + " 0\n");
+  EXPECT_FALSE(client.message(4'900));
+  EXPECT_TRUE(client.raw().contains("E_RET_FAILED RET " + id));
+  EXPECT_EQ(client.message(200).value().attempts, 1);
+  client.send("RET " + id + " 5000\n");
+  h.run_for(100);
+  h.power_loss();
+  ASSERT_TRUE(h.start());
+  Client& next = h.consumer("t", "c", 1);
+  EXPECT_FALSE(next.message(3'000));
+  EXPECT_EQ(next.message(3'000).value().attempts, 1);
 }
 
 TEST_P(WorkerAnswers, ACloseAndMissedHeartbeatsAreStoredAsTimeouts) {

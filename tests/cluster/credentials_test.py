@@ -21,7 +21,8 @@ ARGUMENTS = {"/config/": "log_level", "/v1/ws/topics/": "t"}  # Other prefixes t
 COMMANDS = set(re.findall(r'name == "([A-Z]+)"', (ROOT / "core/broker/clients/session_commands.cc").read_text()))
 GRANTED = {"PUB": b"PUB t\n" + sized(b"m"), "DPUB": b"DPUB t 1\n" + sized(b"m"), "MPUB": b"MPUB t\n" + sized(batch([b"m"])),
            "SUB": b"SUB t c\n"}
-OF_SUBSCRIBERS = {"RDY": "RDY 2", "FIN": "FIN {}", "REQ": "REQ {} 0", "REJ": "REJ {} 0", "TOUCH": "TOUCH {}", "CLS": "CLS"}
+OF_SUBSCRIBERS = {"RDY": "RDY 2", "FIN": "FIN {}", "REQ": "REQ {} 0", "REJ": "REJ {} 0", "RET": "RET {} 0",
+                  "TOUCH": "TOUCH {}", "CLS": "CLS"}
 UPGRADE = {"Connection": "Upgrade", "Upgrade": "websocket", "Sec-WebSocket-Version": "13",
            "Sec-WebSocket-Key": "MDEyMzQ1Njc4OWFiY2RlZg==", "Sec-WebSocket-Protocol": "rustqueue.live.v1"}
 FOR_APPLICATIONS = {"/pub", "/mpub", "/topic/cancel", "/topic/create", "/channel/create", "/v1/receive", "/v1/finish", "/v1/requeue",
@@ -212,7 +213,7 @@ def test_command_that_needs_a_subscription(guarded, server, name):
         assert all(is_refused(guarded.connect(server, each), line) for each in STRANGERS)
         assert guarded.state() == before
         holder.send(b"RDY 0\n" + line + b"CLS\n" * (name != "CLS"))
-        is_offered = name != "REJ" or "reject" in holder.features  # The proxy does not negotiate it.
+        is_offered = name not in ("REJ", "RET") or "reject" in holder.features  # The proxy does not negotiate them.
         assert (holder.frame() == (RESPONSE, b"CLOSE_WAIT")) == is_offered
 
 

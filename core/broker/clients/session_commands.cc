@@ -84,7 +84,7 @@ void Session::run_line(Now now) {
     run_publish_line(Kind::mpub, now);
   } else if (name == "DPUB") {
     run_publish_line(Kind::dpub, now);
-  } else if (name == "REQ" || (name == "REJ" && settings_.reject)) {
+  } else if (name == "REQ" || ((name == "REJ" || name == "RET") && settings_.reject)) {
     run_requeue(now);
   } else if (name == "TOUCH") {
     run_touch(now);
@@ -250,8 +250,11 @@ void Session::run_requeue(Now now) {
   const auto delay_ms = static_cast<std::int64_t>(std::min(*delay, env_.config.queue.max_defer_ms));
   const auto id = nsq::parse_message_id(command.params[0]);
   const std::string_view error = settings_.reject ? trimmed(command.rest, " ") : std::string_view();
-  const queue::Code code =
-      id ? env_.engine.requeue(consumer_, *id, delay_ms, now, command.name == "REJ", error) : queue::Code::not_in_flight;
+  queue::Code code = queue::Code::not_in_flight;
+  if (id && command.name == "RET")
+    code = env_.engine.give_back(consumer_, *id, delay_ms, now);
+  else if (id)
+    code = env_.engine.requeue(consumer_, *id, delay_ms, now, command.name == "REJ", error);
   if (code != queue::Code::ok) command_failed(command.params[0], code, now);
   complete(now);
 }

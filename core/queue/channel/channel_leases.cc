@@ -1,4 +1,4 @@
-// What only workers that pull over HTTP do with a message in flight.
+// What workers that pull over HTTP do with a message in flight. An NSQ client can give one back too.
 #include "core/queue/channel/channel_state.h"
 
 namespace rq::queue {
