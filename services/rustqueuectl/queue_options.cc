@@ -142,7 +142,7 @@ std::string take_worker_options(const CtlWords& words, ctl::Command& command) {
   const std::size_t slash = type.find('/');
   if (!type.empty() && (slash == type.npos || !http::is_token(type.substr(0, slash)) || ctl::printable(type) != type))
     return fmt::format("--content-type: \"{}\" is not a media type such as application/json", ctl::printable(type));
-  endpoint.hold_ns = values.duration_ns("--hold", words.hold, 0).value_or(endpoint.hold_ns);
+  endpoint.hold_ns = values.duration_ns("--hold", words.hold, 0);
   return values.wrong;
 }
 

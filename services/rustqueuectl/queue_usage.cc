@@ -101,8 +101,8 @@ class QueueUsage {
     value(consume, "--header-file", words_.files.headers, "File with extra headers for --post, as lines \"Name: value\"", "PATH");
     value(consume, "--post-ca", words_.post_ca, "CA that signs the certificate of an https:// URL (default: the system's)",
           "PATH");
-    value(consume, "--hold", words_.hold, "How long to retry during an outage; 0 treats a refusal as a 500 (default: 5m)",
-          "TIME");
+    value(consume, "--hold", words_.hold,
+          "Treat 429, 502 and 503 as a 500 once a job has got them for this long (default: never)", "TIME");
     value(consume, "--timeout", words_.timeout, "End a command or request after this time (default: none, or 10m with --post)",
           "TIME");
     value(consume, "--parallel", words_.parallel, "Maximum number of concurrent jobs (default: 1)", "N");

@@ -24,8 +24,8 @@ std::string WorkerLog::start_line(const ctl::Command& command) const {
   if (const ctl::Rate& rate = command.rate; rate.runs > 0)
     fields += fmt::format(" rate={}/{}", rate.runs, rate.per_ns == kSecond ? 's' : rate.per_ns == 60 * kSecond ? 'm' : 'h');
   if (const auto& post = command.post) {
-    fields += fmt::format(" post={}://{} hold={}", post->url.https ? "https" : "http", post->url.authority,
-                          duration_text(post->hold_ns));
+    fields += fmt::format(" post={}://{}", post->url.https ? "https" : "http", post->url.authority);
+    if (post->hold_ns) fields += " hold=" + duration_text(*post->hold_ns);
   } else {
     fields += " command=" + json_quoted(command.program.front());
   }

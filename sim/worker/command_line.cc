@@ -24,7 +24,7 @@ void note_flags(const ctl::Command& command) {
                                                 {"--content-type", !post.content_type.empty()},
                                                 {"--count", command.limit != plain.limit},
                                                 {"--header-file", !post.header_file.empty()},
-                                                {"--hold", post.hold_ns != ctl::Endpoint::kHoldNs},
+                                                {"--hold", post.hold_ns.has_value()},
                                                 {"--parallel", command.parallel != plain.parallel},
                                                 {"--post", command.post.has_value()},
                                                 {"--rate", command.rate.runs > 0},

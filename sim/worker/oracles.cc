@@ -9,6 +9,8 @@ namespace {
 
 using End = Run::End;
 
+constexpr std::int64_t kDeliveryNsMax = 900 * kSecond;  // a Broker's default
+
 // When each healthy job was first done, in order.
 std::vector<Instant> successes_of(const Record& record) {
   std::vector<Instant> times;
@@ -17,6 +19,11 @@ std::vector<Instant> successes_of(const Record& record) {
       times.push_back(run->ended);
   std::sort(times.begin(), times.end());
   return times;
+}
+
+bool another_job_succeeded(const Record& record, Span time) {
+  const auto is_within = [&](const Run& run) { return run.end == End::done && run.began >= time.from && run.ended <= time.to; };
+  return std::ranges::any_of(record.jobs, [&](const Job& job) { return std::ranges::any_of(job.runs, is_within); });
 }
 
 // Whether the delivery before the run `next` had a reason to fail. `earlier` are all runs of the job before that one.
@@ -31,12 +38,19 @@ bool may_use_attempt(const Plan& plan, const Record& record, const Job& job, std
   if (seen && earlier.back().end == End::failed) return true;
   // Without dead letters, a rejection is a failure like any other.
   if (seen && earlier.back().end == End::rejected && record.has_ttl) return true;
+  // A parked job can lose a delivery without any run.
+  const bool parking_ends =
+      widest.to - widest.from >= kDeliveryNsMax || touches(record.stops, widest) || plan.rdy_max < plan.jobs;
+  const bool was_refused = missed || (!earlier.empty() && earlier.back().end != End::done);
+  if (plan.is_old(job.broker) && was_refused && parking_ends) return true;
   if (!missed && (!seen || earlier.back().end == End::done)) return false;
   const Span held = missed ? widest : Span{first->began, next.began};
-  if (held.to - held.from >= plan.hold_s * kSecond || touches(record.stops, held)) return true;
+  if (held.to - held.from >= plan.hold_s * kSecond) return true;
   // Nobody can tell a job that keeps meeting the function's end from one that causes it.
   const auto refusals = std::ranges::count_if(earlier, [&](const Run& run) { return job.bad || run.end == End::broken; });
-  return refusals >= 3 && (job.bad || plan.restart_ms > 0);
+  if (refusals < 3 || !(job.bad || plan.restart_ms > 0)) return false;
+  // The client may have repeated the last request at once.
+  return another_job_succeeded(record, {earlier[earlier.size() - 3].began, next.began});
 }
 
 void judge_attempts(const Plan& plan, Record& record, std::size_t number) {
@@ -54,6 +68,9 @@ void judge_end(const Plan& plan, Record& record, std::size_t number) {
   const Job& job = record.jobs[number];
   if (job.acknowledged && !job.discardable && !job.had(End::done) && job.letter_cause.empty())
     record.object(fmt::format("K1: job {} is finished, and none of its {} runs has succeeded", number, job.runs.size()));
+  if (plan.deliveries > 0 && plan.undisturbed() && job.bad == job.letter_cause.empty())
+    record.object(fmt::format("K19: the {} job {} is {} dead letter after {} runs", job.bad ? "bad" : "healthy", number,
+                              job.bad ? "no" : "a", job.runs.size()));
   const bool rejected = job.had(End::rejected);
   if (!rejected && job.letter_cause == "rejected") record.object(fmt::format("K7: nobody has rejected job {}", number));
   if (rejected && plan.undisturbed() && (job.runs.size() > 1 || job.letter_cause != "rejected"))
@@ -92,8 +109,8 @@ void judge(const Plan& plan, Record& record, Figures& figures) {
   // With --hold 0, the jobs that break with the function have failed, and wait for their backoff.
   const bool healthy_fail = plan.hold_s == 0 && plan.bad_kind() == Bad::dies;
   if (plan.undisturbed() && plan.row == 0 && !healthy_fail) judge_progress(plan, record);
+  if (plan.outage_s > 0) judge_outage(plan, record);
   for (std::size_t job = 0; job < record.jobs.size(); ++job) judge_attempts(plan, record, job);
-  if (plan.outage_s > 0) judge_outage(plan, record, figures);
   if (plan.pace > 0) judge_pace(plan, record, figures);
   judge_idleness(plan, record);
   judge_backoffs(plan, record);

@@ -6,7 +6,7 @@
 namespace rq::sim::worker {
 namespace {
 
-constexpr std::int64_t kDefaultHoldS = 300, kDeliveriesMax = 15;
+constexpr std::int64_t kDeliveriesMax = 15;
 
 std::int64_t lost_attempts(const Record& record) {
   std::int64_t lost = 0;
@@ -15,38 +15,28 @@ std::int64_t lost_attempts(const Record& record) {
   return lost;
 }
 
-void judge_cost(const Plan& plan, Record& record, Figures& figures) {
-  const bool pace_known = plan.job_ms <= 700 || (plan.job_ms <= 8'000 && plan.outage_at_s * kSecond > 2 * plan.job_ns());
-  const std::int64_t lost = lost_attempts(record);
-  std::int64_t most = INT64_MAX;
-  if (plan.hold_s == 0 && !record.outage_listens) {
-    most = plan.parallel * (2 + plan.outage_s / kDefaultHoldS);  // with the runs that it breaks
-  } else if (plan.hold_s == kDefaultHoldS && plan.outage_s <= 180 && pace_known) {
-    most = 0;
-  } else if (plan.hold_s == kDefaultHoldS && plan.outage_s <= 10'800 && plan.parallel == 8 && pace_known) {
-    most = 500;
-    figures.peaks["attempts lost in a long outage"] = lost;
-  }
-  if (lost > most)
+void judge_cost(const Plan& plan, Record& record) {
+  const bool can_park = plan.outage_s <= 180 && plan.job_ms <= 700 && plan.rdy_max >= plan.jobs && record.stops.empty();
+  if (plan.hold_s != Plan::kNoHold || (plan.old_brokers > 0 && !can_park)) return;
+  if (const std::int64_t lost = lost_attempts(record); lost > 0)
     record.object(fmt::format("K9: an outage of {} s has cost {} attempts", plan.outage_s, lost), record.outage.to);
 }
 
-// The hold begins when the job's first run ends, and its end brings a last try.
-void judge_holds(const Plan& plan, Record& record, Figures& figures) {
-  const std::int64_t hold_ns = (plan.hold_s == 0 && !record.outage_listens ? kDefaultHoldS : plan.hold_s) * kSecond;
-  std::int64_t& peak_s = figures.peaks["time beyond --hold (s)"];
+// Each new worker has to notice the outage first.
+void judge_pause(const Plan& plan, Record& record) {
+  std::int64_t requests = 0;
   for (const Job& job : record.jobs) {
-    for (const Sighting& sighting : job.sightings) {
-      if (sighting.at >= record.outage.to) continue;
-      const Instant since = std::ranges::find(job.sightings, sighting.attempts, &Sighting::attempts)->at;
-      const std::int64_t beyond_ns = sighting.at - since - hold_ns;
-      if (plan.calm_but_for_outage() && plan.job_ms <= 8'000) peak_s = std::max(peak_s, beyond_ns / kSecond);
-      if (beyond_ns > plan.timeout_ns() + 5 * kSecond)
-        record.object(
-            fmt::format("K10: job {} is still held {} s after its --hold", &job - record.jobs.data(), beyond_ns / kSecond),
-            sighting.at);
+    requests += std::ranges::count_if(
+        job.runs, [&](const Run& run) { return run.began >= record.outage.from && run.began < record.outage.to; });
+    for (std::size_t i = 1; i < job.sightings.size() && !plan.is_old(job.broker); ++i) {
+      const Instant since = job.sightings[i - 1].at, at = job.sightings[i].at;
+      const auto is_near = [&](const Run& run) { return run.began <= at + kSecond && at <= run.ended + kSecond; };
+      if (record.outage_listens && at < record.outage.to && std::ranges::none_of(job.runs, is_near))
+        record.object(fmt::format("K10: job {} is in flight, and doesn't run", &job - record.jobs.data()), since);
     }
   }
+  if (requests > 2 * plan.outage_s + (150 + 2 * plan.parallel) * (1 + std::ssize(record.stops)))
+    record.object(fmt::format("K10: the function gets {} requests in an outage of {} s", requests, plan.outage_s));
 }
 
 void judge_waits(Record& record) {
@@ -63,10 +53,12 @@ void judge_waits(Record& record) {
 
 }  // namespace
 
-void judge_outage(const Plan& plan, Record& record, Figures& figures) {
-  if (plan.calm_but_for_outage() && plan.bad == 0) judge_cost(plan, record, figures);
-  // A rewind or a redrive starts the attempts again, so they no longer tell one delivery from another.
-  if (plan.admin_ms == 0) judge_holds(plan, record, figures);
+void judge_outage(const Plan& plan, Record& record) {
+  Plan without_stops = plan;
+  without_stops.stop_ms = 0;
+  if (!without_stops.calm_but_for_outage() || plan.bad > 0) return;
+  judge_cost(plan, record);
+  if (plan.hold_s > 0) judge_pause(plan, record);
 }
 
 void judge_pace(const Plan& plan, Record& record, Figures& figures) {

@@ -8,7 +8,9 @@
 namespace rq::sim::worker {
 namespace {
 
-// The worker must be able to hold the whole row, so the Brokers keep their default limit on RDY.
+constexpr std::int64_t kNoHold = Plan::kNoHold;
+
+// The worker must be able to park the whole row, so the Brokers keep their default limit on RDY.
 Plan with_row(Plan plan, const PlanDraws& draws) {
   using enum Bad;
   constexpr Bad kKinds[] = {status_503, status_429, status_502, drops};
@@ -16,7 +18,7 @@ Plan with_row(Plan plan, const PlanDraws& draws) {
   plan.trouble_s = 600;
   plan.rdy_max = 2'500;
   plan.parallel = draws.one_of("row_places", {1, 1, 2, 4, 8, 16, 64});
-  plan.hold_s = draws.one_of("row_hold_s", {0, 300, 300, 300});
+  plan.hold_s = draws.one_of("row_hold_s", {0, kNoHold, kNoHold, kNoHold});
   plan.bad = static_cast<std::int64_t>(kKinds[draws.one_of("row_kind", {0, 1, 2, 3})]);
   plan.row = 100;
   plan.row_at = draws.one_of("row_at", {0, 0, 20, 300});
@@ -34,11 +36,12 @@ Plan with_long_outage(Plan plan, const PlanDraws& draws) {
   if (plan.outage_s == 10'800) {
     plan.parallel = 8;
   } else if (plan.outage_s > 180) {
-    plan.hold_s = draws.one_of("outage_hold_s", {0, 60, 60, 300});
+    plan.hold_s = draws.one_of("outage_hold_s", {0, 60, kNoHold, kNoHold});
   }
   plan.outage_at_s = 1 + 2 * plan.job_ms / 1'000;
   plan.jobs = plan.parallel * plan.outage_at_s * 1'000 / plan.job_ms + 220;
   plan.trouble_s = plan.outage_at_s + plan.outage_s + 900;
+  plan.stop_ms = draws.maybe("outage_stops", 3, 1, 1) * plan.outage_s * 200;
   return plan;
 }
 
@@ -67,6 +70,21 @@ Plan with_short_lease(Plan plan, const PlanDraws& draws) {
   return plan;
 }
 
+// The first few jobs are bad. Healthy ones keep coming for long enough that those can use up their attempts.
+Plan with_poison(Plan plan, const PlanDraws& draws) {
+  using enum Bad;
+  constexpr Bad kKinds[] = {status_503, status_429, status_502, drops, dies, dies};
+  plan.twin = plan.retry_after_s = 0;
+  plan.bad = static_cast<std::int64_t>(kKinds[draws.one_of("poison_kind", {0, 1, 2, 3, 4, 5})]);
+  plan.deliveries = draws.one_of("deliveries", {1, 3});
+  plan.row = draws.one_of("poisons", {1, 1, 3});
+  plan.job_ms = draws.one_of("poison_job_ms", {50, 700, plan.parallel > 2 ? 8'000 : 700});
+  plan.gap_ms = 3'000;
+  plan.jobs = 200;
+  plan.trouble_s = 900;
+  return plan;
+}
+
 }  // namespace
 
 ctl::Rate Plan::worker_rate() const {
@@ -80,6 +98,8 @@ std::span<const Plan::Key> Plan::keys() {
       {"level", &Plan::level},
       {"unsynced_finishes", &Plan::unsynced_finishes},
       {"rdy_max", &Plan::rdy_max},
+      {"old_brokers", &Plan::old_brokers},
+      {"deliveries", &Plan::deliveries},
       {"parallel", &Plan::parallel},
       {"command", &Plan::command},
       {"hold_s", &Plan::hold_s},
@@ -123,6 +143,7 @@ Plan Plan::draw(const Random& random) {
   Plan plan;
   plan.twin = draws.maybe("twin", 2, 1, 1);
   plan.brokers = draws.one_of("brokers", {1, 2, 3});
+  plan.old_brokers = draws.maybe("old_brokers", 2, 1, plan.brokers);
   plan.level = draws.one_of("level", {1, 3});
   plan.unsynced_finishes = draws.one_of("unsynced_finishes", {0, 64});
   plan.rdy_max = draws.one_of("rdy_max", {64, 2'500, 2'500});
@@ -132,18 +153,18 @@ Plan Plan::draw(const Random& random) {
   plan.burst = draws.one_of("burst", {1, 1, 2, 6});
   plan.slow_refusals = draws.maybe("slow_refusals", 3, 1, 1);
   plan.retry_after_s = draws.one_of("retry_after_s", {0, 0, 0, 2, 120});
-  const std::int64_t theme = draws.one_of("theme", {1, 2, 3, 4, 0, 0, 0, 0, 0, 0});
-  constexpr std::array kThemes{with_row, with_long_outage, with_pace, with_short_lease};
+  const std::int64_t theme = draws.one_of("theme", {1, 2, 3, 4, 5, 0, 0, 0, 0, 0});
+  constexpr std::array kThemes{with_row, with_long_outage, with_pace, with_short_lease, with_poison};
   if (theme > 0) return kThemes[static_cast<std::size_t>(theme - 1)](plan, draws);
   if (plan.twin > 0) {
-    plan.hold_s = plan.bad_kind() == Bad::dies ? 300 : draws.one_of("twin_hold_s", {0, 300, 300, 300});
+    plan.hold_s = plan.bad_kind() == Bad::dies ? kNoHold : draws.one_of("twin_hold_s", {0, kNoHold, kNoHold, kNoHold});
     plan.jobs = 800;
     plan.job_ms = plan.parallel * draws.one_of("job_ms", {10, 30, 100});
     if (plan.bad_kind() == Bad::dies) plan.bad_every = plan.jobs, plan.burst = 1;
     return plan;
   }
   plan.command = draws.maybe("command", 1, 1, 1);
-  plan.hold_s = draws.one_of("hold_s", {0, 10, 10, 300, 300, 300, 300, 300});
+  plan.hold_s = draws.one_of("hold_s", {0, 10, 10, kNoHold, kNoHold, kNoHold, kNoHold, kNoHold});
   plan.job_ms = draws.one_of("job_ms", {5, 50, 700, 700, 8'000, 20'000, 70'000});
   plan.jobs = std::min<std::int64_t>(plan.parallel * (3 + 120'000 / plan.job_ms), 250);
   plan.gap_ms = draws.maybe("gap_ms", 3, 20, 390);

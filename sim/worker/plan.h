@@ -16,10 +16,13 @@ enum class Bad : std::uint8_t { none, status_500, status_503, status_429, status
 
 struct Plan : WrittenPlan<Plan> {
   static constexpr int kRejected = 422, kRejectedExit = 65;
+  static constexpr std::int64_t kNoHold = 1'000'000;  // as `hold_s`: the worker has no --hold
 
   std::int64_t brokers = 1, level = 1, unsynced_finishes = 0, rdy_max = 2'500;
-  std::int64_t parallel = 1, command = 0, hold_s = 300;  // With `command`, the worker runs a program instead of posting.
-  std::int64_t pace = 0;                                 // its --rate, for a minute
+  std::int64_t old_brokers = 0;                              // So many of them, from the first on, don't know RET.
+  std::int64_t deliveries = 0;                               // their limit, which every bad job must reach; 0: their default
+  std::int64_t parallel = 1, command = 0, hold_s = kNoHold;  // With `command`, the worker runs a program instead of posting.
+  std::int64_t pace = 0;                                     // its --rate, for a minute
   std::int64_t backoff_ms = 1'000, count = 0;        // With `count`, the worker ends after so many jobs, and is started again.
   std::int64_t headers_ms = 0;                       // the mean time between edits of its --header-file; 0: it has none
   std::int64_t secret_ms = 0;                        // the mean time between rotations of its secret; 0: the Brokers ask for none
@@ -52,6 +55,7 @@ struct Plan : WrittenPlan<Plan> {
   std::int64_t job_ns() const { return job_ms * kMillisecond; }
   std::int64_t timeout_ns() const { return 2 * job_ns() + 6 * kSecond; }
   ctl::Rate worker_rate() const;
+  bool is_old(std::size_t broker) const { return static_cast<std::int64_t>(broker) < old_brokers; }
   bool calm_but_for_outage() const {
     return lease_s + flaky + rate + capacity + restart_ms + fault_ms + admin_ms + stop_ms + secret_ms == 0;
   }

@@ -38,7 +38,7 @@ Scene::Scene(std::uint64_t seed, const Plan& plan, bool trace)
       caller_(world, world.make_disk("caller"), "caller"),
       worker_(world, "worker", world.make_disk("worker"),
               [this](io::Host& host, io::Turn&) {
-                return std::make_unique<ctl::Ctl>(host, kube::Config{}, command_for(ctl::Action::consume));
+                return std::make_unique<ctl::Ctl>(equip_worker(host), kube::Config{}, command_for(ctl::Action::consume));
               }),
       shell_(world, "shell", world.make_disk("shell"),
              [this](io::Host& host, io::Turn&) { return std::make_unique<ctl::Ctl>(host, kube::Config{}, shell_command_); }) {
@@ -105,6 +105,7 @@ void Scene::set_up() {
     config.limits.connection_delivery_inflight_bytes = 100 << 20;
     config.limits.max_rdy_count = static_cast<std::uint64_t>(plan_.rdy_max);
     config.queue.unsynced_finishes = static_cast<std::uint64_t>(plan_.unsynced_finishes);
+    if (plan_.deliveries > 0) config.queue.max_delivery_attempts = static_cast<std::uint64_t>(plan_.deliveries) + 1;
     if (plan_.lease_s > 0)
       config.queue.message_timeout_ms = config.queue.max_message_timeout_ms = static_cast<std::uint64_t>(plan_.lease_s) * 1'000;
     config.security.admin_token_file = "token";  // Without one, a Broker shows no bodies.
@@ -153,7 +154,8 @@ ctl::Command Scene::command_for(ctl::Action action) const {
   if (plan_.command > 0) {
     command.program = {"work"};
   } else {
-    command.post = {.url = http::parse_url("http://function/").value(), .hold_ns = plan_.hold_s * kSecond};
+    command.post = {.url = http::parse_url("http://function/").value()};
+    if (plan_.hold_s != Plan::kNoHold) command.post->hold_ns = plan_.hold_s * kSecond;
     if (plan_.headers_ms > 0) {
       command.post->content_type = "text/plain";
       command.post->header_file = "headers";
@@ -168,9 +170,18 @@ ctl::Command Scene::command_for(ctl::Action action) const {
   return command;
 }
 
+io::Host& Scene::equip_worker(io::Host& host) {
+  std::set<std::string> addresses;
+  for (std::size_t broker = 0; broker < brokers_.size() && plan_.is_old(broker); ++broker)
+    addresses.insert(brokers_[broker].config.node.broadcast_address + ":4150");
+  network_ = std::make_unique<OldBrokers>(host, std::move(addresses));
+  return network_->host;
+}
+
 void Scene::serve_worker() {
   ctl_of(worker_).check_invariants();
   RQ_CHECK(worker_.idle_turns < 100);
+  if (network_->got_ret) record.object("K20: the worker sends RET to a Broker that doesn't know it");
   ctl::Terminal& terminal = ctl_of(worker_).terminal();
   for (const ctl::Terminal::Event& event : terminal.take_events()) world.note("worker: " + event.sentence);
   for (const ctl::Terminal::Run& run : terminal.take_runs()) function_.run_command(run);

@@ -2,18 +2,21 @@
 #pragma once
 
 #include <deque>
+#include <memory>
 #include <string>
 
 #include "core/ctl/ctl.h"
 #include "sim/broker/broker_process.h"
 #include "sim/kit/caller.h"
 #include "sim/worker/function.h"
+#include "sim/worker/old_brokers.h"
 
 namespace rq::sim::worker {
 
 class Scene {
  public:
   Scene(std::uint64_t seed, const Plan& plan, bool trace);
+  ~Scene() { worker_.kill(); }  // It uses its network.
 
   void play();
 
@@ -25,6 +28,7 @@ class Scene {
   void set_up();
   void draw_jobs();
   ctl::Command command_for(ctl::Action action) const;
+  io::Host& equip_worker(io::Host& host);
   void serve_worker();
   void publish_due();
   void drain();
@@ -55,6 +59,7 @@ class Scene {
   Function function_;
   std::deque<BrokerProcess> brokers_;
   Caller caller_;
+  std::unique_ptr<OldBrokers> network_;  // of the worker
   ProgramProcess worker_, shell_;
   ctl::Command shell_command_;
   std::string shell_output_;

@@ -173,8 +173,9 @@ class Cluster : public testing::Test {
     command.tokens = tokens;
     command.credentials.secret = auth_secret;
     command.host_name = name;
-    sim::ProgramProcess process(world, name, world.make_disk(name),
-                                [&](io::Host& host, io::Turn&) { return std::make_unique<Ctl>(host, kube, command); });
+    sim::ProgramProcess process(world, name, world.make_disk(name), [&](io::Host& host, io::Turn&) {
+      return std::make_unique<Ctl>(equip ? equip(host) : host, kube, command);
+    });
     process.after_turn = [&](Now) {
       Terminal& streams = static_cast<Ctl&>(process.program()).terminal();
       static_cast<Ctl&>(process.program()).check_invariants();
@@ -210,6 +211,7 @@ class Cluster : public testing::Test {
     return run_words(arguments);
   }
 
+  std::function<io::Host&(io::Host&)> equip;  // changes the ports of each command
   sim::World world{11, {}};
   sim::ApiServer api;
   kube::Config kube;

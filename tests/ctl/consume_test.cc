@@ -11,11 +11,17 @@ TEST_F(Consuming, ACountTakesNoMessageThatItDoesNotHandle) {
   EXPECT_EQ(handled.size(), 30u);
   EXPECT_EQ(most_running, 5u);
   EXPECT_EQ(depth("orders billing"), 0);
-  EXPECT_EQ(letters(), 0u);
+  const auto has_requeued = [&] {
+    const std::string stats = boost::json::serialize(boost::json::parse(must("stats -o json")));
+    return std::ranges::any_of(std::string_view("123456789"),
+                               [&](char digit) { return has(stats, std::string("\"requeue_count\":") + digit); });
+  };
+  EXPECT_FALSE(has_requeued());
   fill(3);
   bugs.set({"consume_asks_every_owner"});
   run("consume orders billing --count 1 -- work");
-  EXPECT_GT(letters(), 0u);
+  EXPECT_TRUE(has_requeued());
+  EXPECT_EQ(letters(), 0u);
 }
 
 TEST_F(Consuming, ALongRunKeepsItsMessage) {

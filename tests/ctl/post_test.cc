@@ -1,6 +1,9 @@
 // consume --post, against a simulated endpoint.
 #include <fmt/format.h>
 
+#include <list>
+
+#include "sim/worker/old_brokers.h"
 #include "tests/ctl/worker.h"
 
 namespace rq::ctl::test {
@@ -50,7 +53,16 @@ class Posting : public Consuming {
     function.answer = [status](const std::string&) { return status; };
   }
   std::int64_t seconds_between_requests() { return (function.requests.at(1).at - function.requests.at(0).at) / kSecond; }
+  void use_old_brokers() {
+    equip = [this](io::Host& host) -> io::Host& {
+      std::set<std::string> addresses;
+      for (const auto& broker : brokers)
+        addresses.insert({broker->process().ip() + ":4150", broker->config.node.broadcast_address + ":4150"});
+      return networks.emplace_back(host, std::move(addresses)).host;
+    };
+  }
 
+  std::list<sim::worker::OldBrokers> networks;
   Function function{world, world.make_disk("function"), "function", "0.0.0.0:80"};
 };
 
@@ -94,8 +106,8 @@ TEST_F(Posting, RetryAfterOnlyLengthensAWait) {
   EXPECT_EQ(wait_after("500\r\nRetry-After: soon", "--count 2"), 10);
   EXPECT_EQ(wait_after("500\r\nRetry-After: 40", "--count 2"), 40);
   EXPECT_EQ(wait_after("429\r\nRetry-After: 7", "--count 1"), 7);
-  EXPECT_EQ(wait_after("503\r\nRetry-After: 100", "--count 2 --hold 30s"), 100);
-  EXPECT_TRUE(has(function.requests.at(1).head, "X-RustQueue-Attempts: 2"));
+  EXPECT_EQ(wait_after("503\r\nRetry-After: 100", "--count 1"), 100);
+  EXPECT_TRUE(has(function.requests.at(1).head, "X-RustQueue-Attempts: 1"));
 }
 
 TEST_F(Posting, AJobOfSeveralMinutesIsPostedOnce) {
@@ -106,7 +118,8 @@ TEST_F(Posting, AJobOfSeveralMinutesIsPostedOnce) {
 }
 
 // The worker's routine TOUCH comes only every five seconds, and a retry can come sooner.
-TEST_F(Posting, AHeldJobIsNotPostedAfterItsCancellation) {
+TEST_F(Posting, AParkedJobIsNotPostedAfterItsCancellation) {
+  use_old_brokers();
   for (std::int64_t ms = 100; ms < 12'000; ms += 700) {
     fill(1);
     const std::string peeked = must("peek orders billing"), id = peeked.substr(peeked.find('\n') + 1, 16);
@@ -115,6 +128,7 @@ TEST_F(Posting, AHeldJobIsNotPostedAfterItsCancellation) {
     meanwhile = [&](sim::ProgramProcess& process, const Result&) {
       ASSERT_TRUE(world.run_until([&] { return !function.requests.empty(); }, 10 * kSecond));
       world.run_for(ms * kMillisecond);
+      EXPECT_EQ(of_clients("requeue_count"), 0);
       must("cancel orders --id " + id);
       world.run_for(20 * kMillisecond);  // A request may be on its way.
       answer_all("200");
@@ -126,7 +140,8 @@ TEST_F(Posting, AHeldJobIsNotPostedAfterItsCancellation) {
   }
 }
 
-TEST_F(Posting, AHeldJobWaitsForItsSilentBrokerWithoutAPlace) {
+TEST_F(Posting, AParkedJobWaitsForItsSilentBrokerWithoutAPlace) {
+  use_old_brokers();
   publish(*brokers[0], "orders", 1, "held");
   answer_all("503");
   meanwhile = [&, name = "ctl-" + std::to_string(processes + 1)](sim::ProgramProcess& process, const Result&) {
@@ -153,14 +168,14 @@ TEST_F(Posting, AnEndpointThatIsDownCostsNoDelivery) {
       kind == "closed" ? function.stop() : answer_all(kind);
       world.run_for(200 * kSecond);
       const bool listens = kind != "closed" && kind != "silent";
-      EXPECT_LE(of_clients("in_flight"), listens ? 150 : 4) << kind;  // with the probes
+      EXPECT_LE(of_clients("in_flight"), 4) << kind;
       EXPECT_TRUE(has(so_far.err, "the endpoint is unavailable")) << kind << ": " << so_far.err;
       EXPECT_EQ(has(so_far.err, "--hold 0"), listens) << so_far.err;
       EXPECT_EQ(has(so_far.err, "--hold"), listens) << so_far.err;
       world.heal();
       if (kind == "closed") function.start();
       answer_all("200");
-      world.run_for(15 * kSecond);
+      world.run_for(200 * kSecond);
       EXPECT_TRUE(so_far.err.ends_with("the endpoint answers again\n")) << kind << ": " << so_far.err;
       interrupt(process);
     };
@@ -178,34 +193,36 @@ TEST_F(Posting, AnEndpointThatIsDownCostsNoDelivery) {
   EXPECT_EQ(letters(), 1u);
 }
 
-TEST_F(Posting, FreePlacesStayEmptyDuringAnOutage) {
-  fill(1);
-  function.stop();
-  meanwhile = [&](sim::ProgramProcess& process, const Result&) {
-    world.run_for(2 * kSecond);
-    fill(30);
-    world.run_for(120 * kSecond);
-    EXPECT_EQ(of_clients("in_flight"), 1);
-    EXPECT_EQ(of_clients("ready_count"), 0);
-    interrupt(process);
-    EXPECT_TRUE(world.run_until([&] { return !process.running(); }, kSecond));
-  };
-  must(line("shipping --parallel 8"));
-  EXPECT_EQ(depth("orders shipping"), 31);
+TEST_F(Posting, StopsDuringAnOutageCostNoDelivery) {
+  fill(8);
+  answer_all("503");
+  for (int stop = 0; stop < 3; ++stop) {
+    meanwhile = [&](sim::ProgramProcess& process, const Result&) {
+      world.run_for(10 * kSecond);
+      interrupt(process);
+      EXPECT_TRUE(world.run_until([&] { return !process.running(); }, kSecond));
+    };
+    must(line("billing --parallel 8"));
+  }
+  answer_all("200");
+  must(line("billing --parallel 8 --count 8"));
+  EXPECT_EQ(function.accepted.size(), 8u);
+  EXPECT_EQ(letters(), 0u);
 }
 
-TEST_F(Posting, AnOutageBeyondTheHoldCostsOneDeliveryForEachHold) {
-  fill(60);
+TEST_F(Posting, OnlyAHoldMakesAnOutageCostDeliveries) {
+  fill(6);
   function.stop();
   meanwhile = [&](sim::ProgramProcess& process, const Result&) {
     world.run_for(1'550 * kSecond);
-    function.start();
-    world.run_for(15 * kSecond);
     interrupt(process);
   };
   must(line("billing --parallel 8"));
-  EXPECT_EQ(letters(), 8u + 4u);
-  EXPECT_EQ(function.accepted.size(), 48u);
+  EXPECT_EQ(letters(), 0u);
+  const Instant began = world.now();
+  EXPECT_TRUE(has(run(line("billing --parallel 8 --count 6 --hold 1m")).err, "the endpoint is still unavailable"));
+  EXPECT_GE(world.now() - began, 60 * kSecond);
+  EXPECT_EQ(letters(), 6u);
 }
 
 TEST_F(Posting, WithoutAHoldARefusalIsAFailureButAFailedConnectionIsNot) {
@@ -220,30 +237,12 @@ TEST_F(Posting, WithoutAHoldARefusalIsAFailureButAFailedConnectionIsNot) {
   function.stop();
   meanwhile = [&](sim::ProgramProcess&, const Result& so_far) {
     world.run_for(200 * kSecond);
-    EXPECT_TRUE(has(so_far.err, "the intake stops") && !has(so_far.err, "--hold")) << so_far.err;
+    EXPECT_TRUE(has(so_far.err, "the worker pauses") && !has(so_far.err, "--hold")) << so_far.err;
     answer_all("200");
     function.start();
   };
   must(line("billing --count 30 --parallel 4 --hold 0"));
   EXPECT_EQ(letters(), 4u);
-}
-
-TEST_F(Posting, TheFirstProbesOfAnOutageAreAtMostASecondApart) {
-  fill(150);
-  answer_all("503");
-  function.answer_ns = 300 * kMillisecond;
-  meanwhile = [&](sim::ProgramProcess& process, const Result&) {
-    world.run_for(280 * kSecond);
-    interrupt(process);
-  };
-  must(line("shipping"));
-  std::set<std::string> seen;
-  std::vector<Instant> firsts;
-  for (const Function::Request& request : function.requests)
-    if (seen.insert(request.body).second) firsts.push_back(request.at);
-  ASSERT_GT(firsts.size(), 4u + 128u);
-  for (std::size_t i = 4; i < 4 + 128; ++i) EXPECT_LE(firsts[i] - firsts[i - 1], kSecond) << i;
-  EXPECT_GT(firsts.back() - firsts[firsts.size() - 2], 20 * kSecond);
 }
 
 TEST_F(Posting, RetriesAndNewMessagesShareTheRate) {
@@ -278,7 +277,7 @@ TEST_F(Posting, AMessageThatIsAlwaysRefusedDoesNotStopTheOthers) {
     };
     must(line("billing --parallel 2"));
   }
-  EXPECT_EQ(letters(), 5u);
+  EXPECT_EQ(letters(), 4u);  // The last one still waits for its Retry-After.
 }
 
 TEST_F(Posting, AMessageThatKillsTheEndpointCostsItsNeighboursNoDelivery) {
@@ -397,10 +396,10 @@ TEST_F(Posting, ARejectedMessageIsADeadLetterAtOnceAndKeepsItsCause) {
 TEST_F(Posting, TheWorkerNamesTheBrokersLimits) {
   fill(1);
   answer_all("500\r\nRetry-After: 86400");
-  const std::string said = run(line("shipping --count 1 --timeout 1h --hold 20m --backoff 2h")).err;
-  for (const char* part : {"--timeout cannot work", "--hold cannot work", "--backoff cannot work", "comes after 1h0m0s"})
+  const std::string said = run(line("shipping --count 1 --timeout 1h --backoff 2h")).err;
+  for (const char* part : {"--timeout cannot work", "--backoff cannot work", "comes after 1h0m0s"})
     EXPECT_TRUE(has(said, part)) << said;
-  EXPECT_EQ(lines_of(said), 5u) << said;
+  EXPECT_EQ(lines_of(said), 4u) << said;
 }
 
 }  // namespace

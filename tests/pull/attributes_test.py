@@ -136,6 +136,7 @@ def start_endpoint(workspace):
     class Handler(http.server.BaseHTTPRequestHandler):
         def do_POST(self):
             key, traceparent = (self.headers.get("X-RustQueue-" + name, "") for name in ("Key", "Traceparent"))
+            assert self.headers.get("traceparent", "") == traceparent
             posted.append(Sent(self.rfile.read(int(self.headers["Content-Length"])), urllib.parse.unquote(key), traceparent))
             self.send_response(204)
             self.end_headers()

@@ -97,14 +97,12 @@ struct Credentials {
 
 // Where `consume --post` sends each message.
 struct Endpoint {
-  static constexpr std::int64_t kHoldNs = 300 * kSecond;
-
   http::Url url;
   http::Headers headers{};  // as `header_file` had them at the start
   std::string header_file{}, content_type{};
-  std::string authorization{};     // of the user and the password that were in the URL
-  std::string ca_file{};           // empty: the system's CAs are trusted
-  std::int64_t hold_ns = kHoldNs;  // for which a refused message is tried again; 0: a refusal is a failure
+  std::string authorization{};            // of the user and the password that were in the URL
+  std::string ca_file{};                  // empty: the system's CAs are trusted
+  std::optional<std::int64_t> hold_ns{};  // After so long, a refusal is a failure.
 };
 
 using rq::Rate;

@@ -165,6 +165,7 @@ void Subscription::take_settings(std::string_view json) {
   delay_ms_max_ = kube::number_at(settings, {"max_req_timeout"}).value_or(kYearMs);  // Only a worker is told.
   auth_required_ = kube::flag_at(settings, {"auth_required"});
   gets_attributes_ = kube::flag_at(settings, {"attributes"});
+  gives_back_ = kube::flag_at(settings, {"give_back"});
   if (!port_.tls) return authenticate();
   if (!kube::flag_at(settings, {"tls_v1"})) return give_up("the Broker offers no TLS; it needs the section [security.tls]");
   step_ = Step::quiet_for_tls;
@@ -196,7 +197,8 @@ void Subscription::take_error(std::string_view text) {
     const std::string_view id = text.substr(kTouchFailed.size(), nsq::kMessageIdBytes);
     if (id != kReceiptId) return lost_.push_back(escaped_controls(id));
     if (awaits_receipt()) ++receipts_;
-  } else if (text.starts_with("E_FIN_FAILED") || text.starts_with("E_REQ_FAILED") || text.starts_with("E_REJ_FAILED")) {
+  } else if (text.starts_with("E_FIN_FAILED") || text.starts_with("E_REQ_FAILED") || text.starts_with("E_REJ_FAILED") ||
+             text.starts_with("E_RET_FAILED")) {
     if (role_ == Role::worker) refusals_.push_back(escaped_controls(text));
   } else if (!subscribed() && text.starts_with("E_UNAUTHORIZED")) {
     const bool unusable = !secret_.path().empty() && !secret_.token() && step_ >= Step::auth && auth_required_;

@@ -51,6 +51,7 @@ class Subscription {
   Instant stalls_at() const { return awaits_receipt() ? receipt_due_ : Instant::never(); }
   bool stalled(Now now) const { return now.mono >= stalls_at(); }
   std::uint64_t ready_max() const { return ready_max_; }
+  bool gives_back() const { return gives_back_; }  // The Broker knows RET.
   std::int64_t delay_ms_max() const { return delay_ms_max_; }
   std::int64_t lease_ns() const { return lease_ns_; }
   std::int64_t hold_ns_max() const { return hold_ns_max_; }  // No TOUCH keeps a message for longer after its delivery.
@@ -97,7 +98,7 @@ class Subscription {
   std::string output_, writing_, failure_;
   std::vector<Message> messages_;
   Instant silent_at_, receipt_due_{};
-  bool auth_required_ = false, gets_attributes_ = false, hopeless_ = false;
+  bool auth_required_ = false, gets_attributes_ = false, gives_back_ = false, hopeless_ = false;
   std::int64_t delay_ms_max_ = 0;
   std::vector<std::string> lost_, refusals_;
   std::uint64_t ready_ = 0, ready_max_ = 1, receipts_asked_ = 0, receipts_ = 0;

@@ -18,8 +18,8 @@
 namespace rq::ctl {
 namespace {
 
-std::unique_ptr<Handler> make_handler(Session& session, RateLimit& rate) {
-  if (session.command.post) return std::make_unique<Poster>(session.host, session.terminal, session.command, rate);
+std::unique_ptr<Handler> make_handler(Session& session) {
+  if (session.command.post) return std::make_unique<Poster>(session.host, session.terminal, session.command);
   return std::make_unique<CommandRuns>(session.terminal, session.command.timeout_ns);
 }
 
@@ -47,7 +47,7 @@ std::optional<std::uint64_t> max_deliveries_in(const Command& command, const Hol
 Consume::Consume(Session& session)
     : Task(session),
       rate_(command_.rate),
-      handler_(make_handler(session, rate_)),
+      handler_(make_handler(session)),
       channel_known_(command_.channel.ends_with(nsq::kEphemeralSuffix)) {}
 
 void Consume::start(Now now) {
@@ -66,27 +66,25 @@ void Consume::on_brokers(Now now) {
 }
 
 void Consume::interrupt() {
-  if (std::exchange(stopping_, true) || jobs_.empty()) return;
-  if (const std::uint64_t runs = jobs_.size() - handler_->waiting(); runs > 0)
-    session_.terminal.log(io::Level::info, "stop_requested",
-                          fmt::format("waiting for {}; a second signal ends them", count_of(runs, work_noun(command_))));
-  for (const Job& job : jobs_) handler_->give_up(job.run);
+  if (std::exchange(stopping_, true) || started_ == 0) return;
+  session_.terminal.log(io::Level::info, "stop_requested",
+                        fmt::format("waiting for {}; a second signal ends them", count_of(started_, work_noun(command_))));
 }
 
 void Consume::settle(Now now) {
   for (auto& [name, owner] : owners_) tend(owner, now);
   take_receipts(now);
-  rate_.reserve(offers_.size() + unstarted());
   for (const Handler::Outcome& outcome : handler_->take_outcomes(now)) take_outcome(outcome, now);
   announce();
   if (session_.ended) return;
   // Otherwise the fastest Broker would serve every run of --count 1.
   if (announced_ || now.mono >= begin_at_) begin_at_ = Instant::never();
+  if (stopping_) give_back_unstarted(now);
   tend_jobs(now);
   if (begin_at_ == Instant::never()) tend_offers(now);
+  if (rate_.limits() && started_ < jobs_.size()) tend_jobs(now);  // An offer that has ended leaves a start.
   end_when_done(now);
-  rate_.reserve(offers_.size() + unstarted());
-  settled_at_ = now.mono;
+  settled_ = now;
   handler_->settle(now);
   for (auto& [name, owner] : owners_) {
     if (!owner.link) continue;
@@ -99,12 +97,13 @@ void Consume::settle(Now now) {
 }
 
 Instant Consume::next_deadline() const {
-  Instant next = std::min({begin_at_, end_at_, handler_->next_deadline(), rate_.grows_at(settled_at_)});
+  Instant next = std::min({begin_at_, end_at_, handler_->next_deadline(), rate_.grows_at(settled_.mono)});
   for (const auto& [name, owner] : owners_)
     next = std::min({next, owner.confirm_at, owner.link ? owner.link->next_deadline() : owner.listed ? owner.ask_at : next});
   for (const Offer& offer : offers_) next = std::min(next, offer.until);
   for (const Job& job : jobs_) {
     if (job.held) next = std::min(next, job.touch_at);
+    if (job.parked_until > settled_.mono) next = std::min(next, *job.parked_until);
     if (job.receipt != 0 && !job.postponed) next = std::min(next, job.owner->link->stalls_at());
   }
   return next;
@@ -113,14 +112,13 @@ Instant Consume::next_deadline() const {
 void Consume::check_invariants() const {
   handler_->check_invariants();
   const auto count = [](const auto& all, auto holds) { return static_cast<std::uint64_t>(std::ranges::count_if(all, holds)); };
-  RQ_CHECK(started_ == count(jobs_, [](const Job& job) { return job.run != 0; }) && handler_->waiting() <= started_);
+  RQ_CHECK(started_ == count(jobs_, [](const Job& job) { return job.run != 0; }));
   RQ_CHECK(taken_ <= command_.limit && overdue_.size() <= kParallelMax);
   if (session_.ended) return;
-  const std::uint64_t idle = count(jobs_, [](const Job& job) { return job.run == 0 && job.receipt == 0; });
-  RQ_CHECK(idle == 0 || running() == command_.parallel || rate_.allowance(settled_at_) == 0);                      // I2
-  RQ_CHECK(running() + count(offers_, [](const Offer& offer) { return !offer.withdrawn; }) <= command_.parallel);  // I3
+  RQ_CHECK(count(jobs_, [this](const Job& job) { return can_start(job, settled_); }) == 0);                       // I2
+  RQ_CHECK(started_ + count(offers_, [](const Offer& offer) { return !offer.withdrawn; }) <= command_.parallel);  // I3
   for (const Offer& offer : offers_) RQ_CHECK(offer.owner->link != nullptr);
-  for (const Job& job : jobs_) RQ_CHECK(job.held ? job.owner->link != nullptr : job.run != 0 && job.receipt == 0);
+  for (const Job& job : jobs_) RQ_CHECK(job.held ? job.owner->link != nullptr : job.run != 0);
 }
 
 // ---- the owners
@@ -177,9 +175,6 @@ void Consume::tend(Owner& owner, Now now) {
 
 void Consume::take_limits(const Owner& owner) {
   const Subscription& link = *owner.link;
-  ready_max_ = std::min(ready_max_, link.ready_max());
-  hold_ns_max_ = std::min(hold_ns_max_, link.hold_ns_max());
-  handler_->hold_at_most(ready_max_, hold_ns_max_);
   const auto warn = [&](const char* flag, const std::string& why) {
     if (warned_.insert(flag).second)
       session_.terminal.log(io::Level::warn, "configuration_doubtful",
@@ -189,7 +184,6 @@ void Consume::take_limits(const Owner& owner) {
       fmt::format("it takes a message back after {} and delivers it again; raise its queue.max_message_timeout_ms",
                   duration_text(link.hold_ns_max()));
   if (command_.timeout_ns > link.hold_ns_max()) warn("--timeout", too_long);
-  if (command_.post && command_.post->hold_ns > link.hold_ns_max()) warn("--hold", too_long);
   if (const std::int64_t most_ms = link.delay_ms_max(); command_.backoff_ms > most_ms)
     warn("--backoff",
          fmt::format("it limits a delay to {}; raise its queue.max_defer_ms", duration_text(most_ms * kMillisecond)));
@@ -204,8 +198,6 @@ void Consume::disconnect(Owner& owner, Now now) {
   for (Job& job : jobs_) {
     if (job.owner != &owner || !std::exchange(job.held, false)) continue;
     log_loss(job.message, fmt::format("message {} was taken back when its connection ended, and may run twice", job.message.id));
-    job.receipt = 0;
-    handler_->give_up(job.run);
   }
   if (!owner.link->at_rest()) return;
   owner.link.reset();

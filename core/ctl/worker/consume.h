@@ -4,8 +4,8 @@
 // the next owner when the first has confirmed that.
 //
 //  I1 A message is finished only after its run has succeeded, and is touched until then.
-//  I2 It asks for no message that it cannot start at once, because a message that is handed back has used up a delivery. One that
-//     comes all the same waits for a place and for --rate, and is handed back only beyond --count.
+//  I2 It asks for no message that it cannot start at once. One that comes all the same waits for a place and for --rate, and is
+//     given back beyond --count or at a stop.
 //  I3 At most --parallel runs are under way, and only the other places are offered. An owner without an offer has RDY 0, because
 //     a Broker can take a message back without a word, and would refill any other count.
 //  I4 A busy owner keeps a place for kTurnNs, so it starves no other. A silent one loses it within two seconds.
@@ -14,6 +14,9 @@
 //  I6 It ends when every run has ended and the Brokers have confirmed the answers.
 //  I7 A message that has waited here is run, or posted again, only after its Broker has accepted a TOUCH, because it may
 //     have been cancelled meanwhile. While that Broker is silent, the message takes no place.
+//  I8 A refused message is given back with RET, which uses no attempt. If its Broker is older than that command, the message is
+//     *parked* instead: it waits here for its delay, without a place. Parked and new messages take turns, as at a Broker, so
+//     good ones get past a run of bad ones. That ends at kTurnsParkedMax, because a long outage costs each parked one attempts.
 #pragma once
 
 #include <deque>
@@ -55,6 +58,7 @@ class Consume final : public Task {
   static constexpr std::int64_t kConfirmNs = 20 * kMillisecond;  // The answers of this time share one receipt.
   static constexpr std::int64_t kReceiptNs = 10 * kSecond;       // then a Broker counts as hung
   static constexpr std::int64_t kStatsNs = 10 * kSecond;         // While runs fail, a Channel's limit is read again so often.
+  static constexpr std::uint64_t kTurnsParkedMax = 256, kParkedMax = 2 * kParallelMax, kParkedBytesMax = 256 << 20;
 
   struct Owner {
     std::string name;
@@ -85,6 +89,7 @@ class Consume final : public Task {
     Instant confirmed_at{};            // when its Broker last showed that, by a delivery or a receipt
     std::uint64_t receipt = 0;         // the one that follows the TOUCH of I7, while it is awaited
     bool postponed = false;            // That receipt is late.
+    std::optional<Instant> parked_until{};
   };
 
   // The owners (consume.cc).
@@ -104,13 +109,18 @@ class Consume final : public Task {
   void touch(Job& job, Now now);
   void check(Job& job, Now now);
   void take_receipts(Now now);
+  void give_back_unstarted(Now now);
+  bool wants_place(const Job& job, Now now) const;
+  bool can_start(const Job& job, Now now) const;
   void tend_jobs(Now now);
   void take_outcome(const Handler::Outcome& outcome, Now now);
+  bool can_park(const Job& job) const;
+  void park(Job job, const Handler::Outcome& outcome, Now now);
   static std::string next_attempt_text(const Job& job, bool rejects, std::int64_t delay_ms);
   void log_loss(const Message& message, std::string sentence);
   void requeue(const Job& job, const Handler::Outcome& outcome, Now now);
-  std::uint64_t running() const { return started_ - handler_->waiting(); }
-  std::uint64_t unstarted() const;  // without those that are postponed
+  void give_back(Owner& owner, const std::string& id, std::int64_t delay_ns, Now now);
+  std::uint64_t unstarted(Now now) const;  // those that want a place
   void answer(Owner& owner, const std::string& line, Now now);
 
   // The offers (consume_offers.cc).
@@ -129,13 +139,14 @@ class Consume final : public Task {
   std::uint64_t started_ = 0;    // of the jobs
   Owner* supplier_ = nullptr;    // of the latest message
   Instant supplier_turn_end_{};
-  std::uint64_t ready_max_ = UINT64_MAX;  // the lowest of the owners
-  std::int64_t hold_ns_max_ = INT64_MAX;  // likewise
-  std::set<std::string> warned_;          // the flags that an owner cannot honour
-  Instant settled_at_{}, begin_at_{}, end_at_ = Instant::never();
+  std::set<std::string> warned_;  // the flags that an owner cannot honour
+  Now settled_{};
+  Instant begin_at_{}, end_at_ = Instant::never();
   std::uint64_t taken_ = 0, runs_ = 0, failed_ = 0;
   bool announced_ = false, served_ = false, stopping_ = false, in_doubt_ = false, taken_back_ = false;
-  bool channel_known_ = false;  // An owner had the Channel, or the user was told that it is new.
+  bool exclusive_ = false;       // A message runs alone, or waits until it can.
+  bool new_goes_first_ = false;  // before the parked ones, until a message comes or an offer ends
+  bool channel_known_ = false;   // An owner had the Channel, or the user was told that it is new.
   std::string new_channel_note_, hopeless_, fatal_;
 };
 

@@ -32,6 +32,7 @@ void Consume::take(Owner& owner, Message message, Now now) {
     turn_end = offer->turn_end;
     offers_.erase(offer);
   }
+  new_goes_first_ = false;
   supplier_ = &owner;
   supplier_turn_end_ = turn_end;
   message.broker = owner.name;
@@ -49,9 +50,11 @@ void Consume::take(Owner& owner, Message message, Now now) {
   if (job != jobs_.end() && job->held)
     log_loss(message, fmt::format("message {} has come again, and goes on in its run: {}", message.id, loss_text(*job, now)));
   if (job == jobs_.end()) {
-    if (taken_ == command_.limit || !fatal_.empty()) return answer(owner, fmt::format("REQ {} 0", message.id), now);
+    if (taken_ == command_.limit || !fatal_.empty()) return give_back(owner, message.id, 0, now);
     ++taken_;
     job = jobs_.insert(jobs_.end(), {&owner, std::move(message), turn_end});
+  } else if (job->run == 0) {
+    job->message.attempts = message.attempts;
   }
   job->held = true;
   job->confirmed_at = now.mono;
@@ -73,8 +76,7 @@ void Consume::take_loss(Owner& owner, const std::string& id, Now now) {
   const auto job = std::ranges::find_if(jobs_, [&](const Job& each) { return each.owner == &owner && each.message.id == id; });
   if (job == jobs_.end() || !std::exchange(job->held, false)) return;
   log_loss(job->message, fmt::format("message {} was taken back: {}", id, loss_text(*job, now)));
-  job->receipt = 0;
-  if (job->run != 0) return handler_->give_up(job->run);
+  if (job->run != 0) return;
   jobs_.erase(job);
   --taken_;
 }
@@ -91,44 +93,67 @@ void Consume::check(Job& job, Now now) {
 }
 
 void Consume::take_receipts(Now now) {
-  for (auto at = jobs_.begin(); at != jobs_.end();) {
-    const auto job = at++;
-    if (job->receipt == 0) continue;
-    Owner& owner = *job->owner;
-    if (owner.link->has_receipt(job->receipt)) {
-      job->receipt = 0;
-      job->postponed = false;
-      job->confirmed_at = now.mono;
-      if (job->run != 0) handler_->confirm(job->run);
-    } else if (!job->postponed && owner.link->stalled(now)) {
-      job->postponed = true;
-      if (job->run != 0) handler_->postpone(job->run);
+  for (Job& job : jobs_) {
+    if (job.receipt == 0) continue;
+    if (job.owner->link->has_receipt(job.receipt)) {
+      job.receipt = 0;
+      job.postponed = false;
+      job.confirmed_at = now.mono;
+    } else if (job.owner->link->stalled(now)) {
+      job.postponed = true;
     }
-    if (!stopping_ || !job->postponed || job->run != 0) continue;
-    const std::string requeue_line = fmt::format("REQ {} 0", job->message.id);
-    jobs_.erase(job);
-    --taken_;
-    answer(owner, requeue_line, now);
   }
 }
 
-std::uint64_t Consume::unstarted() const {
+// If that would use an attempt, a message that can still run does so instead.
+void Consume::give_back_unstarted(Now now) {
+  for (auto at = jobs_.begin(); at != jobs_.end();) {
+    const auto job = at++;
+    if (job->run != 0 || !(job->owner->link->gives_back() || job->postponed || job->parked_until)) continue;
+    Owner& owner = *job->owner;
+    const std::string id = job->message.id;
+    const std::int64_t delay_ns = std::max(job->parked_until.value_or(now.mono), now.mono) - now.mono;
+    jobs_.erase(job);
+    --taken_;
+    give_back(owner, id, delay_ns, now);
+  }
+}
+
+std::uint64_t Consume::unstarted(Now now) const {
   if (jobs_.size() == started_) return 0;
-  return static_cast<std::uint64_t>(std::ranges::count_if(jobs_, [](const Job& job) { return job.run == 0 && !job.postponed; }));
+  return static_cast<std::uint64_t>(std::ranges::count_if(jobs_, [&](const Job& job) { return wants_place(job, now); }));
+}
+
+bool Consume::wants_place(const Job& job, Now now) const {
+  if (job.run != 0 || job.postponed) return false;
+  return !job.parked_until || (job.parked_until <= now.mono && !(new_goes_first_ && taken_ < command_.limit));
+}
+
+bool Consume::can_start(const Job& job, Now now) const {
+  if (!wants_place(job, now) || job.receipt != 0 || started_ == command_.parallel) return false;
+  // A parked message leaves the starts of --rate to those that may be on their way.
+  if (rate_.allowance(now.mono) <= (job.parked_until ? offers_.size() : 0)) return false;
+  if (job.parked_until && handler_->intake(now) == 0) return false;
+  // Hundreds can be due at once, so they are checked one at a time.
+  const auto is_being_checked = [](const Job& other) { return other.receipt != 0 && !other.postponed; };
+  if (job.parked_until && job.confirmed_at < now.mono && std::ranges::any_of(jobs_, is_being_checked)) return false;
+  return !exclusive_ || (started_ == 0 && handler_->runs_alone(job.message));
 }
 
 void Consume::tend_jobs(Now now) {
-  for (const std::uint64_t run : handler_->take_checks()) check(*std::ranges::find(jobs_, run, &Job::run), now);
+  if (std::ranges::any_of(offers_, [&](const Offer& offer) { return now.mono >= offer.until; })) new_goes_first_ = false;
+  exclusive_ = std::ranges::any_of(
+      jobs_, [&](const Job& job) { return (job.run != 0 || wants_place(job, now)) && handler_->runs_alone(job.message); });
   for (Job& job : jobs_) {
-    const bool has_place = job.run == 0 && job.receipt == 0 && running() < command_.parallel && rate_.allowance(now.mono) > 0;
+    const bool has_place = can_start(job, now);
     if (has_place && job.confirmed_at < now.mono) {
       check(job, now);
     } else if (has_place) {
       rate_.start(now.mono);
       job.run = ++runs_;
       ++started_;
+      if (job.parked_until) new_goes_first_ = jobs_.size() - started_ < kTurnsParkedMax;
       handler_->start(job.run, job.message, now);
-      if (stopping_) handler_->give_up(job.run);
     }
     if (job.held && now.mono >= job.touch_at) touch(job, now);
   }
@@ -136,19 +161,24 @@ void Consume::tend_jobs(Now now) {
 
 void Consume::take_outcome(const Handler::Outcome& outcome, Now now) {
   const auto at = std::ranges::find(jobs_, outcome.number, &Job::run);
-  const Job job = std::move(*at);
+  Job job = std::move(*at);
   jobs_.erase(at);
   --started_;
   if (outcome.fatal) {  // Going on would use up the deliveries of every message.
     stopping_ = true;
     fatal_ = outcome.failure;
   }
-  if (outcome.waited) {
-    offer_spare_place(now);
-  } else if (offers_.size() < offers_max(now) && job.held && now.mono < job.turn_end) {
+  if (offers_.size() < offers_max(now) && job.held && now.mono < job.turn_end) {
     offers_.push_back({job.owner, now.mono + kOfferNs, job.turn_end});
   } else {
-    offer_behind(job.owner, now);
+    offer_behind(job.parked_until ? nullptr : job.owner, now);  // Otherwise the same owner would follow every parked one.
+  }
+  if (outcome.refused_body && job.held) {
+    if (job.owner->link->gives_back()) {
+      --taken_;
+      return give_back(*job.owner, job.message.id, outcome.least_delay_ns, now);
+    }
+    if (can_park(job)) return park(std::move(job), outcome, now);
   }
   const Message& message = job.message;
   const bool succeeded = outcome.failure.empty();
@@ -166,6 +196,23 @@ void Consume::take_outcome(const Handler::Outcome& outcome, Now now) {
                                          succeeded ? "it has succeeded" : outcome.failure));
   }
   succeeded ? answer(*job.owner, "FIN " + message.id, now) : requeue(job, outcome, now);
+}
+
+// Parked messages count against the Broker's limit on RDY, which must leave room for another message.
+bool Consume::can_park(const Job& job) const {
+  std::uint64_t held = 1, bytes = job.message.size;
+  for (const Job& other : jobs_) {
+    held += other.owner == job.owner ? 1 : 0;
+    bytes += other.run == 0 ? other.message.size : 0;
+  }
+  return held < job.owner->link->ready_max() && jobs_.size() - started_ < kParkedMax && bytes <= kParkedBytesMax;
+}
+
+void Consume::park(Job job, const Handler::Outcome& outcome, Now now) {
+  job.run = 0;
+  job.parked_until = now.mono + outcome.least_delay_ns;
+  job.message.body = text_of(outcome.refused_body->bytes());
+  jobs_.push_back(std::move(job));
 }
 
 std::string Consume::next_attempt_text(const Job& job, bool rejects, std::int64_t delay_ms) {
@@ -193,6 +240,11 @@ void Consume::requeue(const Job& job, const Handler::Outcome& outcome, Now now) 
   if (job.owner->listed && now.mono >= job.owner->stats_until) ask_for_stats(*job.owner, now);
   const std::string error = nsq::last_error_text(outcome.failure);
   answer(*job.owner, fmt::format("{} {} {} {}", rejects ? "REJ" : "REQ", message.id, delay_ms, error), now);
+}
+
+void Consume::give_back(Owner& owner, const std::string& id, std::int64_t delay_ns, Now now) {
+  const std::int64_t delay_ms = std::min((delay_ns + kMillisecond - 1) / kMillisecond, owner.link->delay_ms_max());
+  answer(owner, fmt::format("{} {} {}", owner.link->gives_back() ? "RET" : "REQ", id, delay_ms), now);
 }
 
 // A RDY that falls goes first, or the answer would make room for another message.

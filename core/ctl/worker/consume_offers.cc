@@ -9,9 +9,8 @@ namespace rq::ctl {
 std::uint64_t Consume::offers_max(Now now) const {
   if (stopping_) return 0;
   const auto without = [](std::uint64_t all, std::uint64_t used) { return all - std::min(all, used); };
-  const std::uint64_t retries = handler_->checking() + (rate_.limits() && handler_->wants_retry(now) ? 1 : 0);
-  return std::min({without(command_.limit, taken_), without(command_.parallel, running() + unstarted()),
-                   without(handler_->intake(now), unstarted()), without(rate_.allowance(now.mono), unstarted() + retries)});
+  const std::uint64_t starts = std::min({command_.parallel - started_, handler_->intake(now), rate_.allowance(now.mono)});
+  return exclusive_ ? 0 : std::min(without(command_.limit, taken_), without(starts, unstarted(now)));
 }
 
 void Consume::tend_offers(Now now) {
@@ -56,8 +55,7 @@ void Consume::offer_behind(const Owner* previous, Now now) {
   offers_.push_back({serving[next % serving.size()], now.mono + kOfferNs, now.mono + kTurnNs});
 }
 
-// A place that a refused message has left goes to the owner that is likeliest to fill it at once, because only a message that
-// follows closely shows whether the endpoint is well. Once that owner's turn is over, some of these places go to the others.
+// To the owner that is likeliest to fill it at once. Once that owner's turn is over, some of these places go to the others.
 void Consume::offer_spare_place(Now now) {
   if (offers_.size() >= offers_max(now)) return;
   const bool supplies = supplier_ != nullptr && supplier_->serves() && !supplier_->link->stalled(now);

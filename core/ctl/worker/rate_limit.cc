@@ -20,8 +20,6 @@ std::uint64_t RateLimit::allowance(Instant now) const {
   return std::min(paced(now), rate_.runs - counted);
 }
 
-std::uint64_t RateLimit::spare(Instant now) const { return std::max(allowance(now), reserved_) - reserved_; }
-
 Instant RateLimit::grows_at(Instant now) const {
   if (!limits()) return Instant::never();
   const std::uint64_t by_pace = paced(now);
