@@ -71,6 +71,9 @@ func newTransport(address, token, caFile, name string) (*transport, error) {
 		return nil, err
 	}
 	if u.Scheme != "https" {
+		if host := u.Hostname(); caFile != "" && host != "localhost" && host != "127.0.0.1" && host != "::1" {
+			return nil, fmt.Errorf("a CA file is set, but %s is clear text. Use an https URL, or unset CAFile and RUSTQUEUE_CA_FILE", address)
+		}
 		caFile = ""
 	}
 	pool, err := poolFor(caFile)

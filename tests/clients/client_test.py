@@ -211,6 +211,10 @@ def test_rule_12_tls_verifies_the_certificate_and_the_host_name(start, workspace
             assert "cannot verify the certificate" in error and "RUSTQUEUE_CA_FILE" in error
     for file in ("missing.pem", str(ours / "node-1.key")):
         assert f"cannot read PEM certificates from the CA file {file}" in rig.worker(url=url, ca_file=file).fatal()
+    plain = f"http://127.0.0.2:{port}"
+    for careless in (rig.worker(url=plain, ca_file=ca_file), rig.worker(url=plain, env={"RUSTQUEUE_CA_FILE": ca_file})):
+        assert f"a CA file is set, but {plain} is clear text" in careless.fatal()
+    rig.producer(ca_file=ca_file).value("publish", bodies=[b"stays on this machine"])
 
 
 def test_rule_12_an_intermediate_ca_is_enough_and_a_new_one_needs_no_restart(start, workspace):

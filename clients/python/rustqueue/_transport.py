@@ -86,6 +86,10 @@ class Transport:
         parts = _parse_url(url)
         if not (token.isascii() and token.isprintable()):
             raise ValueError("the token must be one line of ASCII text")
+        if ca_file and parts.scheme != "https" and parts.hostname not in {"localhost", "127.0.0.1", "::1"}:
+            raise ValueError(
+                f"a CA file is set, but {url} is clear text. Use an https URL, or unset ca_file and RUSTQUEUE_CA_FILE"
+            )
         self.url = url.rstrip("/")
         self._prefix = parts.path.rstrip("/")
         self._connections = Connections(parts, ca_file)

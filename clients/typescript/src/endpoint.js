@@ -28,8 +28,14 @@ function resolveEndpoint(options) {
   const token = (options.token || process.env.RUSTQUEUE_TOKEN || '').trim();
   if (!/^[ -~]*$/.test(token)) throw new TypeError('the token must be one line of ASCII text');
   const name = options.name || `${hostname()}:${process.pid}`;
-  const caFile = url.startsWith('https:') && (options.caFile || process.env.RUSTQUEUE_CA_FILE);
-  if (!caFile) return { url, token, name, caFile: '', ca: undefined };
+  const caFile = options.caFile || process.env.RUSTQUEUE_CA_FILE;
+  const { protocol, hostname: host } = new URL(url);
+  if (caFile && protocol !== 'https:' && !['localhost', '127.0.0.1', '[::1]'].includes(host)) {
+    throw new TypeError(
+      `a CA file is set, but ${url} is clear text. Use an https URL, or unset caFile and RUSTQUEUE_CA_FILE`,
+    );
+  }
+  if (!caFile || protocol !== 'https:') return { url, token, name, caFile: '', ca: undefined };
   return { url, token, name, caFile: resolve(caFile), ca: readCertificates(caFile) };
 }
 
