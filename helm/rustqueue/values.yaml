@@ -233,8 +233,8 @@ queue:
   # Nobody can publish, consume or change anything without credentials (docs/operations/security.md). It needs clientTlsSecretName, and
   # usersSecretName, auth.addresses or clientTls.clientAuth: require-verify. Changing it restarts the Brokers.
   requireCredentials: false
-  # Confirms one change that turns off TLS, credentials or networkPolicy.allowedFrom. Helm's error, or the status of the RustQueue,
-  # gives the number. It is valid for that change only, so you need not remove it afterwards.
+  # Confirms one change that turns off TLS or credentials, removes Topics or peers, or takes an upgrade back. Helm's error, or the
+  # status of the RustQueue, gives the number. It is valid for that change only, so you need not remove it afterwards.
   confirmTurnOff: 0
   # A Secret of yours with admin-token, registry-token and console-token, instead of one that the operator makes.
   # With requireCredentials it also needs publish-token. With auth.addresses or required client certificates, HTTP producers

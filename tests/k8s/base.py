@@ -269,7 +269,7 @@ def lone_broker(test):
 
 @row("A10", "the former image makes it ready again, and it is still the same Pod")
 def back(test):
-    test.queue.helm("upgrade", {"queue": {"image": NEWER}})
+    test.queue.helm("upgrade", {"queue": {"image": NEWER}}, *(test.queue.confirmation() if HELM_4 else ()))
     test.queue.settled(1)
     test.rolled_out()
     healthy(test)

@@ -28,6 +28,10 @@ class Queue:
             return str(failure).partition("Error: ")[2] or str(failure)
         raise Failed("helm %s %s succeeded" % (command, values))
 
+    def confirmation(self):
+        """The flags that confirm what the next upgrade removes or takes back."""
+        return "--set", "queue.confirmTurnOff=%d" % (self.object()["metadata"]["generation"] + 1)
+
     def values_file(self):
         file = os.path.join(self.folder, "values-%s.json" % self.kube.namespace)
         with open(file, "w") as out:
@@ -42,7 +46,7 @@ class Queue:
     def run_helm(self, *arguments):
         context = ["--kube-context", self.kube.context] if self.kube.context else []
         done = subprocess.run([HELM, *context, "-n", self.kube.namespace, *arguments], capture_output=True, text=True, stdin=subprocess.DEVNULL)
-        need(done.returncode == 0, "helm %s: %s" % (" ".join(arguments), done.stderr.strip()[-600:]))
+        need(done.returncode == 0, "helm %s: %s" % (" ".join(arguments), done.stderr.strip()[-900:]))
         return done.stdout
 
     def ctl(self, *arguments):

@@ -98,6 +98,24 @@ TEST_F(Protections, each_one_is_named_by_itself) {
   }
 }
 
+TEST_F(Protections, the_Brokers_keep_their_Topics_until_an_empty_list_is_confirmed) {
+  const auto file = [&] { return std::string(kube::text_at(*k8s.find("ConfigMap", "q-config"), {"data", "topics.toml"})); };
+  install_with(R"({"topics":[{"name":"orders"},{"name":"mail"}]})");
+  change(R"({"topics":[{"name":"orders"}]})");
+  ASSERT_TRUE(settles()) << story();
+  change(R"({"image":"rq:2","topics":null})");
+  ASSERT_TRUE(holds_for("spec.topics")) << story();
+  // An older operator has not recorded this protection.
+  merge("StatefulSet", "q", fmt::format(R"({{"metadata":{{"annotations":{{"{}":null}}}}}})", kProtectionsAnnotation));
+  ASSERT_TRUE(holds_for("spec.topics")) << story();
+  EXPECT_TRUE(file().contains("orders"));
+  confirm_turn_off();
+  ASSERT_TRUE(settles()) << story();
+  EXPECT_FALSE(file().contains("orders"));
+  change(R"({"maxTopics":7})");
+  EXPECT_TRUE(settles()) << story();
+}
+
 TEST_F(Protections, deleting_the_configuration_is_no_way_around_the_confirmation) {
   install_with(R"({"auth":{"addresses":["auth:80"]}})");
   change(R"({"auth":null})");

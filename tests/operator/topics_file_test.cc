@@ -49,6 +49,7 @@ TEST(DeclaredInSpec, WithoutTheLastEntryTheFileSaysSo) {
   Scene scene(kOrdersSpec);
   scene.settle();
   scene.set("topics", Array());
+  scene.queue.at("metadata").as_object()["annotations"] = Object{{"rustqueue.io/confirm-turn-off", "1"}};
   scene.pass();
   EXPECT_EQ(topics_text(scene), "# Written by the operator from spec.topics.\ntopics = []\n");
 }
@@ -125,6 +126,7 @@ TEST(DeclaredInSpec, TakingBackAFirstUseEndsTheRolloutThatALoneBrokerBlocks) {
   EXPECT_EQ(scene.phase(), "RolloutBlocked");
   EXPECT_EQ(scene.condition("TopicsApplied", "message"), "spec.topics is not in force: q-0 must be replaced once to read them");
   scene.set("topics", Array{});
+  scene.queue.at("metadata").as_object()["annotations"] = Object{{"rustqueue.io/confirm-turn-off", "1"}};
   scene.settle();
   EXPECT_EQ(scene.phase(), "Ready");
   EXPECT_EQ(scene.condition("TopicsApplied"), "True NoneDeclared");
@@ -163,6 +165,7 @@ TEST_F(DeclaredOnBrokers, OnlyTheFirstUseRestartsThemAndABrokerThatJoinsHasThem)
   const std::string declared = lives();
   EXPECT_NE(declared, plain);
   change(R"({"topics":[]})");
+  confirm_turn_off();
   ASSERT_TRUE(in_force()) << story();
   change(R"({"topics":[{"name":"mail"}],"maxBrokers":3})");
   ASSERT_TRUE(in_force()) << story();

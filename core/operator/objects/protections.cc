@@ -3,9 +3,11 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
 #include <vector>
 
 #include "core/operator/objects/config_text.h"
+#include "core/operator/objects/fingerprint.h"
 #include "core/operator/objects/live.h"
 #include "core/operator/objects/names.h"
 
@@ -18,6 +20,8 @@ struct Protection {
   const char *key = "", *part = "";  // The Brokers' configuration has it while the key's value has this part.
 };
 
+constexpr std::string_view kTopicsField = "spec.topics";
+
 // The chart has the same list in _upgrade.tpl. No name is a part of another one.
 constexpr Protection kProtections[] = {
     {"spec.requireCredentials", [](const Spec& spec) { return spec.requires_credentials; }},
@@ -28,6 +32,7 @@ constexpr Protection kProtections[] = {
     {"spec.usersSecretName", [](const Spec& spec) { return !spec.users_secret.empty(); }, "security.users_file"},
     {"spec.auth.addresses", [](const Spec& spec) { return !spec.auth_addresses.empty(); }, "security.auth_http_addresses"},
     {"spec.networkPolicy.allowedFrom", [](const Spec& spec) { return spec.has_policies && !spec.only_peers.empty(); }},
+    {kTopicsField, [](const Spec& spec) { return !spec.declared_topics.empty(); }},
 };
 
 const Json* own_object(const Observation& seen, const kube::Resource& resource, std::string_view name) {
@@ -38,6 +43,13 @@ const Json* own_object(const Observation& seen, const kube::Resource& resource, 
 std::string_view recorded_protections(const Observation& seen) {
   const Json* set = own_object(seen, kStatefulSets, kube::name_of(seen.queue));
   return set == nullptr ? std::string_view() : kube::text_at(*set, {"metadata", "annotations", kProtectionsAnnotation});
+}
+
+// The file gets its entries before the StatefulSet records them, and the operator of 0.17.0 never did.
+bool brokers_have_topics(const Observation& seen, const Json* config) {
+  const auto reads_file = [](const Pod& pod) { return pod.inputs.contains(fmt::format("\"{}\"", kTopicsInput)); };
+  return config != nullptr && kube::text_at(*config, {"data", kTopicsKey}).contains("[[topics]]") &&
+         std::ranges::any_of(seen.brokers, reads_file);
 }
 
 }  // namespace
@@ -55,7 +67,9 @@ std::string dropped_protections(const Observation& seen, const Spec& spec) {
   const auto values = config_values(config == nullptr ? "" : kube::text_at(*config, {"data", "rustqueue.toml"}));
   std::vector<std::string_view> fields;
   for (const Protection& each : kProtections) {
-    const bool configured = values.contains(each.key) && values.at(each.key).find(each.part) != std::string::npos;
+    const bool configured = each.field == kTopicsField
+                                ? brokers_have_topics(seen, config)
+                                : values.contains(each.key) && values.at(each.key).find(each.part) != std::string::npos;
     if ((configured || recorded.find(each.field) != recorded.npos) && !each.is_in(spec)) fields.push_back(each.field);
   }
   return fmt::format("{}", fmt::join(fields, ", "));

@@ -135,7 +135,7 @@ Add that key if it is missing{{ if not $queue.registrySecretName }}, or let queu
 NOTE: these stay in clear text (docs/operations/security.md):
   - applications that use port 4151
 {{- if not (or .Values.queue.proxyTlsSecretName (.Values.queue.kodoCompatibility).enabled) }}; queue.proxyTlsSecretName gives them HTTPS on port 4152{{ end }}
-  - HTTP from the operator, discovery, the Console and rustqueuectl, including tokens, error texts and peeked bodies
+  - HTTP from the operator, discovery, the Console and rustqueuectl without --tls-ca, including tokens, error texts and peeked bodies
   - live feeds, lookups, statistics and metrics
 {{- end }}
 {{- end -}}

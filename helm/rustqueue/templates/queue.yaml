@@ -9,6 +9,9 @@ metadata:
   {{- with include "rustqueue.losses" . }}
     {{- $_ := set $annotations "rustqueue.io/confirm-turn-off" . }}
   {{- end }}
+  {{- with include "rustqueue.lastUpgrade" . }}
+    {{- $_ := set $annotations "rustqueue.io/last-upgrade" . }}
+  {{- end }}
   {{- if and (kindIs "invalid" .Values.queue.proxyPreferSameNode) (include "rustqueue.knowsSameNode" .) (include "rustqueue.pullsByDefault" .) }}
     {{- $_ := set $annotations "rustqueue.io/prefer-same-node" "IfPulling" }}
   {{- end }}
