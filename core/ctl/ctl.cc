@@ -19,9 +19,9 @@ using kube::Verb;
 
 Ctl::Ctl(io::Host& host, kube::Config config, Command command)
     : command_(std::move(command)),
-      api_(host, std::move(config), {.object_bytes_max = 256 << 20}),
+      api_(host, std::move(config), {}),
       lookup_(host, command_),
-      calls_(host, api_, command_),
+      calls_(host, api_.config(), command_),
       session_{
           .host = host, .command = command_, .terminal = terminal_, .calls = calls_, .queue = queue_, .tokens = command_.tokens} {
 }
@@ -49,12 +49,9 @@ void Ctl::settle(Now now) {
   while (!ended()) {
     auto event = api_.next();
     if (!event) break;
-    if (event->id == request_) {
-      request_ = kube::RequestId::none;
-      take(std::move(*event), now);
-    } else {
-      calls_.take(*event, now);
-    }
+    if (event->id != request_) continue;
+    request_ = kube::RequestId::none;
+    take(std::move(*event), now);
   }
   if (ended()) return;
   if (now.mono >= look_at_) {

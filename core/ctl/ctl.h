@@ -81,7 +81,6 @@ class Ctl final : public io::Program {
   void on_proxies(const std::vector<kube::Json>& pods, Now now);
   void on_lookup(Lookup::Result result, Now now);
   void on_brokers(std::vector<Broker> brokers, Now now, bool may_be_none = false);
-  void warn_of_clear_text();
   void drive_task(Now now);
 
   const Command command_;

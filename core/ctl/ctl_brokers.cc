@@ -134,19 +134,6 @@ void Ctl::on_lookup(Lookup::Result result, Now now) {
   on_brokers(std::move(result->brokers), now, result->owners_only);
 }
 
-// With the flags for TLS, a user would believe that the bodies are protected.
-void Ctl::warn_of_clear_text() {
-  const Action action = command_.action;
-  const bool has_bodies = action >= Action::publish && action <= Action::letters_list && action != Action::consume &&
-                          (action == Action::publish || !session_.tokens.admin.empty());
-  const auto is_exposed = [this](const Broker& broker) {
-    return !is_on_this_machine(broker) && !command_.https.contains(broker.address);
-  };
-  const bool direct = !on_kubernetes(command_) || command_.in_pod || command_.route == Route::direct;
-  if (command_.credentials.want_tls() && has_bodies && direct && std::ranges::any_of(session_.brokers, is_exposed))
-    terminal_.complain("Warning: this command uses plain HTTP. TLS applies to the NSQ port and to --brokers https://HOST.");
-}
-
 void Ctl::on_brokers(std::vector<Broker> brokers, Now now, bool may_be_none) {
   if (!command_.broker.empty()) {
     std::string names;
@@ -160,7 +147,6 @@ void Ctl::on_brokers(std::vector<Broker> brokers, Now now, bool may_be_none) {
   calls_.set_brokers(brokers);
   session_.brokers = std::move(brokers);
   if (task_) return task_->on_brokers(now);
-  warn_of_clear_text();
   task_ = make_task(session_);
   progress_at_ = now.mono + kProgressNs;
   task_->start(now);

@@ -57,7 +57,9 @@ void Lookup::ask(Step step, Now now) {
                                                     : "/v1/stats?topic=-";  // Any name keeps the response small.
   const http::Url& server = servers_[asked_];
   const bool direct = step == Step::advertised_id;
-  http_.start({.origin = {.address = direct ? selves_.at(asked_).advertised : server.address(), .tls = server.https && !direct},
+  // Discovery has no TLS of its own, and a lookup has neither a token nor a body.
+  const bool tls = direct ? command_.credentials.want_tls() : server.https;
+  http_.start({.origin = {direct ? selves_.at(asked_).advertised : server.address(), tls, tls_of(command_, {})},
                .target = direct ? target : prefix_of(server) + target,
                .gather_bytes_max = 16 * wire::kProducersBytesMax,  // /nodes lists the Topics too
                .repeatable = true,

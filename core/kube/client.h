@@ -56,7 +56,6 @@ struct Event {
   std::vector<Json> items{};  // without apiVersion and kind, as servers list them
   std::string version{};
   Failure failure{};
-  std::string text{};  // of a raw request, in the place of `object`
 };
 
 struct ClientLimits {

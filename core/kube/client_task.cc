@@ -19,7 +19,6 @@ ClientTask::ClientTask(RequestId id, Request&& request, const ClientLimits& limi
       events_(events),
       deadline_(watches() ? Instant::never() : now.mono + request_.limit_ns),
       next_at_(now.mono) {
-  if (request_.raw && !request_.raw->empty()) body_ = Slice::copy_of(bytes_of(std::exchange(*request_.raw, {})));
   if (request_.body.is_null()) return;
   body_ = Slice::copy_of(bytes_of(boost::json::serialize(request_.body)));
   request_.body = nullptr;
@@ -48,7 +47,6 @@ http::Call ClientTask::next_call(Now now) {
   refused_.reset();
   wait_ns_ = 0;
   refusal_.clear();
-  raw_.clear();
   object_.reset();
   input_.emplace(request_.verb == Verb::list || (watches() && !listed_) ? limits_.list_bytes_max - list_bytes_
                                                                         : limits_.object_bytes_max);
@@ -81,12 +79,6 @@ void ClientTask::on_part(std::string_view bytes) {
     refusal_ += bytes.substr(0, kRefusalBytesMax - refusal_.size());
     return;
   }
-  if (request_.raw) {
-    if (bytes.size() > limits_.object_bytes_max - raw_.size())
-      return fail(unusable("the response is too long", changes(request_.verb)));
-    raw_ += bytes;
-    return;
-  }
   while (!bytes.empty() && asking()) {
     bytes.remove_prefix(input_->feed(bytes));
     if (input_->defect() != nullptr) return fail(unusable(input_->defect(), changes(request_.verb)));
@@ -107,7 +99,6 @@ void ClientTask::on_end() {
     ++attempts_;
     return rest();
   }
-  if (request_.raw) return end({.what = What::done, .id = id_, .text = std::move(raw_)});
   if (!object_) return fail(unusable("no object", changes(request_.verb)));
   if (request_.verb == Verb::list || watches()) return on_page(std::move(*object_));
   end({.what = What::done, .id = id_, .object = std::move(*object_)});
@@ -207,7 +198,7 @@ void ClientTask::fail(Failure failure) {
   }
   const bool may_ask_again = failure.kind == Failure::Kind::throttled ||
                              (failure.kind == Failure::Kind::unavailable && wait_ns_ > 0 && !changes(request_.verb));
-  if (!may_ask_again || request_.raw) return give_up(std::move(failure));
+  if (!may_ask_again) return give_up(std::move(failure));
   ++attempts_;
   refused_ = std::move(failure);
 }

@@ -78,7 +78,6 @@ class ClientTask {
   // The answer.
   http::ResponseHead head_;
   std::string refusal_;  // the body of one that is none of 2xx
-  std::string raw_;      // the response to a raw request
   std::optional<JsonStream> input_;
   std::optional<Json> object_;  // of one that is no stream
 

@@ -88,7 +88,6 @@ std::string target_of(const Request& request, const Cursor& cursor) {
   put_segment(out, request.resource.plural);
   if (request.verb != Verb::create || !request.subresource.empty()) put_segment(out, request.name);
   put_segment(out, request.subresource);
-  out += request.path;
 
   QueryText query(out);
   if (request.verb == Verb::list || request.verb == Verb::watch) {

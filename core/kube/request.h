@@ -42,7 +42,6 @@ struct Request {
   std::string name_space{};  // empty: objects without one, or a list and a watch of all
   std::string name{};
   std::string subresource{};       // "status"
-  std::string path{};              // that a subresource passes on, from "/" on: "/v1/stats" behind "proxy"
   std::string labels{}, fields{};  // selectors of a list or watch
   Json body{};
   http::Headers headers{};   // further ones
@@ -51,9 +50,6 @@ struct Request {
   std::uint32_t page = 500;  // objects in one answer of a list; 0: as many as the server gives
   void (*trim)(Json& item) = nullptr;    // is applied to each page of a list, whose size limit then counts only what is kept
   std::int64_t limit_ns = 10 * kSecond;  // for all of it. A watch has none
-  // The body of a request that the Pod proxy passes on. Neither it nor a successful response has to be JSON, and a
-  // refusal is not retried.
-  std::optional<std::string> raw{};
 };
 
 // Options of a deletion. An object with another uid or version is left alone: the failure is a conflict.

@@ -167,7 +167,7 @@ std::string ambiguous_time(const CtlWords& words) {
 // The libraries' variable for TLS would leave the connection in clear text.
 void warn_of_stray_variables(CtlWords& words) {
   constexpr std::string_view kPrefix = "RUSTQUEUE_";
-  if (!ctl::subscribes(words.command.action) || words.command.credentials.want_tls()) return;
+  if (!ctl::asks_brokers(words.command.action) || words.command.credentials.want_tls()) return;
   for (char** entry = environ; *entry != nullptr; ++entry) {
     const std::string_view name = std::string_view(*entry).substr(0, std::string_view(*entry).find('='));
     const std::string_view own = name.starts_with(kPrefix) ? name.substr(kPrefix.size()) : "";

@@ -92,7 +92,7 @@ std::string read_credentials(const SecretFiles& files, ctl::Command& command) {
   }
   if (can_be_read_again(files.auth_secret)) command.credentials.secret_file = files.auth_secret;
   if (!ctl::on_kubernetes(command)) command.tokens.local_admin = token_in(local_token_path()).value_or("");
-  if (command.credentials.want_tls() && (ctl::subscribes(action) || !command.https.empty())) {
+  if (command.credentials.want_tls() && ctl::asks_brokers(action)) {
     if (std::string wrong = check_tls("--tls-ca, --tls-cert or --tls-key", ctl::tls_of(command, {})); !wrong.empty())
       return wrong;
   }

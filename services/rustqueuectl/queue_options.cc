@@ -51,11 +51,9 @@ std::string flags_of(const CtlWords& words) {
   add("--brokers", words.brokers);
   add("--lookup", words.lookup);
   add("--token-file", words.files.token);
-  if (words.brokers.find("https://") != words.brokers.npos) {
-    add("--tls-ca", words.command.credentials.ca_file);
-    add("--tls-cert", words.command.credentials.certificate_file);
-    add("--tls-key", words.command.credentials.key_file);
-  }
+  add("--tls-ca", words.command.credentials.ca_file);
+  add("--tls-cert", words.command.credentials.certificate_file);
+  add("--tls-key", words.command.credentials.key_file);
   if (words.brokers.empty() && words.lookup.empty()) {
     add("-n", words.name_space);
     add("--name", words.name == "rustqueue" ? "" : words.name);
@@ -117,7 +115,7 @@ std::string take_rate(std::string_view text, Rate& out) {
 
 std::string take_worker_options(const CtlWords& words, ctl::Command& command) {
   constexpr std::int64_t kPostTimeoutNs = 600 * kSecond;  // as in the client libraries
-  command.route = ctl::Route::direct;                     // The API server relays only HTTP.
+  command.route = ctl::Route::direct;                     // Only HTTP goes through the API server.
   Values values;
   if (const auto backoff = values.duration_ns("--backoff", words.backoff, 0)) command.backoff_ms = *backoff / kMillisecond;
   command.timeout_ns =
@@ -244,6 +242,11 @@ std::string take_queue_options(const CtlWords& words, bool terminal, ctl::Comman
   if (command.action == Action::find && !words.body && !command.raw && !one_as_json) command.body_bytes = 0;
 
   for (const std::string_view item : items_of(words.up_to)) {
+    if (const auto ms = item.starts_with("time=") ? parse_decimal(item.substr(5)) : std::nullopt) {
+      if (*ms > INT64_MAX / kMillisecond) return fmt::format("--up-to: \"{}\" is not a Unix time in milliseconds", item);
+      command.up_to_ms = static_cast<std::int64_t>(*ms);
+      continue;
+    }
     const std::size_t equals = item.rfind('=');
     if (equals == item.npos || !wire::parse_tail(item.substr(equals + 1)))
       return fmt::format("--up-to: \"{}\" is not BROKER=ID", ctl::printable(item));

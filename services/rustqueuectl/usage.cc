@@ -161,17 +161,16 @@ void add_topics(UsageBuilder& usage, CLI::App* parent, const char* name, std::st
 
 std::vector<FileFlag> file_flags(CtlWords& words) {
   ctl::Credentials& own = words.command.credentials;
-  return {
-      {"--token-file", "RUSTQUEUE_TOKEN_FILE", words.files.token, "File with the admin token",
-       ", then the Secret or the token of scripts/run"},
-      {"--publish-token-file", "RUSTQUEUE_PUBLISH_TOKEN_FILE", words.files.publish_token, "File with the token for pub",
-       ", then the Secret, then --token-file"},
-      {"--console-token-file", "RUSTQUEUE_CONSOLE_TOKEN_FILE", words.files.console_token, "File with the token for doctor",
-       ", then the Secret"},
-      {"--tls-ca", "RUSTQUEUE_TLS_CA", own.ca_file, "Use TLS on the NSQ port, and trust this CA there and for https:// Brokers"},
-      {"--tls-cert", "RUSTQUEUE_TLS_CERT", own.certificate_file, "Client certificate"},
-      {"--tls-key", "RUSTQUEUE_TLS_KEY", own.key_file, "Key of the client certificate"},
-      {"--auth-secret-file", "RUSTQUEUE_AUTH_SECRET_FILE", words.files.auth_secret, "File with the secret for AUTH"}};
+  return {{"--token-file", "RUSTQUEUE_TOKEN_FILE", words.files.token, "File with the admin token",
+           ", then the Secret or the token of scripts/run"},
+          {"--publish-token-file", "RUSTQUEUE_PUBLISH_TOKEN_FILE", words.files.publish_token, "File with the token for pub",
+           ", then the Secret, then --token-file"},
+          {"--console-token-file", "RUSTQUEUE_CONSOLE_TOKEN_FILE", words.files.console_token, "File with the token for doctor",
+           ", then the Secret"},
+          {"--tls-ca", "RUSTQUEUE_TLS_CA", own.ca_file, "Use TLS for every direct connection to a Broker, and trust this CA"},
+          {"--tls-cert", "RUSTQUEUE_TLS_CERT", own.certificate_file, "Client certificate"},
+          {"--tls-key", "RUSTQUEUE_TLS_KEY", own.key_file, "Key of the client certificate"},
+          {"--auth-secret-file", "RUSTQUEUE_AUTH_SECRET_FILE", words.files.auth_secret, "File with the secret for AUTH"}};
 }
 
 void describe_usage(CLI::App& app, CtlWords& words) {

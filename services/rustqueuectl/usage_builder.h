@@ -44,7 +44,7 @@ class UsageBuilder {
   void add_route(CLI::App* to) {
     CLI::Option* direct = to->add_flag("--direct", words_.direct, "Connect to Brokers only at their Pod IPs");
     to->add_flag("--proxied", words_.proxied,
-                 "Connect to Brokers only through the API server (needs RBAC permission for pods/proxy)")
+                 "Connect to Brokers only through the API server (needs RBAC permission for pods/portforward)")
         ->excludes(direct);
   }
 

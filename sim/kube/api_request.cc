@@ -75,7 +75,7 @@ std::optional<ApiRequest> read_api_request(std::string_view text) {
   if (parts.size() > at + 1) out.place.name = parts[at + 1];
   if (parts.size() > at + 2) out.subresource = parts[at + 2];
   const bool known = out.subresource.empty() || (out.subresource == "status" && out.place.kind->has_status) ||
-                     (out.subresource == "eviction" && out.place.kind->name == "Pod");
+                     ((out.subresource == "eviction" || out.subresource == "portforward") && out.place.kind->name == "Pod");
   return known ? std::optional(std::move(out)) : std::nullopt;
 }
 

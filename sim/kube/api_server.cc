@@ -12,7 +12,7 @@
 #include "core/io/turn.h"
 #include "sim/kube/api_reads.h"
 #include "sim/kube/api_request.h"
-#include "sim/kube/pod_proxy.h"
+#include "sim/kube/port_forwards.h"
 #include "sim/kube/rights.h"
 
 namespace rq::sim {
@@ -44,10 +44,7 @@ class ApiServer::Shard final : public io::Shard {
     if (chance(512)) owner_.store_.forget(owner_.store_.version());
   }
 
-  void expire(Now now) override {
-    server_.expire(now);
-    pods_.expire(now);
-  }
+  void expire(Now now) override { server_.expire(now); }
   void settle(Now now) override {
     while (const auto arrived = server_.next()) take(*arrived, now);
     std::erase_if(late_, [&](Late& answer) {
@@ -58,11 +55,11 @@ class ApiServer::Shard final : public io::Shard {
     std::erase_if(watches_, [&](WatchStream& watch) { return !pump(watch, now); });
     for (Late& answer : late_)
       if (answer.due == Instant::never() && is_told(answer.version)) answer.due = now.mono + draw(owner_.faults.late_ns_max);
-    pods_.settle(server_, now);
+    pods_.settle();
     server_.settle(now);
   }
   Instant next_deadline() const override {
-    Instant next = std::min(server_.next_deadline(), pods_.next_deadline());
+    Instant next = server_.next_deadline();
     for (const Late& answer : late_) next = std::min(next, answer.due);
     for (const WatchStream& watch : watches_) next = std::min(next, watch.next_deadline());
     return next;
@@ -151,23 +148,24 @@ class ApiServer::Shard final : public io::Shard {
     return std::string(request.header("Impersonate-User"));
   }
 
-  // Status 0: a watch has begun, or a Pod answers later.
+  // Status 0: a watch has begun, or a port is forwarded.
   Outcome answer(http::ExchangeId id, Now now) {
     const http::Request& request = server_.request(id);
     const auto user = user_of(request);
     if (!user) return refusal(401, "Unauthorized", "Unauthorized");
-    if (pods_.take(server_, id, owner_.store_, now)) return {0, {}};
     const auto asked = read_api_request(request.target);
     if (!asked) return refusal(404, "NotFound", "the server could not find the requested resource");
     const std::string text(text_of(server_.body(id).bytes()));
     boost::system::error_code ec;
     const kube::Json body = text.empty() ? kube::Json() : boost::json::parse(text, ec);
     if (ec) return refusal(400, "BadRequest", "the body is no JSON");
-    if (owner_.on_ask) owner_.on_ask(request.header("User-Agent"), request.method, *asked, body);
+    const bool forwards = asked->subresource == "portforward";
+    if (owner_.on_ask && !forwards) owner_.on_ask(request.header("User-Agent"), request.method, *asked, body);
     Store& store = owner_.store_;
     const Place& place = asked->place;
     if (!user->empty())
       if (auto refused = Rights(store, *user).refuse(*asked, request.method, body)) return *refused;
+    if (forwards) return pods_.take(server_, id, *asked, store, now).value_or(Outcome{0, {}});
     if (request.method == "GET" && !place.name.empty())
       return asked->parameter("resourceVersion") == "0" ? store.get_at(store.version() - stale_by(), place) : store.get(place);
     if (request.method == "GET") {
@@ -208,7 +206,7 @@ class ApiServer::Shard final : public io::Shard {
 
   ApiServer& owner_;
   http::Server server_;
-  PodProxy pods_;
+  PortForwards pods_;
   std::vector<Late> late_;
   std::vector<WatchStream> watches_;
 };

@@ -46,20 +46,20 @@ TEST_F(Fleet, ScrubShowsTheAdminTokenAndStatsTheRegistryToken) {
   EXPECT_EQ(run("stats").status, 0);
   ASSERT_EQ(pod.heads.size(), 1u);
   EXPECT_TRUE(pod.heads[0].starts_with("GET /v1/stats "));
-  EXPECT_NE(pod.heads[0].find("X-RustQueue-Token: the registry\r\n"), std::string::npos);
+  EXPECT_NE(pod.heads[0].find("Authorization: Bearer the registry\r\n"), std::string::npos);
   EXPECT_EQ(run("scrub").status, 0);
   EXPECT_TRUE(pod.heads[1].starts_with("POST /v1/storage/scrub "));
-  EXPECT_NE(pod.heads[1].find("X-RustQueue-Token: the admin\r\n"), std::string::npos);
+  EXPECT_NE(pod.heads[1].find("Authorization: Bearer the admin\r\n"), std::string::npos);
 }
 
 TEST_F(Fleet, PubShowsTheAdminTokenOnlyUnderTheKodoProfile) {
   sim::WebServer& pod = add_web_pod("rustqueue-0", sim::WebServer::document("OK"));
   EXPECT_EQ(run("pub orders hello").status, 0);
   ASSERT_FALSE(pod.heads.empty());
-  EXPECT_EQ(pod.heads.back().find("X-RustQueue-Token"), std::string::npos);
+  EXPECT_EQ(pod.heads.back().find("Authorization"), std::string::npos);
   put("rustqueues", "rustqueue", R"({"spec":{"image":"i","kodoCompatibility":{"enabled":true}}})");
   EXPECT_EQ(run("pub orders hello").status, 0);
-  EXPECT_NE(pod.heads.back().find("X-RustQueue-Token: the admin\r\n"), std::string::npos);
+  EXPECT_NE(pod.heads.back().find("Authorization: Bearer the admin\r\n"), std::string::npos);
 }
 
 // CTL-14
@@ -116,7 +116,7 @@ TEST_F(Fleet, OutsideAPodTheApiServerComesFirst) {
   EXPECT_EQ(found.status, 0) << found.err;
   EXPECT_LT(world.now() - before, kSecond);
   ASSERT_EQ(pod.heads.size(), 1u);
-  EXPECT_TRUE(has(pod.heads[0], "X-RustQueue-Token: the registry\r\n") && !has(pod.heads[0], "Authorization"));
+  EXPECT_TRUE(has(pod.heads[0], "Authorization: Bearer the registry\r\n"));
 }
 
 TEST_F(Fleet, EitherWayStandsInForTheOther) {
@@ -133,21 +133,20 @@ TEST_F(Fleet, EitherWayStandsInForTheOther) {
 
   in_pod = false;
   out_of_reach.clear();
-  world.partition("api", "rustqueue-1");  // as a NetworkPolicy does
+  world.partition("api", "rustqueue-1");
   EXPECT_EQ(run("stats").status, 0);
   const Result dropped = run("stats --proxied");
   EXPECT_EQ(dropped.status, 1);
-  EXPECT_TRUE(has(dropped.err, "spec.networkPolicy.extraFrom")) << dropped.err;
+  EXPECT_TRUE(dropped.err.starts_with("rustqueue-1: through the API server: ")) << dropped.err;
 }
 
-// Some network plugins reject what a NetworkPolicy forbids, instead of dropping it.
-TEST_F(Fleet, AReadyPodThatRefusesTheApiServerGetsThePolicyHint) {
+TEST_F(Fleet, TheRuntimesErrorForAClosedPortIsShown) {
   sim::WebServer closed(world, world.make_disk("rustqueue-0"), "rustqueue-0", "0.0.0.0:80");
   closed.start();
   put_pod("rustqueue-0", closed.process().ip());
   const Result result = run("stats --proxied");
   EXPECT_EQ(result.status, 1);
-  EXPECT_TRUE(has(result.err, "refused") && has(result.err, "spec.networkPolicy.extraFrom")) << result.err;
+  EXPECT_TRUE(has(result.err, "error forwarding port 4151") && has(result.err, "refused")) << result.err;
 }
 
 // A Pod IP may lead to any host of the network that the program runs in.

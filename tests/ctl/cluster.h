@@ -136,7 +136,8 @@ class Cluster : public testing::Test {
     return *brokers.back();
   }
   // Answers every request in one way.
-  sim::WebServer& add_web_pod(const std::string& name, const std::string& answer) {
+  sim::WebServer& add_web_pod(const std::string& name, std::string answer) {
+    if (const std::size_t line = answer.find("\r\n"); line != answer.npos) answer.insert(line, "\r\nConnection: close");
     webs.push_back(std::make_unique<sim::WebServer>(world, world.make_disk(name), name, "0.0.0.0:4151"));
     webs.back()->answer = [answer](const std::string&) { return answer; };
     webs.back()->start();

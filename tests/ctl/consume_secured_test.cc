@@ -37,7 +37,7 @@ TEST_F(SecuredWorker, ConsumeAndTailShowTheirCertificateAndSecret) {
   EXPECT_TRUE(handled.contains("secured"));
   meanwhile = [&](sim::ProgramProcess&, const Result&) {
     world.run_for(kSecond);
-    EXPECT_TRUE(has(run("pub orders new" + secured + tls).err, "Warning: this command uses plain HTTP"));
+    must("pub orders new" + secured + tls);
   };
   EXPECT_EQ(must("tail orders --count 1" + secured + tls), "new\n");
 }
@@ -50,12 +50,37 @@ TEST_F(SecuredWorker, EachRefusalNamesItsFlagAndTlsIsNeverDropped) {
   };
   fill(3);
   EXPECT_TRUE(has(error_of(secured), "the Broker requires TLS; name its CA's file with --tls-ca"));
-  EXPECT_TRUE(has(error_of(" --brokers " + address(0) + tls), "the Broker offers no TLS"));
+  const Result plain = run("consume orders billing --brokers " + address(0) + tls + " -- work");
+  EXPECT_TRUE(plain.status == 1 && has(plain.err, "the Broker offers no TLS")) << plain.err;
   auth_secret = "wrong";
   EXPECT_TRUE(has(error_of(secured + tls), "E_UNAUTHORIZED AUTH no authorizations found; check --auth-secret-file"));
   auth_secret = "";
   EXPECT_TRUE(has(error_of(secured + tls), "the Broker requires AUTH; name the secret's file with --auth-secret-file"));
   EXPECT_TRUE(started.empty());
+}
+
+TEST_F(SecuredWorker, WithACaNoRequestReachesABrokerInClearText) {
+  sim::WebServer& plain = add_web_pod("rustqueue-4", sim::WebServer::document(R"({"node_id":5})"));
+  tokens.admin = "the admin";
+  const std::string address = plain.process().ip();
+  for (const std::string& way : {" --brokers " + address, " --brokers http://" + address, std::string(" --broker 4")})
+    for (const std::string command : {"pub orders secret", "peek orders", "topic empty orders --yes"})
+      EXPECT_EQ(run(command + way + " --tls-ca ca.pem").status, 1) << command << way;
+  for (const std::string& head : plain.heads) EXPECT_FALSE(has(head, "HTTP/1.1")) << head;
+}
+
+TEST_F(SecuredWorker, APodMustProveItsNameInTheBrokersService) {
+  const auto with_name = [&](const std::string& name) {
+    brokers[3]->process().tls.certificate = {.validity = {{}, {INT64_MAX}}, .only_name = name};
+    return run("pub orders hello --direct --broker 3 --tls-ca ca.pem");
+  };
+  EXPECT_EQ(with_name("rustqueue-3.rustqueue-brokers.default.svc").status, 0);
+  EXPECT_TRUE(has(with_name("rustqueue-3.rustqueue-brokers.staging.svc").err, "not valid for this name"));
+}
+
+TEST_F(SecuredWorker, ASuggestedCommandKeepsTheCa) {
+  must("pub orders.billing.DLQ failed" + secured + tls);
+  EXPECT_TRUE(has(run("doctor" + secured + tls).out, secured + tls));
 }
 
 TEST_F(SecuredWorker, ABrokerThatRefusesAWorkerIsNamedAndDoesNotEndItsOtherWork) {

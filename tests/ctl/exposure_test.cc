@@ -100,7 +100,7 @@ TEST_F(Secured, PubShowsThePublishToken) {
   put_secret("rustqueue-auth", {{"admin-token", "the admin"}, {"publish-token", "the producer"}});
   EXPECT_EQ(run("pub orders hello").status, 0);
   ASSERT_FALSE(pod.heads.empty());
-  EXPECT_NE(pod.heads.back().find("X-RustQueue-Token: the producer\r\n"), std::string::npos);
+  EXPECT_NE(pod.heads.back().find("Authorization: Bearer the producer\r\n"), std::string::npos);
 }
 
 TEST_F(Secured, PubShowsThePublishTokenOfAQueueWithAuthOrCertificatesIfThereIsOne) {
@@ -109,10 +109,10 @@ TEST_F(Secured, PubShowsThePublishTokenOfAQueueWithAuthOrCertificatesIfThereIsOn
     put("rustqueues", "rustqueue", R"({"spec":{"image":"i",)" + field + "}}");
     put_secret("rustqueue-auth", {{"admin-token", "the admin"}});
     EXPECT_EQ(run("pub orders hello").status, 0);
-    EXPECT_EQ(pod.heads.back().find("X-RustQueue-Token"), std::string::npos);
+    EXPECT_EQ(pod.heads.back().find("Authorization"), std::string::npos);
     put_secret("rustqueue-auth", {{"admin-token", "the admin"}, {"publish-token", "the producer"}});
     EXPECT_EQ(run("pub orders hello").status, 0);
-    EXPECT_NE(pod.heads.back().find("X-RustQueue-Token: the producer\r\n"), std::string::npos);
+    EXPECT_NE(pod.heads.back().find("Authorization: Bearer the producer\r\n"), std::string::npos);
   }
 }
 
@@ -122,16 +122,17 @@ TEST_F(Secured, PubFallsBackToTheTokenFileOnlyIfItMayNotReadTheSecret) {
   put_secret("rustqueue-auth", {{"publish-token", "the producer"}});
   tokens.admin = "the user";
   EXPECT_EQ(run("pub orders hello").status, 0);
-  EXPECT_NE(pod.heads.back().find("X-RustQueue-Token: the producer\r\n"), std::string::npos);
+  EXPECT_NE(pod.heads.back().find("Authorization: Bearer the producer\r\n"), std::string::npos);
 
-  put("roles", "publisher", R"({"rules":[{"apiGroups":["*"],"resources":["rustqueues","pods","pods/proxy"],"verbs":["*"]}]})");
+  put("roles", "publisher",
+      R"({"rules":[{"apiGroups":["*"],"resources":["rustqueues","pods","pods/portforward"],"verbs":["*"]}]})");
   put("rolebindings", "publisher",
       R"({"roleRef":{"apiGroup":"rbac.authorization.k8s.io","kind":"Role","name":"publisher"},
           "subjects":[{"kind":"User","name":"jane"}]})");
   kube.headers.add("Impersonate-User", "jane");
   const Result result = run("pub orders hello");
   EXPECT_EQ(result.status, 0) << result.err;
-  EXPECT_NE(pod.heads.back().find("X-RustQueue-Token: the user\r\n"), std::string::npos);
+  EXPECT_NE(pod.heads.back().find("Authorization: Bearer the user\r\n"), std::string::npos);
   tokens.admin.clear();
   EXPECT_NE(run("pub orders hello").err.find("secrets"), std::string::npos);
 }

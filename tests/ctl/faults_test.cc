@@ -12,6 +12,7 @@ class Faults : public ThreeBrokers {
   static constexpr int kRounds = 40;
 
   Faults() { tokens.admin = "the admin"; }
+  void slow_down_a_clock() { brokers[2]->process().wall_offset_ns = -600 * kSecond; }
 
   // Runs a command with one fault at a random moment, and then repairs the cluster.
   Result run_disturbed(const std::string& line) {
@@ -48,19 +49,20 @@ class Faults : public ThreeBrokers {
       const std::string topic = "t" + std::to_string(round), target = " " + topic + " billing";
       create(topic);
       publish_everywhere(topic + suffix, 3, "o");
+      world.run_for(kSecond);  // Where a time stands in for a tail, the last moment before the command is left alone.
       const Result first = run_disturbed(verb + target + " --yes" + by_address());
       const std::string resume = resume_of(first);
       publish_everywhere(topic + suffix, 2, "n");
       world.heal();
-      if (first.status != 0 && !resume.empty()) must(resume);
+      const Result second = first.status != 0 && !resume.empty() ? run(resume) : Result{.status = 0, .out = "", .err = ""};
+      if (second.status != 0) return "could not resume: " + second.err;
       for (std::size_t broker = 0; broker < 3; ++broker) {
         const std::size_t old = count(listing + target, broker, 'o');
         // A small redrive prints how to resume only when it ends without success, which SIGKILL does not let it do.
         const bool done = first.status == 0 || !resume.empty(), killed_redrive = !suffix.empty() && first.status == -1;
         if (!done && !killed_redrive && old != 3) return "changed something without printing how to resume";
-        if (done && old != 0) return "left old messages";
-        const bool warned = has(first.err, address(broker) + ": ") && !has(resume, address(broker) + "=");
-        if (!warned && count(listing + target, broker, 'n') != 2) return "took newer messages";
+        if (done && old != 0 && !has(second.err, address(broker) + ": its clock is ahead")) return "left old messages";
+        if (count(listing + target, broker, 'n') != 2) return "took newer messages";
         if (!suffix.empty() && old + count("peek" + target, broker, 'o') < 3) return "lost dead letters";
       }
     }
@@ -102,6 +104,17 @@ TEST_F(Faults, PublishNeverDuplicatesAndCountsTruly) { EXPECT_EQ(publish_rounds(
 
 TEST_F(Faults, AResumeWithoutTailsIsCaught) {
   bugs.set({"ctl_resume_forgets_tails"});
+  EXPECT_EQ(resume_rounds("channel empty", "peek", ""), "took newer messages");
+}
+
+TEST_F(Faults, AResumedEmptyRemovesNothingNewerFromABrokerWithASlowClock) {
+  slow_down_a_clock();
+  EXPECT_EQ(resume_rounds("channel empty", "peek", ""), "");
+}
+
+TEST_F(Faults, AResumeThatTrustsTheClocksIsCaught) {
+  slow_down_a_clock();
+  bugs.set({"ctl_resume_trusts_the_clocks"});
   EXPECT_EQ(resume_rounds("channel empty", "peek", ""), "took newer messages");
 }
 

@@ -22,18 +22,19 @@ def test_the_object_is_read_in_the_namespace_of_the_context(w):
     assert "forbidden" in w.ctl("status", "-n", "default", status=1), "it may read other namespaces"
 
 
-def test_brokers_answer_directly_and_through_the_api_server(w):
+def test_brokers_answer_directly_also_if_the_api_server_cannot_reach_them(w):
     for _ in range(3):
         assert request(address(1) + ":4151", "POST", "/pub?topic=events", b"x")[:2] == (200, b"OK"), "POST /pub"
-    for way in ("--direct", "--proxied"):
-        assert [line.split("\t")[0] for line in w.ctl("stats", way).splitlines()] == ["orders-1", "orders-2"], way
-        assert w.ctl("scrub", way).count('"status":"ok"') == 2, way
-        assert json.loads(w.ctl("topics", way, "-o", "json"))["topics"][0]["waiting"] == 3, way
+    for way in (["--direct"], []):
+        assert [line.split("\t")[0] for line in w.ctl("stats", *way).splitlines()] == ["orders-1", "orders-2"], way
+        assert w.ctl("scrub", *way).count('"status":"ok"') == 2, way
+        assert json.loads(w.ctl("topics", *way, "-o", "json"))["topics"][0]["waiting"] == 3, way
+    said = w.ctl("stats", "--proxied", status=1)
+    assert "orders-1: through the API server: " in said and "forbidden" not in said
 
 
-def test_messages_and_refusals_pass_through_the_api_server(w):
-    def ctl(*arguments, **options):
-        return w.ctl(*arguments, "--proxied", **options)
+def test_messages_and_refusals_pass(w):
+    ctl = w.ctl
     ctl("topic", "create", "jobs")
     ctl("channel", "create", "jobs", "work#ephemeral")
     ctl("channel", "create", "jobs", "work")

@@ -1,6 +1,7 @@
 """A real kube-apiserver, two Brokers, and an account with exactly the rights that docs/operations/rustqueuectl.md lists.
 
-The definitions come from `rustqueue-operator crd apply`. The operator does not run, so nothing becomes of a change.
+The definitions come from `rustqueue-operator crd apply`. The operator does not run, so nothing becomes of a change. Nor does a
+kubelet, so tests/k8s/degraded.py has the requests that go through the API server.
 """
 import json, os, subprocess
 
@@ -11,7 +12,7 @@ SPACE, NAME, BROKERS = "prod", "orders", (1, 2)
 QUEUES = "/apis/rustqueue.io/v1alpha1/namespaces/%s/rustqueues" % SPACE
 LABELS = {"app.kubernetes.io/name": "rustqueue", "app.kubernetes.io/component": "broker", "app.kubernetes.io/instance": NAME}
 # The table "Rights" of the manual.
-RIGHTS_NEEDED = [("rustqueue.io", "rustqueues", ["get", "patch"]), ("", "pods", ["list"]), ("", "secrets", ["get"]), ("", "pods/proxy", ["get", "create"])]
+RIGHTS_NEEDED = [("rustqueue.io", "rustqueues", ["get", "patch"]), ("", "pods", ["list"]), ("", "secrets", ["get"]), ("", "pods/portforward", ["get", "create"])]
 
 
 class World:

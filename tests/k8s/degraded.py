@@ -2,10 +2,11 @@
 import contextlib, json, subprocess, time
 from typing import Any
 
+from tests.ctl.world import RIGHTS_NEEDED
 from tests.k8s import lost, pull
-from tests.k8s.kube import at, need, until
+from tests.k8s.kube import Failed, at, need, until
 from tests.k8s.multi import BROKERS, ELIGIBLE
-from tests.k8s.policies import CONTROL_PLANE, EVERYBODY, FAR_NAMESPACE, LOGIN, NEAR_AND_HOST, PORTS, Callers
+from tests.k8s.policies import CONTROL_PLANE, EVERYBODY, FAR_NAMESPACE, LOGIN, NEAR, PORTS, Callers
 from tests.k8s.rows import row
 
 DISK_MEGABYTES = 2048  # The volumes claim to have half of that until they are expanded.
@@ -61,11 +62,71 @@ def expand(test: Any, broker: str) -> None:
 
 @row("F1", "the manual's installation has no finding", machine=True)
 def install(test: Any) -> None:
-    # The API server's host has to be admitted for `doctor --proxied`.
-    lost.install_as_printed(test, "--set queue.storageSize=1Gi --set 'queue.networkPolicy.extraFrom[0].ipBlock.cidr=%s'" % CONTROL_PLANE["ipBlock"]["cidr"])
+    lost.install_as_printed(test, "--set queue.storageSize=1Gi")
     test.rolled_out()
     until("doctor finds nothing", lambda: doctor(test) == (0, {}), 60, 2)
     test.full = test.cleanup.enter_context(contextlib.ExitStack())
+
+
+def laptop_config(test: Any) -> str:
+    """The kubeconfig of an account that has only the permissions in the manual's table."""
+    rules = [{"apiGroups": [group], "resources": [resource], "verbs": verbs} for group, resource, verbs in RIGHTS_NEEDED]
+    test.kube.apply({"apiVersion": "rbac.authorization.k8s.io/v1", "kind": "Role", "metadata": {"name": "laptop"}, "rules": rules})
+    test.kube.run("create", "serviceaccount", "laptop")
+    test.kube.run("create", "rolebinding", "laptop", "--role=laptop", f"--serviceaccount={test.kube.namespace}:laptop")
+    config = json.loads(test.kube.run("config", "view", "--minify", "--flatten", "-o", "json"))
+    config["users"][0]["user"] = {"token": test.kube.run("create", "token", "laptop").strip()}
+    path = test.folder / "laptop.json"
+    path.write_text(json.dumps(config))
+    return str(path)
+
+
+@row("F1b", "rustqueuectl works from a laptop, although the default policy keeps the API server from the Brokers", machine=True)
+def laptop(test: Any) -> None:
+    def is_blocked() -> bool:
+        path = f"/api/v1/namespaces/{test.kube.namespace}/pods/{BROKERS[0]}:4151/proxy/ping"
+        return "OK" not in test.kube.run("get", "--request-timeout=5s", "--raw", path, check=False)
+    until("pods/proxy is blocked", is_blocked, 60, 1)
+    flags = ["--kubeconfig", laptop_config(test), "-n", test.kube.namespace, "--proxied"]
+
+    def ctl(*words: str, stdin: str = "", status: int = 0) -> str:
+        done = subprocess.run([test.queue.program, *words, *flags], input=stdin, capture_output=True, text=True)
+        need(done.returncode == status, f"{words}: {done.returncode} {done.stderr[-600:]}")
+        return done.stderr if status else done.stdout
+    ctl("topic", "create", "jobs")
+    ctl("channel", "create", "jobs", "work")
+    bodies = ["first", "".join(map(str, range(400_000))), "last"]
+    ctl("pub", "jobs", stdin="\n".join(bodies))
+    need(sorted(ctl("peek", "jobs", "work", "--raw").split()) == sorted(bodies), "other bodies came back")
+    need(ctl("scrub").count('"status":"ok"') == 3, "a Broker was not scrubbed")
+    ctl("topic", "configure", "jobs", "--ttl", "1h", "--yes")
+    message = json.loads(ctl("peek", "jobs", "work", "--body-bytes", "1", "-o", "json"))["messages"][0]
+    need("409 E_TTL_TOPIC" in (said := ctl("dead-letters", "move", "jobs", "work", message["id"], status=1)), said)
+    ctl("topic", "empty", "jobs", "--yes")
+    ctl("topic", "delete", "jobs", "--yes")
+
+
+@row("F1c", "neither a failed --wait nor --set loses values unasked, and the chart's advice works", machine=True)
+def lost_values(test: Any) -> None:
+    def attempt(*flags: str) -> str:
+        try:
+            test.queue.run_helm("upgrade", "rustqueue", str(test.chart), "--reset-then-reuse-values", *flags)
+        except Failed as failure:
+            return str(failure)
+        return ""
+    peers = "queue.networkPolicy.extraFrom"
+    never_ready = ("--set", "console.image=missing:1", "--wait", "--timeout=3s")
+    said = attempt("--set-json", f"{peers}={json.dumps([FAR_NAMESPACE])}", "--set", "queue.rollout.quiesceTimeoutSeconds=30", *never_ready)
+    need(json.loads(test.queue.run_helm("history", "rustqueue", "-o", "json"))[-1]["status"] == "failed", said)
+    said = attempt("--set", "queue.rollout.timeoutSeconds=700")
+    need("takes back the last change of spec.networkPolicy.extraFrom, spec.rollout.quiesceTimeoutSeconds, and removes" in said, said)
+    advice = said.partition("`helm ")[2].partition(" >current.yaml`")[0]
+    (current := test.folder / "current.yaml").write_text(test.queue.run_helm(*advice.split()))
+    need(not (said := attempt("-f", str(current), "--set", "console.image=")), said)
+    need(at(test.queue.object(), "spec", "networkPolicy", "extraFrom") == [FAR_NAMESPACE], "the peer is gone")
+    need("from " + peers in (said := attempt("--set", f"{peers}[0].ipBlock.cidr=192.0.2.1/32")), said)
+    need(not (said := attempt("--set-json", f"{peers}=[]", *test.queue.confirmation())), said)
+    test.queue.settled(3)
 
 
 @row("F2", "a full cluster is Degraded and opens no rollout, and doctor names the cause once", machine=True)
@@ -134,7 +195,7 @@ def quota(test: Any) -> None:
 
 def admit(test: Any, policy: dict[str, list[Any]]) -> None:
     upgrade(test, "--set", "queue.storageSize=2Gi", "--set", "queue.minFreeBytes=%d" % test.queue.object()["spec"]["minFreeBytes"],
-            "--set-json", "queue.networkPolicy=" + json.dumps(policy))
+            "--set-json", "queue.networkPolicy=" + json.dumps(policy), *test.queue.confirmation())
     test.queue.settled(4)
 
 
@@ -145,15 +206,16 @@ def default_deny(test: Any) -> None:
     test.kube.apply({"apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy", "metadata": {"name": "deny"},
                      "spec": {"podSelector": {}, "policyTypes": ["Ingress"]}})
     # The last port shows that the denial is in force. No policy keeps a Pod from its own address.
-    test.note(test.callers.expect({**dict.fromkeys(PORTS, NEAR_AND_HOST), "namesake:8080": {"namesake"}}))
+    test.note(test.callers.expect({**dict.fromkeys(PORTS, NEAR), "namesake:8080": {"namesake"}}))
     admit(test, {"extraFrom": [CONTROL_PLANE, FAR_NAMESPACE]})
     test.note(test.callers.expect(dict.fromkeys(PORTS, EVERYBODY)))
 
 
 @row("F8", "with allowedFrom only the listed Pod connects, and the installation works", machine=True)
 def allowed_from(test: Any) -> None:
-    admit(test, {"allowedFrom": [{"podSelector": {"matchLabels": LOGIN}}], "extraFrom": [CONTROL_PLANE]})
-    test.note(test.callers.expect(dict.fromkeys(PORTS, {"clients", "host"})))
+    admit(test, {"allowedFrom": [{"podSelector": {"matchLabels": LOGIN}}], "extraFrom": []})
+    test.note(test.callers.expect(dict.fromkeys(PORTS, {"clients"})))
+    test.queue.ctl("topics", "--proxied")
     # New Pods have no connection from before the change.
     test.kube.run("delete", "pods", "-l", "app.kubernetes.io/component in (operator,console,discovery,proxy)")
     test.queue.ctl("rollout", "restart", "--wait=6m")

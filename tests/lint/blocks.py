@@ -33,7 +33,6 @@ NOT_PASTED = {
     "It needs a cluster in a certain state, with the reader's Nodes, volumes, networks or images.": {
         KUBERNETES: ["kubectl uncordon", "rustqueuectl maintenance"], REPAIR: ["data-rustqueue-1", "patch pv"],
         "docs/operations/console.md": ["helm upgrade"], "docs/operations/external-access.md": ["helm upgrade"],
-        "docs/operations/rustqueuectl.md": ["helm upgrade"],
         "docs/operations/kodo.md": ["enabled=true", "producerRestartNonce", "condition=Ready", "enabled=false"]},
 }
 NO_COMMANDS = {"text", "toml", "yaml", "ini", "json", "python", "js"}

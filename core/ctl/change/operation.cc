@@ -37,6 +37,7 @@ std::string cure_of(const Command& command, const Answer& answer) {
 }  // namespace
 
 void Operation::start(Now now) {
+  began_ = now;
   wait_until_ = now.mono + command_.wait_ns.value_or(0);
   if (command_.since) since_ms_ = resolve(*command_.since, now.wall);
   if (since_ms_ > now.wall.ms()) return session_.end(1, since_text(since_ms_) + " is in the future; nothing was changed");
@@ -61,6 +62,9 @@ void Operation::on_answer(Answer answer, Now now) {
   Share& share = *std::ranges::find(shares_, answer.broker, [](const Share& each) { return each.holding.broker; });
   if (step_ == Step::reading) {
     take_holding(share, answer, now);
+    if (busy_ == 0) find_tails(now);
+  } else if (step_ == Step::bounding) {
+    take_page(share, answer, now);
     if (busy_ == 0) make_plan(now);
   } else if (step_ == Step::recounting) {
     share.pending = count_at(answer.document, "pending");
@@ -85,6 +89,7 @@ void Operation::take_holding(Share& share, const Answer& answer, Now now) {
   if (!answer.failure.empty()) return fail(share, answer.failure);
   share.holding = holding_of(command_, answer.broker, answer.document);
   if (share.failed()) return fail(share, share.holding.failure);
+  take_clock(share, answer.document, now);
   if (auto request = count_request(command_, since_ms_, share.holding)) {
     share.counting = true;
     send(share, std::move(*request), now);
@@ -96,6 +101,7 @@ void Operation::take_count(Share& share, const Answer& answer, Now now) {
   holding.messages =
       takes_one_message(command_) ? kube::list_at(answer.document, {"messages"}).size() : count_at(answer.document, "depth");
   share.pending = count_at(answer.document, "pending");
+  share.letter_topic = kube::text_at(answer.document, {"topic"});
   const bool nothing_here = answer.target_missing() && command_.action == Action::letters_move;
   if (!answer.failure.empty() && !nothing_here) return fail(share, answer.failure);
   const bool takes_refused =
@@ -155,6 +161,7 @@ void Operation::settle(Now now) {
 
 void Operation::begin_changes(Now now) {
   step_ = Step::changing;
+  for (const Share& share : shares_) RQ_CHECK(!needs_tail(command_) || share.requests.empty() || !share.holding.tail.empty());
   // A process that is killed cannot print this later.
   const bool changes_any = std::ranges::any_of(shares_, [](const Share& share) { return !share.requests.empty(); });
   std::uint64_t messages = 0;

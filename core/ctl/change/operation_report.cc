@@ -46,6 +46,7 @@ std::string Operation::resume_command() const {
   for (const Share& share : shares_)
     if (needs_tail(command_) && !share.holding.tail.empty())
       tails += fmt::format("{}{}={}", tails.empty() ? "" : ",", share.holding.broker, share.holding.tail);
+  if (needs_tail(command_) && agreed_ms_ != 0) tails += fmt::format("{}time={}", tails.empty() ? "" : ",", agreed_ms_);
   std::string line = command_.invocation;
   if (const std::size_t at = line.find(" --limit"); redrives_some(command_) && at != line.npos) {
     std::uint64_t left = command_.limit;
@@ -131,7 +132,7 @@ std::string Operation::summary() const {
       return fmt::format("unpaused {} {}", target, where);
     case Action::empty:
       return fmt::format("emptied {} {}", target, where) +
-             (command_.up_to.empty() ? ", where it had " + count_of(messages, "message") : "");
+             (!resumes(command_) ? ", where it had " + count_of(messages, "message") : "");
     case Action::remove:
       if (changed == 0 && std::ranges::none_of(shares_, &Share::failed)) return missing_target_text(command_, true);
       return fmt::format("deleted {} {}, where it had {}", target, where, count_of(messages, "message"));
@@ -206,11 +207,9 @@ void Operation::finish() {
   for (const Share& share : shares_) pending += share.pending;
   if (pending > 0)
     terminal.complain(pending_letters_text(command_.argument, command_.channel, pending) + " This command has not taken them.");
-  std::vector<std::string_view> failed, without_tail;
-  for (const Share& share : shares_) {
+  std::vector<std::string_view> failed;
+  for (const Share& share : shares_)
     if (share.failed()) failed.push_back(share.holding.broker);
-    if (share.failed() && share.holding.tail.empty()) without_tail.push_back(share.holding.broker);
-  }
   if (const std::vector<std::string> missing = ids_not_found(); !missing.empty()) {
     constexpr std::size_t kShownMax = 5;
     const std::string why =
@@ -221,9 +220,6 @@ void Operation::finish() {
     terminal.complain(why);
   }
   if (failed.empty()) return session_.end(0);
-  if (needs_tail(command_) && !without_tail.empty())
-    terminal.complain(
-        fmt::format("On {}, the resumed command also affects messages that arrive until then.", fmt::join(without_tail, ", ")));
   if (command_.ids) terminal.complain("Give the resumed command the same ids. It names those that are done as not found.");
   session_.end(1, fmt::format("not done on {}; resume with: {}", fmt::join(failed, ", "), resume_command()));
 }

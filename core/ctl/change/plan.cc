@@ -220,7 +220,7 @@ std::string objection(const Command& command, const Owners& owners) {
 
 std::string impact_of(const Command& command, const Owners& owners) {
   const std::string target = target_text(command), brokers = count_of(owners.of_target, "Broker");
-  const std::string up_to = command.up_to.empty() && !command.ids ? "" : "up to ";
+  const std::string up_to = !resumes(command) && !command.ids ? "" : "up to ";
   const std::string messages = count_of(owners.messages, "unfinished message");
   const std::string channels =
       command.channel.empty() && !owners.channels.empty()
@@ -251,7 +251,7 @@ std::string caution_of(const Command& command, const Owners& owners) {
                        count_of(owners.history, "message"), command.policy ? "those older than the TTL" : "them");
   if (command.action != Action::letters_redrive || takes_by_id(command) || owners.messages == 0) return {};
   return fmt::format(
-      "This delivers {}{} to the {} again.{}", command.up_to.empty() ? "" : "up to ",
+      "This delivers {}{} to the {} again.{}", resumes(command) ? "up to " : "",
       count_of(std::min(owners.messages, command.limit), "dead letter"), target_text(command),
       owners.has_limit ? " They count against the Topic's size limit, which may stop the redrive or its producers." : "");
 }

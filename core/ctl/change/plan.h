@@ -43,6 +43,7 @@ std::span<const std::uint64_t> ids_of(const Command& command, const Holding& hol
 inline bool redrives_some(const Command& command) {
   return command.action == Action::letters_redrive && !takes_by_id(command) && command.limit != UINT64_MAX;
 }
+inline bool resumes(const Command& command) { return !command.up_to.empty() || command.up_to_ms != 0; }
 inline bool needs_tail(const Command& command) {
   return command.action == Action::empty ||
          ((command.action == Action::letters_purge || command.action == Action::letters_redrive) && !takes_by_id(command));

@@ -12,10 +12,14 @@ namespace {
 
 constexpr std::uint32_t kAnswerBytesMax = 256 << 20;  // some 500,000 Channels, or the largest message as base64
 
+std::string_view content_type_of(const Question& question) {
+  return question.json ? "application/json" : "application/octet-stream";
+}
+
 }  // namespace
 
-BrokerCalls::BrokerCalls(io::Host& host, kube::Client& api, const Command& command)
-    : api_(api), command_(command), direct_(host, {.in_flight_max = kAtOnceMax}) {}
+BrokerCalls::BrokerCalls(io::Host& host, const kube::Config& api, const Command& command)
+    : api_(api), command_(command), direct_(host, {.in_flight_max = kAtOnceMax}), forwarded_(host, api) {}
 
 void BrokerCalls::set_brokers(std::span<const Broker> brokers) {
   const bool direct_first =
@@ -73,6 +77,11 @@ std::size_t BrokerCalls::in_flight() const {
 
 void BrokerCalls::settle(Now now) {
   while (const auto reply = direct_.next()) take_direct(*reply, now);
+  forwarded_.settle(now);
+  while (const auto reply = forwarded_.next()) {
+    Link& link = links_.at(reply->from.pod);
+    conclude(link, answer_of(link.broker, command_, *reply), now);
+  }
   std::size_t busy = in_flight();
   for (auto& [name, link] : links_) {
     if (link.step != Step::due || link.due_at > now.mono || busy >= kAtOnceMax) continue;
@@ -80,10 +89,11 @@ void BrokerCalls::settle(Now now) {
     if (link.step > Step::due) ++busy;
   }
   direct_.settle(now);
+  forwarded_.settle(now);
 }
 
 Instant BrokerCalls::next_deadline() const {
-  Instant next = answers_.empty() ? direct_.next_deadline() : Instant{};
+  Instant next = answers_.empty() ? std::min(direct_.next_deadline(), forwarded_.next_deadline()) : Instant{};
   if (in_flight() >= kAtOnceMax) return next;
   for (const auto& [name, link] : links_)
     if (link.step == Step::due) next = std::min(next, link.due_at);
@@ -103,18 +113,26 @@ void BrokerCalls::send(Link& link, Now now) {
                              : command_.brokers.empty()                       ? Step::identity
                                                                               : Step::health);
   }
-  kube::Request request{.verb = question.method == "GET" ? kube::Verb::get : kube::Verb::create,
-                        .resource = kPods,
-                        .name_space = command_.name_space,
-                        .name = fmt::format("{}:{}", broker.name, kBrokerHttpPort),
-                        .subresource = "proxy",
-                        .path = question.target,
-                        .limit_ns = question.limit_ns,
-                        .raw = question.body};
-  // The API server keeps Authorization to itself, so Brokers accept this header as well.
-  if (!question.token.empty()) request.headers.add("X-RustQueue-Token", question.token);
+  send_forwarded(link, now);
+}
+
+// TLS protects the way to the API server, and from there to the Pod's Node.
+void BrokerCalls::send_forwarded(Link& link, Now now) {
+  if (command_.credentials.want_tls() && !api_.server.https && !is_this_machine(api_.server.host))
+    return conclude(
+        link, {.broker = link.broker.name, .failure = "the API server has no TLS, which --tls-ca or --tls-cert asks for"}, now);
+  const Question& question = link.question;
+  kube::PodRequest request{.to = {command_.name_space, link.broker.name, kBrokerHttpPort},
+                           .method = question.method,
+                           .target = question.target,
+                           .body = question.body,
+                           .repeatable = question.repeatable,
+                           .response_bytes_max = kAnswerBytesMax,
+                           .limit_ns = question.limit_ns};
+  if (!question.token.empty()) request.headers.add("Authorization", "Bearer " + question.token);
+  if (!question.body.empty()) request.headers.add("Content-Type", content_type_of(question));
   link.step = Step::asking;
-  link.request = api_.start(std::move(request), now);
+  forwarded_.start(std::move(request), now);
 }
 
 void BrokerCalls::send_direct(Link& link, Step step) {
@@ -126,7 +144,7 @@ void BrokerCalls::send_direct(Link& link, Step step) {
     request = {.method = question.method,
                .target = question.target,
                .body = question.body.empty() ? Slice() : Slice::copy_of(bytes_of(question.body)),
-               .content_type = question.json ? "application/json" : "application/octet-stream",
+               .content_type = content_type_of(question),
                .token = question.token,
                .idempotent = question.repeatable,
                .response_bytes_max = kAnswerBytesMax,
@@ -134,7 +152,9 @@ void BrokerCalls::send_direct(Link& link, Step step) {
                .timeout_ns = question.limit_ns};
   }
   admin::Broker to{link.broker.name, link.broker.address};
-  if (command_.https.contains(to.address)) to.tls = tls_of(command_, host_of(to.address));
+  // A proxy reports its status only on its plain port, and that request has neither a token nor a body.
+  if (command_.https.contains(to.address) || (command_.credentials.want_tls() && !link.question.of_proxy))
+    to.tls = tls_of(command_, certified_name(command_, link.broker));
   direct_.start(std::move(request), std::move(to));
 }
 
@@ -165,18 +185,9 @@ void BrokerCalls::check_identity(Link& link, Answer answer, Now now) {
   if (!on_kubernetes(command_) && !command_.https.contains(link.broker.address))
     link.nsq_port.mapped =
         kube::number_at(answer.document, {"http_port"}) != split_host_port(link.broker.address).value_or(HostPort{}).port;
-  // A Pod is reached by its IP address, but its certificate has the name that identity_mismatch() has just accepted.
   if (command_.credentials.want_tls() || command_.https.contains(link.broker.address))
-    link.nsq_port.tls = tls_of(command_, on_kubernetes(command_) ? kube::text_at(answer.document, {"broadcast_address"}) : host);
+    link.nsq_port.tls = tls_of(command_, certified_name(command_, link.broker));
   send_direct(link, Step::asking);
-}
-
-void BrokerCalls::take(const kube::Event& event, Now now) {
-  for (auto& [name, link] : links_) {
-    if (link.request != event.id) continue;
-    link.request = kube::RequestId::none;
-    return conclude(link, answer_of(link.broker, command_, event), now);
-  }
 }
 
 // An attempt has ended. It is followed by one on the other way, by one after a pause, or by the answer.

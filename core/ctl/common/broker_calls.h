@@ -1,10 +1,11 @@
-// Requests to the HTTP ports of the Brokers, directly or through the Pod proxy of the API server. Each Broker has at most one.
+// Requests to the HTTP ports of the Brokers, directly or through the API server. Each Broker has at most one.
 //
 //  I1 Nothing but a request for its identity goes to an address directly until it has identified itself as the expected Broker.
 //     A Pod IP may belong to an unrelated host of the local network, which must not see a token.
 //  I2 With Route::either, the other way is tried when the first one does not reach the Broker. The way that worked is kept.
 //  I3 A request that may have had its effect is sent again only if it is repeatable.
 //  I4 Every question gets exactly one answer, which may say why there is no response.
+//  I5 With a CA or a certificate, nothing for a Broker crosses the network in clear text.
 #pragma once
 
 #include <cstdint>
@@ -20,7 +21,7 @@
 #include "core/admin/broker_client.h"
 #include "core/admin/changes.h"
 #include "core/ctl/common/brokers.h"
-#include "core/kube/client.h"
+#include "core/kube/pod_client.h"
 
 namespace rq::ctl {
 
@@ -53,7 +54,7 @@ class BrokerCalls {
   static constexpr std::size_t kAtOnceMax = 16;
   static constexpr std::int64_t kConnectNs = 2 * kSecond, kIdentityNs = 5 * kSecond, kPauseNs = 500 * kMillisecond;
 
-  BrokerCalls(io::Host& host, kube::Client& api, const Command& command);
+  BrokerCalls(io::Host& host, const kube::Config& api, const Command& command);
 
   void set_brokers(std::span<const Broker> brokers);  // adds new ones, and takes the new addresses of known ones
   void ask(const std::string& broker, Question question, Now now);
@@ -66,7 +67,6 @@ class BrokerCalls {
 
   // --- the turn
   void expire(Now now) { direct_.expire(now); }
-  void take(const kube::Event& event, Now now);  // of the API server; ignores those of other requests
   void settle(Now now);
   Instant next_deadline() const;
 
@@ -79,7 +79,6 @@ class BrokerCalls {
     Step step = Step::idle;
     Instant due_at{};
     Question question{};
-    kube::RequestId request = kube::RequestId::none;
     bool identified = false;  // at its direct address
     bool uncertain = false;   // an attempt at this question may have had its effect
     bool refused = false;
@@ -90,14 +89,16 @@ class BrokerCalls {
 
   std::size_t in_flight() const;
   void send(Link& link, Now now);
+  void send_forwarded(Link& link, Now now);
   void send_direct(Link& link, Step step);
   void take_direct(const admin::Reply& reply, Now now);
   void check_identity(Link& link, Answer answer, Now now);
   void conclude(Link& link, Answer answer, Now now);
 
-  kube::Client& api_;
+  const kube::Config& api_;
   const Command& command_;
   admin::BrokerClient direct_;
+  kube::PodClient forwarded_;
   std::map<std::string, Link> links_;
   std::deque<Answer> answers_;
 };

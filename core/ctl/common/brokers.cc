@@ -71,6 +71,12 @@ io::TlsClientOptions tls_of(const Command& command, std::string_view server_name
           .private_key = {.file = own.key_file}};
 }
 
+// A Pod is reached by its IP address, but its certificate has its name in the Brokers' Service.
+std::string certified_name(const Command& command, const Broker& broker) {
+  return on_kubernetes(command) ? fmt::format("{}.{}-brokers.{}.svc", broker.name, command.name, command.name_space)
+                                : std::string(host_of(broker.address));
+}
+
 NsqPort nsq_port_of(const Command& command, const std::string& address) {
   return {address, command.credentials.want_tls() ? std::optional(tls_of(command, host_of(address))) : std::nullopt};
 }

@@ -38,7 +38,8 @@ struct NsqPort {
   bool mapped = false;  // That Broker was not reached at the HTTP port that it advertises, so this one may be another's.
 };
 io::TlsClientOptions tls_of(const Command& command, std::string_view server_name);
-NsqPort nsq_port_of(const Command& command, const std::string& address);  // The certificate must prove the address's host.
+std::string certified_name(const Command& command, const Broker& broker);  // that its certificate must prove
+NsqPort nsq_port_of(const Command& command, const std::string& address);   // The certificate must prove the address's host.
 
 bool is_this_machine(std::string_view host);
 

@@ -87,7 +87,7 @@ struct Tokens {
   std::string local_admin{};  // of scripts/run and scripts/cluster; used only if all Brokers are on this machine
 };
 
-// For the NSQ port, and the files also for Brokers that are named with https://.
+// With a CA or a certificate, every direct connection to a Broker uses TLS.
 struct Credentials {
   std::string ca_file{}, certificate_file{}, key_file{};  // Without a CA, the system's are trusted.
   std::string secret{};                                   // for AUTH, as it was at the start
@@ -136,6 +136,7 @@ struct Command {
   std::optional<DeliveryPolicy> policy{};
   std::optional<Since> since{};                // of a rewind, or of a Channel that is created in the past
   std::map<std::string, std::string> up_to{};  // each Broker's tail, as an interrupted run has read it
+  std::int64_t up_to_ms = 0;                   // when that run began, for the other Brokers; 0 if it is unknown
   std::string via{};                           // the Channel of the dead-letter Topic that holds the letters
   bool yes = false, can_ask = false;           // confirmed in advance; somebody is at a terminal
   bool freeze = false;                         // of drain

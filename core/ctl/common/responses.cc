@@ -7,13 +7,12 @@
 #include "core/base/host_port.h"
 #include "core/base/text.h"
 #include "core/ctl/common/table.h"
+#include "core/io/error_text.h"
 
 namespace rq::ctl {
 namespace {
 
 constexpr std::size_t kReasonBytesMax = 200;
-
-bool mentions(std::string_view text, std::string_view part) { return text.find(part) != text.npos; }
 
 // A Broker sends these before it has stored or changed anything.
 bool is_refused_for_now(std::string_view code) {
@@ -61,7 +60,12 @@ Answer answer_of(const Broker& broker, const Command& command, const admin::Repl
   if (reply.responded()) return response_of(broker, command, reply.status, text_of(reply.body.bytes()));
   std::string failure =
       broker.address == broker.name ? std::string(reply.reason) : fmt::format("{}: {}", broker.address, reply.reason);
-  if (command.route == Route::direct && on_kubernetes(command))
+  if (reply.reason == io::kServerLacksTls)
+    failure = "the Broker offers no TLS; give it a certificate, or pass neither --tls-ca, --tls-cert nor https://";
+  else if (reply.reason.starts_with("tls"))
+    failure = fmt::format("TLS with {} failed: {}; check --tls-ca, --tls-cert and --tls-key", certified_name(command, broker),
+                          reply.reason);
+  else if (command.route == Route::direct && on_kubernetes(command))
     failure += command.action == Action::consume ? " (consume connects to the Pods, so run it in the cluster or use --lookup)"
                                                  : " (omit --direct to connect through the API server)";
   return {.broker = broker.name,
@@ -70,21 +74,14 @@ Answer answer_of(const Broker& broker, const Command& command, const admin::Repl
           .may_have_happened = reply.outcome == admin::Outcome::unknown};
 }
 
-Answer answer_of(const Broker& broker, const Command& command, const kube::Event& event) {
-  if (event.what == kube::Event::What::done) return response_of(broker, command, 200, event.text);
-  const kube::Failure& why = event.failure;
-  // The API server passes a Broker's refusal on as it is. Its own are a Status or plain text.
-  const bool of_broker = why.status / 100 == 3 || (why.status != 0 && why.reason.empty() && why.message.starts_with('{'));
-  if (of_broker) return response_of(broker, command, why.status, why.message);
+Answer answer_of(const Broker& broker, const Command& command, const kube::PodReply& reply) {
+  if (reply.status != 0) return response_of(broker, command, reply.status, text_of(reply.body.bytes()));
+  const kube::Failure& why = reply.failure;
   using Kind = kube::Failure::Kind;
-  Answer out{.broker = broker.name,
-             .failure = "through the API server: " + why.text(),
-             .temporary = why.kind != Kind::denied && why.kind != Kind::invalid && why.kind != Kind::unusable,
-             .may_have_happened = why.may_have_happened && !mentions(why.message, "dial tcp")};
-  const bool blocked = why.kind == Kind::unavailable || why.message == http::kTimedOut;
-  if (blocked && broker.ready)
-    out.failure += " (if a NetworkPolicy blocks the API server, admit it in spec.networkPolicy.extraFrom)";
-  return out;
+  return {.broker = broker.name,
+          .failure = "through the API server: " + why.text(),
+          .temporary = why.kind != Kind::denied && why.kind != Kind::invalid && why.kind != Kind::unusable,
+          .may_have_happened = why.may_have_happened};
 }
 
 std::string identity_mismatch(const Broker& broker, const Command& command, const kube::Json& info) {

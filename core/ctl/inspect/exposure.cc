@@ -98,7 +98,8 @@ std::vector<std::string> Exposure::warnings(const kube::Json& queue) const {
 std::string Exposure::clear_text() const {
   if (std::ranges::none_of(access_, [](const auto& broker) { return access_of(broker.second).tls; })) return {};
   return "these stay in clear text: applications that use http://; HTTP from the operator, discovery, the Console and "
-         "rustqueuectl, including tokens, error texts and peeked bodies; and live feeds, lookups, statistics and metrics";
+         "rustqueuectl without --tls-ca, including tokens, error texts and peeked bodies; and live feeds, lookups, statistics "
+         "and metrics";
 }
 
 void Exposure::warn_of_access(const kube::Json& queue, std::vector<std::string>& out) const {
