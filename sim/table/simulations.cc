@@ -125,7 +125,7 @@ constexpr Simulation kSimulations[] = {
     {"life", kBroker, "life=1", 2, 5},
     {"liveness", kLiveness, "", 1, 20},
     {"retention", kRetention, "", 1, 100},
-    {"drills", kDrills, "", 1, 600},
+    {"drills", kDrills, "", 1, 900},
     {"gaps", kGaps, "", 1, 20},
     {"originals", kOriginals, "", 1, 60},
     {"cluster", kCluster, "", 2, 100},
