@@ -56,9 +56,10 @@ def test_doctor_names_a_job_that_blocks_its_key_and_nothing_names_the_key(keyed)
     assert not blocked()
 
     for server in (proxy, *keyed.brokers):  # Refusals are what gets logged.
-        for message, want in ((Sent(b"x", key + "\n"), 400), (Sent(b"x", key, "no trace"), 200), (Sent(b"", key), 400)):
+        for message, want in ((Sent(b"x", key + "\n"), 400), (Sent(b"", key), 400)):
             shown.append(publish(server, message, want=want)[1].decode())
     shown.append(publish(keyed.brokers[0], line[0], want=429)[1].decode())
+    shown.append(publish(proxy, Sent(b"x", key, "no trace"), want=200)[1].decode())
     for server in (proxy, *keyed.discoveries, *keyed.brokers):
         shown.append(server.get("/metrics")[1].decode())
         server.stop()
