@@ -30,6 +30,8 @@ Ledger::Copy* Ledger::copy_with_id(const Consumer& consumer, std::string_view id
 void Ledger::fin_sent(ConsumerRef ref, std::string_view id, Now now) {
   Consumer& consumer = consumers_[ref];
   ++totals_.fins;
+  if (const auto message = by_id_.find(std::string(id)); message != by_id_.end())
+    channels_[consumer.channel].departures[message->second].fin_sent = true;
   // Also for a message that the client no longer holds: its next delivery may be on the way, and then this FIN finishes that.
   if (Copy* copy = copy_with_id(consumer, id)) {
     ++copy->fins_open;

@@ -1,4 +1,4 @@
-// What a cancel means to the ledger: L18. Until its answer it counts like a FIN that may be refused.
+// What a cancel means to the ledger: L18 and L22. Until its answer it counts like a FIN that may be refused.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -76,6 +76,12 @@ void Ledger::cancel_answered(CancelRef ref, const std::map<std::string, std::str
     const bool existed = channel.created && channel.created->mono < cancel.sent;
     const bool taken =
         state != states.end() && (state->second == "waiting" || state->second == "in_flight" || state->second == "deferred");
+    const auto is_other = [&](CancelRef other) {
+      return other != ref && !cancels_[other].refused && concerns(cancels_[other], channel);
+    };
+    if (state != states.end() && state->second == "finished" && !channel.departures[message].fin_sent &&
+        std::ranges::none_of(messages_[message].cancels, is_other))
+      find("L22", describe(channel, message) + " is called finished, and nobody has finished it", now);
     Copy& copy = channel.copies[message];
     // A letter may have lost its origin, and its message may then be gone without anybody having seen that.
     if (!known && existed && publish.answer == Answer::ok && owed(channel, publish) && untouched(channel, message) &&

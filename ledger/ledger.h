@@ -29,6 +29,7 @@
 //  L19 a receipt that is spent, forged, of another Channel or from before a crash is refused, and changes nothing
 //  L20 a receipt is taken for as long as its lease lasts, also after clean stops with a healthy disk
 //  L21 a library that gives up on a message has not finished it, so L4 asks for its dead letter
+//  L22 a cancel calls a message finished only if a consumer has sent its FIN, or another cancel has named it
 //
 // The owner reports events in the order of time. Bodies must be unique over the whole history.
 #pragma once
@@ -267,7 +268,7 @@ class Ledger {
   struct Departure {
     std::vector<Letter> letters;  // in the order of their timestamps
     std::uint32_t moves_sent = 0, cancels_sent = 0;
-    bool rejected = false, finished_by_library = false;
+    bool rejected = false, finished_by_library = false, fin_sent = false;
   };
   struct RunEnd {
     Now at;

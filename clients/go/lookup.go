@@ -16,6 +16,12 @@ const (
 	Cancelled CancelResult = "cancelled"
 	// Finished means that the job has already run, or was already cancelled.
 	Finished CancelResult = "finished"
+	// Discarded means that the job was emptied, purged or dropped, or expired, before a worker finished it.
+	Discarded CancelResult = "discarded"
+	// FinishedOrDiscarded means that the job is over, and the Broker has no record of whether it ran.
+	FinishedOrDiscarded CancelResult = "finished_or_discarded"
+	// Skipped means that no Channel has the job, so it won't run.
+	Skipped CancelResult = "skipped"
 	// DeadLetter means that the job is a dead letter, so a redrive would still run it.
 	DeadLetter CancelResult = "dead_letter"
 	// FinishedOrLetter means that the job is either finished or a dead letter.
@@ -36,6 +42,10 @@ const (
 	StateInFlight JobState = "in_flight"
 	// StateFinished means that it has run.
 	StateFinished JobState = "finished"
+	// StateDiscarded means that it was emptied, purged or dropped, or expired, before a worker finished it.
+	StateDiscarded JobState = "discarded"
+	// StateFinishedOrDiscarded means that it is over, and the Broker has no record of whether it ran.
+	StateFinishedOrDiscarded JobState = "finished_or_discarded"
 	// StateCancelled means that it was cancelled, although a worker that already had it may have completed it.
 	StateCancelled JobState = "cancelled"
 	// StateDeadLetter means that it has failed.
@@ -75,7 +85,7 @@ func (c *Client) Cancel(ctx context.Context, topic, id string, options ...Cancel
 // Status returns a job's state in each Channel of its Topic, unless [InChannel] names one.
 //
 // The result is empty if the Topic doesn't store the job, which is normal a few minutes after it has finished. While the
-// Topic has no Channel, the state is under the name "".
+// Topic has no Channel, the state is under the name "". An unknown Topic or Channel is an error.
 func (c *Client) Status(ctx context.Context, topic, id string, options ...CancelOption) (map[string]JobState, error) {
 	var body struct {
 		Status   string

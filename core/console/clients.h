@@ -19,6 +19,7 @@ struct StatsAnswer {
   std::string broker;
   Slice body;         // of /stats?format=json for that Channel
   std::string error;  // instead
+  bool lacks_topic = false;
 };
 
 struct ClientsText {

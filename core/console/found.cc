@@ -12,7 +12,8 @@ std::string found_json(const std::vector<StatsAnswer>& answers, std::uint64_t br
   std::vector<wire::Whereabouts> known;
   std::vector<std::string> found, errors;
   for (const StatsAnswer& answer : answers) {
-    const auto message = wire::read_whereabouts(text_of(answer.body.bytes()));
+    const auto message =
+        answer.lacks_topic ? wire::Whereabouts{.status = "absent"} : wire::read_whereabouts(text_of(answer.body.bytes()));
     if (!message) {
       errors.push_back(json_quoted(answer.broker + ": " + (answer.error.empty() ? "its answer cannot be read" : answer.error)));
       continue;

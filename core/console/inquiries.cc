@@ -108,6 +108,7 @@ void Inquiries::serve() {
     StatsAnswer& answer = *std::ranges::find(inquiry.answers, reply->broker, &StatsAnswer::broker);
     --inquiry.left;
     answer.error = reply->failure();
+    answer.lacks_topic = reply->code() == "TOPIC_NOT_FOUND";
     if (reply->done()) answer.body = std::move(reply->body);
   }
 }

@@ -1,7 +1,7 @@
 // Topics and Channels as the topics file declares them. They are configuration and not state: only a declared TTL is stored.
 //
 //  I1 The entry with a Topic's exact name wins, and then the one with the longest prefix. Entries never merge.
-//  I2 No entry matches an ephemeral name, and no prefix matches a dead-letter Topic.
+//  I2 No entry matches an ephemeral name, and no prefix matches a dead-letter Topic. That has only its source's size limit.
 //  I3 An entry with a schedule, or with a Channel that has a rate or a limit on running jobs, has a home, except under --dev.
 #pragma once
 

@@ -9,8 +9,10 @@ namespace {
 
 Text cure_of_refusal(std::string_view cause) {
   if (cause == wire::kRefusedAsFull)
-    return say("that Topic is full, so redrive or purge its dead letters, or raise its max_backlog_bytes",
-               "该 Topic 已满，请送回或清除其中的死信，或提高其 max_backlog_bytes");
+    return say(
+        "that Topic is full, so redrive or purge its dead letters, or raise its max_backlog_bytes, which is that of its source "
+        "unless an entry names it",
+        "该 Topic 已满，请送回或清除其中的死信，或提高其 max_backlog_bytes（若没有条目指名该 Topic，则沿用源 Topic 的上限）");
   if (cause == wire::kRefusedAtTopicLimit)
     return say("raise queue.max_topics, or delete Topics", "请提高 queue.max_topics，或删除一些 Topic");
   if (cause == "storage")

@@ -125,7 +125,7 @@ void FirstImport::write_root_files() {
   script.write_new(job_.target.in_root(storage::kNewDataMarker), {});
   if (job_.options.new_installation) script.write_new(job_.target.in_root(storage::kNewInstallationMarker), {});
   script.write_new(job_.target.compatibility(), storage::encode_compatibility(storage::raise_level({}, level).value()));
-  script.write_new(job_.target.broker_meta(), storage::encode_broker_meta({job_.options.node_id, job_.next_sequence(), 1}));
+  script.write_new(job_.target.broker_meta(), storage::encode_broker_meta({job_.options.node_id, job_.next_sequence(), 1, 0, 1}));
   script.write_new(job_.target.in_root(kRecordFile), encode_import_record(record_of(source_, job_.tally.newest_ns)));
   script.sync_dir(job_.target.topics());
   script.sync_dir(job_.target.root());

@@ -11,6 +11,7 @@
 #include "core/proxy/forwarder.h"
 #include "core/proxy/node_ids.h"
 #include "core/pull/response.h"
+#include "core/wire/cancellation.h"
 #include "core/wire/whereabouts.h"
 
 namespace rq::proxy {
@@ -87,7 +88,11 @@ void Forwarder::forward_find(Exchange& exchange, Now now) {
 
 // The address may be another server's by now, and that has never heard of the job.
 void Forwarder::on_find_response(Exchange& exchange, http::Response response) {
-  bool is_from_another = response.status == 404;
+  bool is_from_another = false;
+  if (response.status == 404) {
+    const std::string code = wire::read_cancellation(response.body).value_or(wire::Cancellation{}).message;
+    is_from_another = code != "TOPIC_NOT_FOUND" && code != "CHANNEL_NOT_FOUND";
+  }
   if (response.status == 200) {
     const std::optional<wire::Whereabouts> message = wire::read_whereabouts(response.body);
     is_from_another = !message || message->status == "elsewhere";

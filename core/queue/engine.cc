@@ -300,7 +300,7 @@ Engine::Finished Engine::finish(ConsumerId id, std::span<const MessageId> messag
     if (impl_->held_too_long(*consumer, first, now)) return {done, Code::not_in_flight};  // the rest of a run is no older
     if (consumer->lane->takes_for_discard(*consumer, first)) {
       const std::optional<storage::WalCommand> rejection = channel.discard(id, first, now);
-      impl_->errors.keep(*consumer->lane, first, LibraryDiscards::kError);
+      impl_->letter_log.keep(*consumer->lane, first, LibraryDiscards::kError);
       consumer->lane->commit(rejection, {.consumer = id, .id = first, .requeue = true}, now);
       consumer->lane->mark();
       ++done;
@@ -335,7 +335,8 @@ Code Engine::requeue(ConsumerId id, MessageId message, std::int64_t delay_ms, No
   const Held held = consumer->lane->channel().requeue(id, message, delay, now, command, rejects);
   if (held != Held::ok) consumer->library.note_refused_response();
   if (held != Held::ok) return code_of(held);
-  if (!error.empty() && consumer->lane->channel().dead_count() > dead_before) impl_->errors.keep(*consumer->lane, message, error);
+  if (!error.empty() && consumer->lane->channel().dead_count() > dead_before)
+    impl_->letter_log.keep(*consumer->lane, message, error);
   consumer->lane->commit(command, {.consumer = id, .id = message, .requeue = true}, now);
   consumer->lane->mark();
   return Code::ok;

@@ -30,7 +30,7 @@ namespace rq::queue {
 
 struct Engine::Impl {
   Impl(io::Host& host_ref, EngineOptions options_value) : host(host_ref), options(std::move(options_value)) {
-    topics.listen({&dead_letters, &compaction, &errors});
+    topics.listen({&dead_letters, &compaction, &letter_log});
   }
 
   io::Host& host;
@@ -43,26 +43,27 @@ struct Engine::Impl {
   OtherOwners other_owners{shared, topics};
 
   DeclaredSweep sweep{shared, topics};
-  LetterOrigins origins{shared};
-  LetterErrors errors{shared};
-  Finds finds{shared, topics, origins};
-  DeadLetters dead_letters{shared, topics, origins};
+  RecentOrigins origins{shared};
+  RecentErrors errors{shared};
+  LetterLog letter_log{shared, topics, origins, errors};
+  Finds finds{shared, topics, letter_log};
+  DeadLetters dead_letters{shared, topics, letter_log};
   HistoryFile histories{shared, topics};
   FollowingMarker following{shared};
   OwnersFile owners_file{shared, topics};
   SavedLeases leases{shared, topics};
-  Peeks peeks{shared, topics, origins, errors};
-  Transfers transfers{shared, topics, origins};
-  Cancels cancels{shared, topics, origins, transfers};
+  Peeks peeks{shared, topics, letter_log};
+  Transfers transfers{shared, topics, letter_log};
+  Cancels cancels{shared, topics, letter_log, transfers};
   Compaction compaction{shared, topics};
   Scrub scrub{shared, topics, compaction};
   Snapshots summaries{shared, topics, other_owners, false}, statistics{shared, topics, other_owners, true};
   Management management{shared, topics, statistics};
   Administration administration{shared, topics};
   // Only Engine::advance names them again, since their order in a turn matters.
-  const std::array<Job*, 18> jobs{&origins,      &errors,     &cancels,        &finds,      &histories, &sweep,
-                                  &dead_letters, &peeks,      &transfers,      &compaction, &scrub,     &summaries,
-                                  &statistics,   &management, &administration, &leases,     &following, &owners_file};
+  const std::array<Job*, 19> jobs{&origins,        &errors,    &cancels,    &finds,       &histories, &sweep,      &dead_letters,
+                                  &peeks,          &transfers, &compaction, &scrub,       &summaries, &statistics, &management,
+                                  &administration, &leases,    &following,  &owners_file, &letter_log};
 
   // --- calls
   bool well_formed(std::string_view topic, const Operation& operation);  // Otherwise it has been refused.

@@ -88,9 +88,10 @@ void Engine::advance(Now now) {
   impl.peeks.advance(now);
   impl.transfers.advance(now);
   impl.cancels.advance(now);
+  impl.finds.advance(now);
+  impl.letter_log.advance(now);
   impl.origins.advance(now);
   impl.errors.advance(now);
-  impl.finds.advance(now);
   impl.scrub.advance(now);
   impl.compaction.advance(now);
   impl.summaries.advance(now);
@@ -137,7 +138,7 @@ void Engine::set_frozen(bool frozen) {
 
 bool Engine::ready_for_a_copy() const {
   return impl_->shared.committer.journal_empty() && impl_->compaction.idle() && impl_->dead_letters.idle() &&
-         impl_->origins.idle() && impl_->errors.idle();
+         impl_->letter_log.idle() && impl_->origins.idle() && impl_->errors.idle();
 }
 
 void Engine::set_volume_room(VolumeRoom room) { impl_->shared.copies.on_reading(room); }
@@ -174,7 +175,7 @@ void Engine::Impl::discard(Now now) {
 
 // What expired while nobody looked goes before anybody can see it.
 void Engine::Impl::settle_opening(Now now) {
-  if (!dead_letters.replayed() || !histories.loaded() || !origins.loaded() || !errors.loaded() || shared.fault) return;
+  if (!dead_letters.replayed() || !histories.loaded() || !letter_log.loaded() || shared.fault) return;
   if (!following.loaded() || !owners_file.loaded()) return;
   std::erase_if(unsettled, [&](TopicId id) {
     Topic* topic = topics.find(id);
@@ -210,17 +211,19 @@ void Engine::Impl::recovered() {
   shared.logs.has_keys = options.feature_level >= storage::kKeyLevel;
   if (image.journal) shared.committer.use_journal(shared.retries, shared.paths, *image.journal);
   const storage::BrokerMeta meta{image.node_id, image.next_sequence, image.registry_revision,
-                                 image.journal ? image.journal->epoch : 0};
+                                 image.journal ? image.journal->epoch : 0, image.tracked_sequence};
   shared.meta =
       std::make_unique<storage::MetaStore>(host, shared.retries, shared.paths.broker_meta(), meta, image.found_sequence);
   for (storage::TopicImage& topic : image.topics) unsettled.push_back(topics.add_recovered(std::move(topic)).id());
   image.topics.clear();
+  for (const auto& [name, topic] : topics) topic->limit.adopt();  // A dead-letter Topic may have come before its source.
   sweep.restart();
   histories.load();
   following.load();
   owners_file.load();
   origins.load();
   errors.load();
+  letter_log.load(image.without_manifest);
   leases.load(opener->was_clean());
   shared.metadata.shrink();  // seals tails until the rest fits
   shared.access.set_ready(!options.console_management);

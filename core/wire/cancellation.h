@@ -17,7 +17,9 @@ inline constexpr std::string_view kNoneKnown = "E_MESSAGE_NOT_FOUND";  // The st
 struct CancelResult {
   // A Broker gives the first of these that applies to some Channel, so what may still be delivered comes first.
   static constexpr std::string_view kDeadLetter = "dead_letter", kFinishedOrLetter = "finished_or_letter",
-                                    kCancelled = "cancelled", kFinished = "finished", kUnknown = "unknown";
+                                    kCancelled = "cancelled", kDiscarded = "discarded",
+                                    kFinishedOrDiscarded = "finished_or_discarded", kFinished = "finished", kSkipped = "skipped",
+                                    kUnknown = "unknown";
   // Whoever asks several Brokers adds these. An unresolved message may be cancelled or not, and a refused one is not.
   static constexpr std::string_view kUnresolved = "unresolved", kRefused = "refused";
 

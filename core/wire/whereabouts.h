@@ -12,8 +12,9 @@ namespace rq::wire {
 
 struct Fate {
   std::string channel{};  // empty while the Topic has none
-  // waiting, in_flight, deferred, finished, skipped (it was never meant for this Channel), dead_letter, redriven, letter_removed,
-  // or finished_or_letter (the Channel has dead letters or redriven copies whose original ids are unknown)
+  // waiting, in_flight, deferred, finished, discarded, finished_or_discarded, skipped (it was never meant for this Channel),
+  // dead_letter, redriven, letter_removed, or finished_or_letter (the Channel has dead letters or redriven copies whose original
+  // ids are unknown)
   std::string state{};
   std::uint64_t attempts = 0;
   std::optional<std::int64_t> due_at_ms{};  // In flight, it times out then.

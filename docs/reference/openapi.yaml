@@ -467,6 +467,7 @@ paths:
       description: >-
         With `channel`, it admits whoever may receive from that Channel. The proxy asks the Broker that the ID names, and returns
         503 if that doesn't respond. It never shows the body. For that, call `/v1/peek` with `scope=log` and the same `id`.
+        If the ID's Broker lacks the Topic or the Channel, the status is 404.
       x-tokens: [admin, console]
       security: [{bearer: []}, {header: []}, {}]
       parameters:
@@ -1163,8 +1164,8 @@ components:
         result:
           type: string
           description: >-
-            One of `cancelled`, `finished`, `dead_letter`, `finished_or_letter` and `unknown`, or from the proxy `unresolved` and
-            `refused`.
+            One of `cancelled`, `finished`, `discarded`, `finished_or_discarded`, `skipped`, `dead_letter`, `finished_or_letter`
+            and `unknown`, or from the proxy `unresolved` and `refused`.
         detail: {type: string}
         channels: {type: array, description: The states before the cancellation., items: {$ref: "#/components/schemas/Fate"}}
     Fate:
@@ -1176,8 +1177,9 @@ components:
         state:
           type: string
           description: >-
-            One of `waiting`, `in_flight`, `deferred`, `finished`, `skipped`, `dead_letter`, `redriven`, `letter_removed` and
-            `finished_or_letter`.
+            One of `waiting`, `in_flight`, `deferred`, `finished`, `discarded`, `finished_or_discarded`, `skipped`,
+            `dead_letter`, `redriven`, `letter_removed` and `finished_or_letter`. A `discarded` job was emptied, purged or
+            dropped, or it expired.
         attempts: {type: integer, format: int64}
         due_at_ms: {type: integer, format: int64}
         holder: {type: string}

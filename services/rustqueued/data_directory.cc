@@ -48,7 +48,7 @@ bool is_shared(const storage::DataPaths& data) {
   namespace fs = std::filesystem;
   std::error_code error;
   if ((fs::status(data.root(), error).permissions() & fs::perms::sticky_bit) != fs::perms::none) return true;
-  const std::array own{data.topics(), data.outbox(), data.audit(), data.in_root("lost+found")};
+  const std::array own{data.topics(), data.outbox(), data.audit(), data.letter_log(), data.in_root("lost+found")};
   return std::ranges::any_of(names_in(data.root()), [&](const std::string& name) {
     return fs::is_directory(data.in_root(name), error) && std::ranges::find(own, data.in_root(name)) == own.end();
   });
@@ -95,7 +95,7 @@ std::optional<std::string> keep_owner(const std::string& path) {
   if (::geteuid() != 0) return std::nullopt;
   // The files say who runs the Broker. The directory of a container's volume often belongs to somebody else.
   for (const char* name : {"/FORMAT", "/broker.meta", ""}) {
-    struct stat facts {};
+    struct stat facts{};
     if (::stat((path + name).c_str(), &facts) != 0) continue;
     if (facts.st_uid == 0 || create_files_as(facts.st_uid, facts.st_gid)) return std::nullopt;
     return fmt::format(
@@ -114,7 +114,8 @@ void keep_private(const std::string& path) {
     fs::permissions(each, fs::perms::others_all, fs::perm_options::remove, ignored);
   };
   // These hold the bodies and the errors. The directory above them may belong to somebody else, as a mount point does.
-  for (const std::string& each : {data.topics(), data.outbox(), data.journal(), data.letter_errors()}) close(each);
+  for (const std::string& each : {data.topics(), data.outbox(), data.journal(), data.letter_log(), data.letter_errors()})
+    close(each);
   if (!is_shared(data)) close(data.root());
 }
 

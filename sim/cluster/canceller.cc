@@ -92,7 +92,7 @@ void Canceller::on_cancelled(const HttpReply& reply) {
     for (const boost::json::value& fate : row.at("channels").as_array()) {
       const std::string channel(fate.at("channel").as_string());
       taken_from.erase(channel);
-      if (fate.at("state") == "finished" || fate.at("state") == "skipped") continue;
+      if (fate.at("state") == "finished" || fate.at("state") == "discarded" || fate.at("state") == "skipped") continue;
       stage_.world.now() < each.due_from ? void(taken_from.insert(channel)) : account.may_be_cancelled(each.body, channel);
     }
     account.cancelled(each.body, channel_, taken_from, row.at("result") != "unknown");

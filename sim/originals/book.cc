@@ -19,22 +19,40 @@ std::string text_of(const Book::Key& job, const Book::Places& places) {
 
 void Book::cancel_sent(const Key& job) { named_.insert(job); }
 
-void Book::cancelled(const wire::CancelResult& result, bool for_all) {
+void Book::finish_sent(const Key& job) {
+  finished_.insert(job);
+  may_remove(job);
+}
+
+void Book::discard_sent(const Key& job) {
+  discarded_.insert(job);
+  may_remove(job);
+}
+
+std::string Book::judge_end(const Key& job, const std::string& state) const {
+  const bool wrong = state == "finished"                                 ? !finished_.contains(job) && !may_be_cancelled(job)
+                     : state == "discarded" || state == "letter_removed" ? !discarded_.contains(job)
+                                                                         : state.starts_with("finished_or_");
+  return wrong ? fmt::format("OR8: {} is called {} in {}", job.second, state, job.first) : "";
+}
+
+std::string Book::cancelled(const wire::CancelResult& result, bool for_all) {
   if (for_all) over_for_all_.insert(result.id);
   for (const wire::Fate& fate : result.channels) {
     if (is_unfinished(fate.state)) taken_.insert({fate.channel, result.id});
-    if (is_unfinished(fate.state) || fate.state == "finished") over_.insert({fate.channel, result.id});
+    if (is_unfinished(fate.state) || fate.state == "finished" || fate.state == "discarded")
+      over_.insert({fate.channel, result.id});
+    if (std::string broken = judge_end({fate.channel, result.id}, fate.state); !broken.empty()) return broken;
   }
+  return {};
 }
 
 void Book::took_letters(const Key& job) {
   const auto places = listing_.find(job);
-  if (places != listing_.end() && !untraceable_.contains(job))
-    taken_letters_.insert(places->second.letters.begin(), places->second.letters.end());
+  if (places != listing_.end()) taken_letters_.insert(places->second.letters.begin(), places->second.letters.end());
 }
 
 std::string Book::end_round(Listing listing) {
-  std::erase_if(over_, [this](const Key& job) { return untraceable_.contains(job); });
   for (const auto& [job, places] : listing) {
     if (over_.contains(job)) return "OR1: a job was called cancelled or finished, and is back: " + text_of(job, places);
     if (std::ranges::any_of(places.letters, [this](const std::string& id) { return taken_letters_.contains(id); }))
@@ -66,7 +84,8 @@ std::string Book::judge_new_channel(const std::string& channel, const Listing& l
 }
 
 std::string Book::judge_find(const Key& job, const wire::Fate& fate) const {
-  if (untraceable_.contains(job)) return {};
+  if (std::string broken = judge_end(job, fate.state == "redriven" ? fate.redriven_state : fate.state); !broken.empty())
+    return broken;
   const Places places = listing_.contains(job) ? listing_.at(job) : Places{};
   if (fate.cancelled && (*fate.cancelled ? !may_be_cancelled(job) : taken_.contains(job)))
     return fmt::format("OR2: find says cancelled={} of {} in {}", *fate.cancelled, job.second, job.first);

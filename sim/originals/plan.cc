@@ -11,6 +11,7 @@ std::span<const Plan::Key> Plan::keys() {
       {"spread_us", &Plan::spread_us}, {"rewinds", &Plan::rewinds},
       {"crashes", &Plan::crashes},     {"body_bytes", &Plan::body_bytes},
       {"relaxed", &Plan::relaxed},     {"channels", &Plan::channels},
+      {"empties", &Plan::empties},
   };
   return kAll;
 }
@@ -23,6 +24,7 @@ Plan Plan::draw(const Random& random) {
   plan.requests = draws.one_of("requests", {2, 3, 5});
   plan.spread_us = draws.one_of("spread_us", {50, 500, 4'000});
   plan.rewinds = draws.maybe("rewinds", 2, 8, 30);
+  plan.empties = draws.maybe("empties", 2, 8, 30);
   plan.channels = draws.maybe("channels", 2, 2, 8);
   plan.crashes = draws.maybe("crashes", 2, 3, 12);
   plan.body_bytes = draws.one_of("body_bytes", {8, 8, 8, 20'000});

@@ -14,6 +14,7 @@ struct Plan : WrittenPlan<Plan> {
   std::int64_t requests = 3;     // at most, at the same time
   std::int64_t spread_us = 500;  // They begin within this time.
   std::int64_t rewinds = 0;      // One request in so many is a rewind; 0 is none.
+  std::int64_t empties = 0;      // One request in so many empties a Channel, and one finishes a job.
   std::int64_t channels = 0;     // One round in so many creates a Channel.
   std::int64_t crashes = 0;      // One round in so many has a crash.
   std::int64_t body_bytes = 8;   // Large bodies seal segments, so that a search has to wait for an index after a restart.

@@ -49,7 +49,7 @@ class Application {
   struct Request {
     std::string target;
     std::function<void(const HttpReply&)> then = [](const HttpReply&) {};
-    std::optional<Book::Key> moves{};  // the job of which it may write a letter
+    std::string body{};
   };
 
   void fail(std::string why) {
@@ -90,7 +90,7 @@ class Application {
     return {fmt::format("/topic/cancel?topic=t&id={}{}", fmt::join(ids, ","), everywhere ? "" : "&channel=" + channel),
             [this, everywhere](const HttpReply& reply) {
               const wire::Cancellation said = wire::read_cancellation(reply.body).value_or(wire::Cancellation{});
-              for (const wire::CancelResult& each : said.results) book_.cancelled(each, everywhere);
+              for (const wire::CancelResult& each : said.results) fail(book_.cancelled(each, everywhere));
             }};
   }
 
@@ -103,28 +103,37 @@ class Application {
       for (const std::string& id : complete ? ids : std::vector<std::string>{}) book_.took_letters({channel, id});
     };
     for (const std::string& id : ids)
-      if (!redrives) book_.may_remove({channel, id});
+      if (!redrives) book_.discard_sent({channel, id});
     return request;
   }
 
   static Request redrive_all(const std::string& channel) { return {"/v1/dead-letters/redrive?topic=t&channel=" + channel}; }
 
   Request move(const std::string& channel) {
-    std::vector<std::pair<Book::Key, std::string>> messages;
+    std::vector<std::string> messages;
     for (const auto& [job, places] : book_.listing())
       for (const std::string& id : places.messages)
-        if (job.first == channel) messages.emplace_back(job, id);
+        if (job.first == channel) messages.push_back(id);
     if (messages.empty()) return redrive_all(channel);
-    const auto& [job, id] = messages[random_.below(messages.size())];
-    return {.target = fmt::format("/v1/dead-letters/move?topic=t&channel={}&id={}", channel, id), .moves = job};
+    return {fmt::format("/v1/dead-letters/move?topic=t&channel={}&id={}", channel, messages[random_.below(messages.size())])};
   }
 
-  Request reject(const std::string& channel) {
+  Request empty(const std::string& channel) {
+    for (const std::string& id : ids_) book_.discard_sent({channel, id});
+    return {"/channel/empty?topic=t&channel=" + channel};
+  }
+
+  static std::string error_of(const Book::Key& job) { return fmt::format("{} has failed in {}", job.second, job.first); }
+
+  Request work(const std::string& channel, bool finishes) {
     const HttpReply job = h_.http("POST", "/v1/receive?topic=t&wait=0&channel=" + channel);
     if (job.status != 200) return redrive_all(channel);
     ++result_.deliveries;
-    return {.target = fmt::format("/v1/reject?topic=t&channel={}&receipt={}", channel, job.header("x-rustqueue-receipt")),
-            .moves = Book::Key{channel, id_in(job.body)}};
+    const Book::Key key{channel, id_in(job.body)};
+    const std::string query = fmt::format("?topic=t&channel={}&receipt={}", channel, job.header("x-rustqueue-receipt"));
+    if (!finishes) return {.target = "/v1/reject" + query, .body = error_of(key)};
+    book_.finish_sent(key);
+    return {"/v1/finish" + query};
   }
 
   Request draw_request() {
@@ -133,11 +142,13 @@ class Application {
       return {fmt::format("/v1/channels/rewind?topic=t&channel={}&since_ms=0", channel), [this, channel](const HttpReply& reply) {
                 if (reply.status == 200) book_.rewound(channel);
               }};
+    if (one_in(plan_.empties)) return empty(channel);
+    if (one_in(plan_.empties)) return work(channel, true);
     const std::uint64_t kind = random_.below(12);
     if (kind < 2) return cancel(channel);
     if (kind < 5) return take_letters(channel, kind > 2);
     if (kind < 6) return redrive_all(channel);
-    return kind < 9 ? move(channel) : reject(channel);
+    return kind < 9 ? move(channel) : work(channel, false);
   }
 
   void play_round() {
@@ -148,7 +159,7 @@ class Application {
     std::size_t open = requests.size();
     for (std::size_t i = 0; i < requests.size(); ++i) {
       h_.world().at(moment(), [&, i] {
-        callers_[i].ask(h_.http_address(), http_request("POST", requests[i].target, "", {}), 30 * kSecond,
+        callers_[i].ask(h_.http_address(), http_request("POST", requests[i].target, requests[i].body, {}), 30 * kSecond,
                         [&, i](const HttpReply& reply) {
                           h_.world().note(fmt::format("{} {} {}", requests[i].target, reply.status, reply.body));
                           requests[i].then(reply);
@@ -163,20 +174,25 @@ class Application {
     }
     h_.run_until([&] { return open == 0; }, 60'000);
     RQ_CHECK(open == 0);
-    if (!crashes) return;
-    for (const Request& request : requests)
-      if (request.moves) book_.origin_may_be_lost(*request.moves);
-    if (!h_.start()) fail("OR4: the Broker does not start");
+    if (crashes && !h_.start()) fail("OR4: the Broker does not start");
   }
 
-  void list(const std::string& route, const char* channel, std::set<std::string> Book::Places::*place, Book::Listing& listing) {
+  void list(const std::string& route, const char* channel, std::set<std::string> Book::Places::* place, Book::Listing& listing) {
     const HttpReply reply =
         h_.http("GET", fmt::format("{}?topic=t&channel={}&limit=1000&body_bytes={}", route, channel, kLabelBytes));
     if (reply.status != 200) return fail("OR4: a listing gets " + reply.body);
     const boost::json::value page = boost::json::parse(reply.body);
-    for (const boost::json::value& row : page.at("messages").as_array())
-      (listing[{channel, id_in(from_base64(row.at("body_base64").as_string()).value())}].*place)
-          .emplace(row.at("id").as_string());
+    for (const boost::json::value& row : page.at("messages").as_array()) {
+      const Book::Key job{channel, id_in(from_base64(row.at("body_base64").as_string()).value())};
+      (listing[job].*place).emplace(row.at("id").as_string());
+      const auto says = [&](std::string_view key, const std::string& text) {
+        const boost::json::value* field = row.as_object().if_contains(key);
+        return field != nullptr && *field == text.c_str();
+      };
+      const bool complete = says("first_id", job.second) && (says("cause", "moved") || says("error", error_of(job)));
+      if (place == &Book::Places::letters && !complete)
+        fail(fmt::format("OR7: a dead letter of {} in {} is listed as {}", job.second, channel, boost::json::serialize(row)));
+    }
   }
 
   // A crash may have kept the round from creating it.
@@ -238,8 +254,7 @@ RunResult run_seed(std::uint64_t seed, const RunOptions& options) {
   const Planted bugs(options.plants);
   WorldOptions world;
   world.trace = options.trace;
-  BrokerHarness harness(
-      seed, [&](broker::Config& config) { configure(plan, config); }, world);
+  BrokerHarness harness(seed, [&](broker::Config& config) { configure(plan, config); }, world);
   harness.world().net().fragment = false;
   Application application(plan, random.split("application"), harness, result);
   application.run();

@@ -144,7 +144,7 @@ TEST_P(Cancel, TheOriginalIdNamesBothLettersAfterARewind) {
   EXPECT_EQ(column("/v1/peek" + letters), Texts{}) << "the rewound message is cancelled all the same";
   EXPECT_EQ(answer.results[0].channels[0].letter_ids, column("/v1/dead-letters" + letters + "&id=" + id, "id"));
   EXPECT_EQ(object("POST", "/v1/dead-letters/purge-ids" + letters + "&id=" + id).at("purged"), 2);
-  EXPECT_EQ(cancel({id}, "&channel=c"), Texts{"finished c=finished"});
+  EXPECT_EQ(cancel({id}, "&channel=c"), Texts{"discarded c=discarded"});
   EXPECT_EQ(column("/v1/dead-letters" + letters), Texts{});
 }
 
@@ -158,6 +158,7 @@ TEST_P(Cancel, ALetterWhoseOriginIsForgottenIsNotCalledFinished) {
   const std::string forgotten = fail_one();
   ASSERT_TRUE(h.stop());
   h.disk().remove("data/dead-letters.origins");
+  forget_letter_log(h);
   ASSERT_TRUE(h.start());
   publish("t", {"newer"});
   const std::string newer = ids("t").back(), known = fail_one();

@@ -28,7 +28,10 @@ TEST(FindAccess, FollowsTheRightToReceive) {
     if (each.console_token) h.config().security.console_token_file = "console";
     if (each.publish_token) h.config().security.publish_token_file = "publish";
     if (each.auth_server) h.config().security.auth_http_addresses = {"127.0.0.1:1"};
+    h.disk().put("topics.toml", "[[topics]]\nname = 't'\nchannels = ['c']");
+    h.config().queue.topics_file = "topics.toml";
     ASSERT_TRUE(h.start());
+    h.run_for(100);
     std::vector<int> statuses;
     for (const std::string channel : {"&channel=c", ""})
       for (const char* token : {"", "admin-secret"})

@@ -44,6 +44,12 @@ inline std::vector<std::string> drain(BrokerHarness& h, std::string_view topic, 
   return bodies;
 }
 
+// The directory of the stopped Broker is then as a version before 0.18.0 leaves it.
+inline void forget_letter_log(BrokerHarness& h) {
+  for (const std::string& file : h.disk().files())
+    if (file.ends_with(".rqdl")) h.disk().remove(file);
+}
+
 inline const boost::json::object& first_topic(const boost::json::value& stats) {
   return stats.as_object().at("topics").as_array().at(0).as_object();
 }

@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "core/queue/jobs/letter_errors.h"
+#include "core/queue/jobs/recent_letters.h"
 #include "tests/broker/on_call.h"
 
 namespace rq::sim {
@@ -62,7 +62,7 @@ TEST_F(LastError, ItIsEscapedAndCutBetweenCharacters) {
   EXPECT_NEAR(static_cast<double>(shown.size()), nsq::kLastErrorBytesMax - 0.5, 0.5);
 }
 
-TEST_F(LastError, ADamagedFileCostsOnlyTheTexts) {
+TEST_F(LastError, ADamagedFileOfAnOlderReleaseCostsOnlyTheTexts) {
   publish("t", {"one"});
   fail("c", {"REJ first"});
   publish("t", {"two"});
@@ -74,13 +74,14 @@ TEST_F(LastError, ADamagedFileCostsOnlyTheTexts) {
   for (const auto& [content, left] : rows) {
     h.kill();
     h.disk().put(kFile, content);
+    forget_letter_log(h);
     ASSERT_TRUE(h.start());
     EXPECT_EQ(errors("c"), left);
     EXPECT_EQ(column("/v1/dead-letters?topic=t&channel=c", "cause"), Texts(2, "rejected"));
   }
 }
 
-TEST_F(LastError, TheFileIsBoundedAndKeepsTheNewestTexts) {
+TEST_F(LastError, TheFileForOlderReleasesIsBoundedAndCostsNoLetterItsText) {
   constexpr int kBatches = 20, kBatch = 2'000;
   h.config().storage.max_segment_bytes = h.config().storage.entry_cache_bytes = 8 << 20;
   ASSERT_TRUE(h.restart());
@@ -93,10 +94,10 @@ TEST_F(LastError, TheFileIsBoundedAndKeepsTheNewestTexts) {
     for (int i = 0; i < kBatch; ++i) answers += "REJ " + consumer.message().value().id + " 0 " + std::string(256, 'e') + "\n";
     consumer.send(answers);
     h.run_for(2'000);
-    EXPECT_LE(h.disk().content(kFile).size(), 2 * queue::LetterErrors::kBytesMax + (1 << 20));
+    EXPECT_LE(h.disk().content(kFile).size(), 2 * queue::RecentErrors::kBytesMax + (1 << 20));
   }
   ASSERT_TRUE(h.restart());
-  EXPECT_EQ(errors("c", "&limit=1"), Texts{"none"});
+  EXPECT_EQ(errors("c", "&limit=1"), Texts{std::string(256, 'e')});
   EXPECT_EQ(errors("c", "&limit=1&from=" + std::to_string(kBatches * kBatch)), Texts{std::string(256, 'e')});
 }
 

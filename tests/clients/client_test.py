@@ -35,6 +35,18 @@ def test_rule_10_jobs_are_published_delayed_and_cancelled(start):
     assert [each["id"] for each in waiting(rig)] == [now]
 
 
+def test_a_discarded_job_has_not_run_and_an_unknown_name_is_an_error(start):
+    rig = start(brokers=2)
+    producer = rig.producer()
+    id = producer.value("publish", bodies=[b"never"])
+    assert producer.call("status", "job", id=id)["code"] == "TOPIC_NOT_FOUND"
+    assert producer.call("status", id=id, channel="worker")["code"] == "CHANNEL_NOT_FOUND"
+    for broker in rig.brokers:
+        broker.post("/channel/empty" + NAMES)
+    assert producer.value("status", id=id) == {"workers": "discarded"}
+    assert producer.value("cancel", id=id) == "discarded"
+
+
 def test_rule_10_a_cancellation_waits_briefly_for_the_first_channel(start):
     rig = start(proxy=False)
     producer = rig.producer()

@@ -75,6 +75,21 @@ def test_an_application_follows_its_jobs_on_every_broker(cluster):
     assert find(cluster, "orders", "42")[0] == 400
 
 
+def test_a_topic_that_one_broker_lacks_fails_only_for_that_brokers_ids(cluster):
+    owner, other = cluster.brokers
+    owner.create("rare", "billing")
+    other.create("common", "billing")
+    emptied, stranger = publish(owner, "rare"), publish(other, "common")
+    owner.post("/channel/empty?topic=rare&channel=billing")
+    assert find(cluster, "rare", emptied)[1]["channels"][0]["state"] == "discarded"
+    assert b"discarded" in cluster.ctl("find", "rare", "--id", emptied).stdout
+    assert b"discarded" in cluster.ctl("cancel", "rare", "--id", emptied).stdout
+    status, answer = find(cluster, "rare", stranger)
+    assert (status, answer["message"]) == (404, "TOPIC_NOT_FOUND")
+    for topic, result in ("rare", "not_found"), ("rear", "no_topic"):
+        assert json.loads(cluster.ctl("find", topic, "--id", stranger, "-o", "json", status=1).stdout)["result"] == result
+
+
 def test_the_job_of_a_broker_that_is_down_is_not_called_missing(workspace):
     cluster = Cluster(workspace, brokers=2).complete()
     cluster.create("orders", "billing")

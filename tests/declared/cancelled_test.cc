@@ -124,6 +124,7 @@ TEST_P(StaysCancelled, AJobWhoseWaitingCopyIsUnknownIsNotCalledFinished) {
   ASSERT_EQ(b.post("/topic/delete?topic=t.c.DLQ"), "200");
   ASSERT_TRUE(b.h.stop());
   b.h.disk().remove("data/dead-letters.origins");
+  forget_letter_log(b.h);
   ASSERT_TRUE(b.h.start());
   EXPECT_EQ(b.cancel(1, "c"), "finished_or_letter");
   EXPECT_EQ(b.consume("t", "c"), "1");

@@ -139,6 +139,7 @@ TEST(Letters, ADamagedOrUnwritableFileCostsOnlyTheAnswer) {
   b.h.run_for(1'000);
   ASSERT_TRUE(b.h.stop());
   b.h.disk().put(kOrigins, std::string(50, 'x'));
+  forget_letter_log(b.h);
   ASSERT_TRUE(b.h.start());
   EXPECT_EQ(b.fate_after(0), "finished_or_letter");
   b.h.disk().put(std::string(kOrigins) + ".tmp/in-the-way", "x");
@@ -161,25 +162,6 @@ TEST(Letters, TheFileKeepsTheNewestOriginsAndNoneOfIdsToCome) {
   const auto kept = storage::decode_origins(bytes_of(b.h.disk().content(kOrigins)));
   ASSERT_EQ(kept.size(), 65'536u);
   EXPECT_EQ(kept.back().letter_id, 100'000u);
-}
-
-TEST(Letters, EarlierCopiesHaveTheirOwnLimitAndCostNoLetterItsOrigin) {
-  constexpr std::uint64_t kLetters = 40'000;
-  LastDelivery b;
-  b.consumer->fin(b.id);
-  ASSERT_TRUE(b.h.stop());
-  std::string file;
-  for (const std::uint64_t redrive : {1u, 2u})
-    for (std::uint64_t letter = 1; letter <= kLetters; ++letter)
-      storage::put_origin(file, {.letter_id = letter, .redriven_id = redrive * kLetters + letter});
-  storage::put_origin(file, {.letter_id = UINT64_MAX});
-  b.h.disk().put(kOrigins, file);
-  ASSERT_TRUE(b.h.start() && b.h.stop());
-  const auto kept = storage::decode_origins(bytes_of(b.h.disk().content(kOrigins)));
-  ASSERT_EQ(kept.size(), kLetters + 32'768);
-  EXPECT_EQ(kept.front().redriven_id, 2 * kLetters + 1);
-  EXPECT_EQ(kept[kept.size() - 2].redriven_id, 2 * kLetters);
-  EXPECT_EQ(kept.back().redriven_id, 3 * kLetters) << "an older release keeps the last record";
 }
 
 TEST(Letters, AnOriginHasItsLayoutAndAnyFlippedBitLosesOnlyItsRecord) {

@@ -122,7 +122,7 @@ TEST_P(SizeLimit, WhatIsFinishedBehindADelayCountsOnlyBelowLevel3) {
 }
 
 TEST_P(SizeLimit, ARedriveStopsAtThreeQuartersAndSaysHowManyItMoved) {
-  DeclaredBroker b(limited("overflow = 'drop_oldest'\nchannels = ['c', 'other']"), GetParam(),
+  DeclaredBroker b(limited("overflow = 'drop_oldest'\nchannels = ['c', 'other']\n[[topics]]\nname = 't.c.DLQ'"), GetParam(),
                    [](broker::Config& c) { c.storage.max_segment_bytes = 100 << 20; });
   b.publish("t", 1, 10);
   b.publish("t.c.DLQ", 11, 100);

@@ -77,7 +77,7 @@ def test_a_kill_during_a_redrive_hides_no_copy_from_a_cancel(workspace):
 
 
 @pytest.mark.gate
-def test_a_redriven_job_whose_original_id_is_forgotten_is_not_called_finished(workspace):
+def test_the_oldest_of_many_redriven_jobs_is_cancelled_by_its_original_id(workspace):
     config = {"queue": {"bootstrap_retention_seconds": 1}, "storage": {"maintenance_startup_delay_seconds": 0}}
     broker = workspace.broker(config).wait_healthy()
     broker.create("jobs", "c")
@@ -86,7 +86,7 @@ def test_a_redriven_job_whose_original_id_is_forgotten_is_not_called_finished(wo
     redrive(broker)
     assert cancel(broker, ids[-1:]) == {"cancelled": 1}
     until("the dead letters are collected", lambda: broker.topic("jobs.c.DLQ")["message_count"] == 0, seconds=60)
-    for _ in range(2):
-        assert cancel(broker, ids[:1]) == {"finished_or_letter": 1}
-        assert broker.channel("jobs", "c")["depth"] == len(ids) - 1
+    for run in range(2):
+        assert cancel(broker, [ids[run]]) == {"cancelled": 1}
+        assert broker.channel("jobs", "c")["depth"] == len(ids) - 2 - run
         broker.restart()

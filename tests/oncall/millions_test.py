@@ -1,9 +1,9 @@
-"""A million messages that are delayed by up to 30 days, a million that are mostly cancelled, and `find` among ten million.
-They print their figures.
+"""A million messages that are delayed by up to 30 days, a million that are mostly cancelled, a million dead letters, and `find`
+among ten million. They print their figures.
 
     scripts/pytest tests/oncall/millions_test.py --programs build/release/bin [--messages N]
 """
-import argparse, random, statistics, subprocess, time
+import argparse, json, random, statistics, subprocess, time
 
 import pytest
 
@@ -138,3 +138,44 @@ def test_find_among_ten_million(workspace: Workspace, options: argparse.Namespac
     begun = time.monotonic()
     assert b"read 200,001 stored messages" in cluster.ctl("find", "deep", "--contains", "needle", "--since", since).stderr
     print(f"find --contains in the newest 200,001: {time.monotonic() - begun:.1f} s")
+
+
+def test_a_million_dead_letters_keep_their_errors_and_ids(workspace: Workspace, options: argparse.Namespace) -> None:
+    """Each hundred jobs have an error of their own, and the Broker is killed nine times while it moves them."""
+    count, names = options.messages or 1_000_000, "?topic=t&channel=c"
+    config = {"queue": {"http_consumers": True}, "security": {"open_bodies": True}}
+    broker = workspace.broker(config, level=3).wait_ready().wait_healthy()
+    broker.create("t", "c")
+    ids: list[int] = []
+    for _ in range(count // BATCH):
+        first = int(exchange(broker.address, "POST", "/mpub?topic=t", b"job\n" * BATCH)[2]["X-RustQueue-Message-Id"], 16)
+        ids += range(first, first + BATCH)
+    errors: dict[str, str] = {}
+    begun, peak = time.monotonic(), 0
+    while len(errors) < count:
+        jobs = json.loads(broker.post(f"/v1/receive{names}&max=100&wait=5000")[1])["messages"]
+        error = f"ConnectionError {len(errors)}: HTTPSConnectionPool(host='mail.example', port=443): Max retries exceeded with url: /v3/send"
+        broker.post(f"/v1/reject{names}&receipts={','.join(job['receipt'] for job in jobs)}", error.encode())
+        tenth = len(errors) * 10 // count
+        errors |= {job["id"]: error for job in jobs}
+        if tenth < len(errors) * 10 // count < 10:
+            peak = max(peak, broker.peak_bytes())
+            broker.restart().wait_healthy()
+    until("all have moved", lambda: broker.channel("t", "c")["depth"] == 0, 300)
+    print(f"\n{count} dead letters took {time.monotonic() - begun:.0f} s")
+    peak, begun = max(peak, broker.peak_bytes()), time.monotonic()
+    broker.restart()
+    print(f"a start after SIGKILL took {time.monotonic() - begun:.1f} s")
+
+    seen, page, begun, busy = set(), {"next": 1, "messages": []}, time.monotonic(), broker.cpu_seconds()
+    while page["next"]:
+        page = json.loads(broker.get(f"/v1/dead-letters{names}&limit=1000&from={page['next']}")[1])
+        assert all(letter["error"] == errors[letter["first_id"]] for letter in page["messages"])
+        seen |= {int(letter["first_id"], 16) for letter in page["messages"]}
+    assert not len(seen ^ set(ids))
+    print(f"listing them took {time.monotonic() - begun:.1f} s, and {broker.cpu_seconds() - busy:.1f} s of the Broker's CPU")
+    for id in ids[::count // 100]:
+        assert json.loads(broker.get(f"/v1/find{names}&id={id:016x}")[1])["channels"][0]["state"] == "dead_letter"
+    disk = subprocess.run(["du", "-sm", broker.data / "dead-letters"], capture_output=True, text=True).stdout.split()[0]
+    print(f"peak RSS: {peak / MIB:.0f} MiB while moving, {broker.peak_bytes() / MIB:.0f} MiB while listing; records: {disk} MiB")
+    assert max(peak, broker.peak_bytes()) < 256 * MIB

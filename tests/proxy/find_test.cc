@@ -47,6 +47,15 @@ TEST_F(Finding, AnotherServerAtTheBrokersAddressGivesAnError) {
   }
 }
 
+TEST_F(Finding, AnUnknownNameIsTheBrokersError) {
+  begin_with_two();
+  for (const std::string body : {R"({"message":"TOPIC_NOT_FOUND"})", R"({"message":"CHANNEL_NOT_FOUND"})"}) {
+    servers[1]->answer = [body](const std::string&) { return sim::WebServer::status(404, body); };
+    EXPECT_EQ(find().status, 404);
+    EXPECT_EQ(find().body, body);
+  }
+}
+
 TEST_F(Finding, AnIdOfNoBrokerIsCalledSoOnlyIfAllAreListed) {
   begin(1, [](std::size_t) { return says("elsewhere"); });
   expect_no_answer();

@@ -35,7 +35,8 @@ TEST(Channel, EmptyVoidsEveryTokenAndLeavesLaterMessagesAlone) {
   bench.requeue(2, 5'000);
   bench.finish(3);
   std::vector<Channel::Released> released;
-  EXPECT_EQ(bench.channel->empty_through(5, released), (storage::WalCommand{.kind = Kind::empty, .position = 5}));
+  EXPECT_EQ(bench.channel->empty_through(5, released), (storage::WalCommand{.kind = Kind::evict, .position = 5}));
+  EXPECT_EQ(bench.channel->discards().positions, (storage::PositionSet{1, 2, 4, 5}));
   ASSERT_EQ(released.size(), 2u);
   EXPECT_EQ(released[0].id, VectorView::id(1));
   EXPECT_EQ(released[1].id, VectorView::id(5));
@@ -68,7 +69,7 @@ TEST(Channel, EvictTakesOnlyItsPrefix) {
   bench.reserve_all();
   bench.finish(4);
   std::vector<Channel::Released> released;
-  EXPECT_EQ(bench.channel->evict_through(3, released), (storage::WalCommand{.kind = Kind::evict, .position = 3}));
+  EXPECT_EQ(bench.channel->empty_through(3, released), (storage::WalCommand{.kind = Kind::evict, .position = 3}));
   EXPECT_EQ(released.size(), 3u);
   EXPECT_EQ(bench.channel->ack_floor(), 4u);  // 4 was finished before
   EXPECT_EQ(bench.channel->in_flight_count(), 2u);

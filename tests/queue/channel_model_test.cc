@@ -281,7 +281,7 @@ class Run {
     for (const auto& [p, item] : model_.items)
       if (p <= through && item.flight) ++held;
     std::vector<Channel::Released> released;
-    record(argument % 2 == 0 ? channel_->empty_through(through, released) : channel_->evict_through(through, released));
+    record(channel_->empty_through(through, released));
     RC_ASSERT(released.size() == held);
     model_.finish_through(through);
   }

@@ -99,7 +99,9 @@ TEST(TtlPrefix, AFullWalBecomesACheckpoint) {
   EXPECT_EQ(only_channel(opened).ack_floor, 2u);
   EXPECT_EQ(only_channel(opened).wal_commands, 0u);
   EXPECT_EQ(machine.disk.durable_content(kWal), "");
-  EXPECT_EQ(machine.disk.durable_content(kCheckpoint), encode_checkpoint(workers(2)));
+  ChannelImage expected = workers(2);
+  expected.discards.add({2, 2});
+  EXPECT_EQ(machine.disk.durable_content(kCheckpoint), encode_checkpoint(expected));
 }
 
 TEST(WalFile, S_52_ATornTailIsCutOff) {

@@ -54,3 +54,5 @@ def test_among_a_thousand_topics_only_the_right_one_is_named(workspace):
     assert [(message["topic"], message["channels"][0]["state"]) for message in found(finished)] == [("emails", "finished")]
     broker.post("/topic/delete?topic=t500")
     assert found(ids[500]) == []
+    lacking = get(world.console.address, f"/api/v1/find?topic=t500&id={ids[500]}")
+    assert (lacking["result"], lacking["errors"]) == ("no_topic", [])

@@ -177,6 +177,7 @@ class Client(_BaseClient[Worker]):
         """Returns the job's state by Channel, for one Channel or for all of them. A user's token needs `channel`.
 
         The result is empty if the Topic doesn't store the job, which is normal a few minutes after it has finished.
+        An unknown Topic or Channel is an error.
         While the Topic has no Channel, the state is under the name "".
         """
         return self._sender.wait(_finding(topic, id, channel))

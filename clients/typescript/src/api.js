@@ -45,6 +45,8 @@
  * What one Channel has done with a job, or with its latest copy if it was redriven.
  * - `waiting`, `deferred`, `in_flight`: It waits for a worker, waits for its delay or its next retry, or a worker has it.
  * - `finished`: It has run.
+ * - `discarded`: It was emptied, purged or dropped, or it expired, before a worker finished it.
+ * - `finished_or_discarded`: It is over, and the Broker has no record of whether it ran.
  * - `cancelled`: It was cancelled, although a worker that already had it may have completed it.
  * - `dead_letter`: It has failed.
  * - `letter_removed`: It has failed, and its dead letter was purged or consumed.
@@ -52,18 +54,22 @@
  * - `skipped`: It was never meant for this Channel, which started later.
  *
  * @typedef {'waiting' | 'deferred' | 'in_flight' | 'finished' | 'cancelled' | 'dead_letter' | 'letter_removed'
- *   | 'finished_or_letter' | 'skipped'} JobState
+ *   | 'finished_or_letter' | 'skipped' | 'discarded' | 'finished_or_discarded'} JobState
  */
 
 /**
  * What a cancellation found.
  * - `cancelled`: The job won't be delivered again. A worker may already have started it.
  * - `finished`: It has already run, or was already cancelled.
+ * - `discarded`: It was emptied, purged or dropped, or it expired, before a worker finished it.
+ * - `finished_or_discarded`: It is over, and the Broker has no record of whether it ran.
+ * - `skipped`: No Channel has it, so it won't run.
  * - `dead_letter`: It is a dead letter, so a redrive would still run it.
  * - `finished_or_letter`: It is either finished or a dead letter.
  * - `unknown`: The Topic doesn't store this job, which is normal a few minutes after it has finished.
  *
- * @typedef {'cancelled' | 'finished' | 'dead_letter' | 'finished_or_letter' | 'unknown'} CancelResult
+ * @typedef {'cancelled' | 'finished' | 'dead_letter' | 'finished_or_letter' | 'unknown' | 'skipped'
+ *   | 'discarded' | 'finished_or_discarded'} CancelResult
  */
 
 /**

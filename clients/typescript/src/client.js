@@ -137,7 +137,7 @@ class Client {
    * Returns the job's state by Channel, for one Channel or for all of them. A user's token needs `channel`.
    *
    * The result is empty if the Topic doesn't store the job, which is normal a few minutes after it has finished. While
-   * the Topic has no Channel, the state is under the name ''.
+   * the Topic has no Channel, the state is under the name ''. An unknown Topic or Channel is an error.
    *
    * @param {string} topic
    * @param {string} id

@@ -43,8 +43,12 @@ void HttpApi::on_done(queue::FindDone& done) {
     const bool named = !name.empty() && name.size() <= 255;  // The client chooses it.
     done.message.channels[i].holder = named ? fmt::format("{} ({})", name, client->remote_address) : client->remote_address;
   }
-  if (const std::string channel = parse_find(exchange->routed->target.query).value().channel; !channel.empty())
+  if (const std::string channel = parse_find(exchange->routed->target.query).value().channel; !channel.empty()) {
+    const auto has_job = [&](const std::string& name) { return name.empty() || name == channel; };
+    if (done.message.status != "elsewhere" && std::ranges::none_of(done.channels, has_job))
+      return refuse(*exchange, {queue::Code::channel_not_found, {}});
     narrow_to(channel, done.message);
+  }
   respond(*exchange, http::json_response(wire::whereabouts_json(done.message)));
 }
 

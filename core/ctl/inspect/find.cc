@@ -56,6 +56,9 @@ void Find::on_answer(Answer answer, Now now) {
   if (!source.copies.empty()) {
     take_copy(source, answer);
     answer.failure.clear();  // The message's state is known even if its body is not.
+  } else if (by_id() && answer.target_missing()) {
+    source.first = wire::Whereabouts{.id = command_.id, .status = "absent"};  // Other Brokers may have the Topic.
+    answer.failure.clear();
   } else if (answer.failure.empty()) {
     answer.failure =
         source.first && source.matches.empty() ? take_page(source, answer.document) : take_whereabouts(source, answer.document);

@@ -22,6 +22,8 @@ std::string progress_of(const std::string& state, const wire::Fate& fate) {
   if (state == "in_flight") return fate.holder.empty() ? "the Broker is moving it" : "held by " + escaped_controls(fate.holder);
   if (state == "deferred") return "until " + moment_text(fate.due_at_ms);
   if (state == "skipped") return "it was not meant for this Channel";
+  if (state == "discarded") return "it was emptied, purged or dropped, or it expired";
+  if (state == "finished_or_discarded") return "the Broker has no record of whether it ran";
   if (state == "finished_or_letter")
     return "the Channel has dead letters or redriven jobs whose original IDs are unknown; try --contains";
   return {};

@@ -185,7 +185,8 @@ struct FindDone {
   WaiterId waiter = WaiterId::none;
   Outcome outcome = {};
   wire::Whereabouts message = {};
-  std::vector<ConsumerId> holders = {};  // one for each of its Channels
+  std::vector<ConsumerId> holders = {};    // one for each of its Channels
+  std::vector<std::string> channels = {};  // all that the Topic has; the empty name while it has none
 };
 
 struct TransferDone {

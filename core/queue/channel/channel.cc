@@ -88,6 +88,8 @@ Channel::Channel(const storage::ChannelImage& image, bool ephemeral, const Chann
   s.timeout_count = image.timeout_count;
   s.stored_timeout_count = image.timeout_count;
   s.acks = image.acknowledged;
+  s.discards = image.discards;
+  s.discards.keep_finished(s.floor, s.acks);
   s.advance();
 
   // A recorded attempt or target makes an unfinished position one to offer again.
@@ -319,16 +321,24 @@ std::optional<storage::WalCommand> Channel::set_paused(bool paused) {
 
 std::optional<storage::WalCommand> Channel::empty_through(Position through, std::vector<Released>& released) {
   if (through <= state_->floor) return std::nullopt;
+  for (Position first = next_unfinished(1); first <= through;) {
+    const Position last = std::min(next_finished(first) - 1, through);
+    state_->discards.add({first, last});
+    first = next_unfinished(last + 1);
+  }
   state_->finish_through(through, released);
   if (!state_->records()) return std::nullopt;
-  return storage::WalCommand{.kind = Kind::empty, .position = through};
+  return storage::WalCommand{.kind = Kind::evict, .position = through};
 }
 
-std::optional<storage::WalCommand> Channel::evict_through(Position through, std::vector<Released>& released) {
-  std::optional<storage::WalCommand> command = empty_through(through, released);
-  if (command) command->kind = Kind::evict;
-  return command;
+void Channel::note_discard(Position position, std::optional<storage::WalCommand>& finish) {
+  RQ_CHECK(is_finished(position));
+  state_->discards.add({position, position});
+  if (finish) finish->id = storage::kDiscardedId;
 }
+
+const storage::Discards& Channel::discards() const { return state_->discards; }
+void Channel::forget_discards_through(Position through) { state_->discards.positions.erase_through(through); }
 
 void Channel::drop_absent(const MessageView& view) {
   State& s = *state_;
@@ -364,7 +374,10 @@ GapLoad Channel::gap_load() const { return state_->load(); }
 void Channel::charge_gaps() { state_->limit.charge(state_->load()); }
 void Channel::gaps_stored() { state_->limit.on_stored(state_->load()); }
 bool Channel::gaps_outgrow_volume() const { return state_->limit.outgrows_volume(state_->load(), GapLimit::Place::ahead); }
-void Channel::drop(Position first, Position last) { state_->add_gap(first, last); }
+void Channel::drop(Position first, Position last) {
+  state_->discards.add({first, last});
+  state_->add_gap(first, last);
+}
 void Channel::report_finished() { state_->reports_finished = true; }
 std::vector<Position> Channel::take_finished() { return std::exchange(state_->finished, {}); }
 

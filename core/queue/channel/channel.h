@@ -171,9 +171,13 @@ class Channel {
 
   // --- administration; the returned command is appended by the Topic (none for an ephemeral Channel or no change)
   std::optional<storage::WalCommand> set_paused(bool paused);
-  // All positions <= through are finished; tokens become void. `released` as in expire().
+  // All positions <= through are finished, and the unfinished ones count as discarded; tokens become void. `released` as in
+  // expire().
   std::optional<storage::WalCommand> empty_through(Position through, std::vector<Released>& released);
-  std::optional<storage::WalCommand> evict_through(Position through, std::vector<Released>& released);
+  // The Broker has just finished this position with that command, and no consumer has handled the message.
+  void note_discard(Position position, std::optional<storage::WalCommand>& finish);
+  const storage::Discards& discards() const;
+  void forget_discards_through(Position through);  // Those messages are no longer stored.
 
   // --- watermarks of the log
   // Positions vanished from the log (collected while this ephemeral Channel lagged, or lost): count them as finished.

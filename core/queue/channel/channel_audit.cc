@@ -131,6 +131,7 @@ storage::ChannelImage Channel::State::image_without_messages() const {
   image.barrier = barrier;
   image.ack_floor = floor;
   image.acknowledged = acks;
+  image.discards = discards;
   image.message_count_origin = origin;
   image.requeue_count = requeue_count;
   image.timeout_count = timeout_count;

@@ -34,6 +34,7 @@ struct Channel::State {
   Position floor = 0;
   Position cursor = 1;
   storage::PositionSet acks;  // finished above the floor
+  storage::Discards discards;
   GapList gaps;
   Outstanding outstanding;
   BatchLeases batches{outstanding};  // all below the cursor

@@ -19,9 +19,9 @@ bool concerns(const CancelRequest& request, std::string_view channel) {
   return request.channel.empty() || request.channel == channel;
 }
 
-// A purged letter is a finished job to whoever cancels.
+// A purged letter is a discarded job to whoever cancels.
 wire::Fate cancelled_fate(const std::string& channel, const Trace& trace) {
-  const JobState state = trace.state == JobState::letter_removed ? JobState::finished : trace.state;
+  const JobState state = trace.state == JobState::letter_removed ? JobState::discarded : trace.state;
   wire::Fate fate{.channel = channel, .state = std::string(name_of(state))};
   fate.cancelled = trace.cancelled;
   if (const LetterOrigins::Origin* letter = trace.shown_letter()) fate.attempts = letter->deliveries;
@@ -33,7 +33,8 @@ wire::Fate cancelled_fate(const std::string& channel, const Trace& trace) {
     fate.due_at_ms = trace.running->due_at_ms;
   }
   const bool copy_runs = std::ranges::count(trace.unfinished, trace.copy, &MessageMeta::id) > 0;
-  if (copy_runs || (trace.copy != 0 && trace.state == JobState::finished)) fate.redriven_id = hex16(trace.copy);
+  const bool copy_ended = trace.state >= JobState::discarded && trace.state <= JobState::finished;
+  if (copy_runs || (trace.copy != 0 && copy_ended)) fate.redriven_id = hex16(trace.copy);
   return fate;
 }
 
@@ -43,18 +44,21 @@ void sort_unique(std::vector<MessageMeta>& messages) {
   messages.erase(std::unique(messages.begin(), messages.end(), same), messages.end());
 }
 
-// What may still be delivered comes first.
+// What may still be delivered comes first, and then what has not run.
 std::string_view result_of(const std::set<JobState>& states, bool stored) {
   if (states.contains(JobState::dead_letter)) return CancelResult::kDeadLetter;
   if (states.contains(JobState::finished_or_letter)) return CancelResult::kFinishedOrLetter;
   if (!states.empty() && *states.begin() <= JobState::deferred) return CancelResult::kCancelled;
-  return stored || !states.empty() ? CancelResult::kFinished : CancelResult::kUnknown;
+  if (!states.empty() && *states.begin() <= JobState::discarded) return CancelResult::kDiscarded;
+  if (states.contains(JobState::finished_or_discarded)) return CancelResult::kFinishedOrDiscarded;
+  if (states.contains(JobState::finished)) return CancelResult::kFinished;
+  return stored || !states.empty() ? CancelResult::kSkipped : CancelResult::kUnknown;
 }
 
 }  // namespace
 
 void Cancels::request(CancelRequest request, WaiterId waiter) {
-  if (tasks_.size() < kRequestsMax) return void(tasks_.emplace_back(std::move(request), waiter, origins_));
+  if (tasks_.size() < kRequestsMax) return void(tasks_.emplace_back(std::move(request), waiter, log_));
   shared_.events.cancelled.push_back({.waiter = waiter, .outcome = {Code::busy, "too many cancels wait"}});
 }
 

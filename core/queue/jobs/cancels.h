@@ -30,8 +30,8 @@ class Cancels final : public Job {
   static constexpr std::size_t kRequestsMax = 1'024, kReadersMax = 64, kWorkPerTurn = 4'096;
   static constexpr std::size_t kFatesMax = 65'536;  // ids times Channels in one request, which bounds its answer
 
-  Cancels(Shared& shared, const TopicTable& topics, const LetterOrigins& origins, const Transfers& transfers)
-      : shared_(shared), topics_(topics), origins_(origins), transfers_(transfers) {}
+  Cancels(Shared& shared, const TopicTable& topics, LetterLog& log, const Transfers& transfers)
+      : shared_(shared), topics_(topics), log_(log), transfers_(transfers) {}
 
   void request(CancelRequest request, WaiterId waiter);
   void advance(Now now) override;
@@ -42,8 +42,8 @@ class Cancels final : public Job {
 
  private:
   struct Task final : Requester {
-    Task(CancelRequest asked, WaiterId waiter, const LetterOrigins& origins)
-        : request(std::move(asked)), done{.waiter = waiter}, lookup(request.ids), tracer(origins) {}
+    Task(CancelRequest asked, WaiterId waiter, LetterLog& log)
+        : request(std::move(asked)), done{.waiter = waiter}, lookup(request.ids), tracer(log) {}
     void on_answer(const Outcome& outcome, bool changed) override;
 
     CancelRequest request;
@@ -78,7 +78,7 @@ class Cancels final : public Job {
 
   Shared& shared_;
   const TopicTable& topics_;
-  const LetterOrigins& origins_;
+  LetterLog& log_;
   const Transfers& transfers_;
   std::list<Task> tasks_;  // Channels hold their addresses.
   std::size_t work_ = 0;   // in this turn

@@ -5,8 +5,8 @@
 
 namespace rq::queue {
 
-DeadLetters::DeadLetters(Shared& shared, TopicTable& topics, LetterOrigins& origins)
-    : shared_(shared), topics_(topics), origins_(origins), reader_(shared), freeing_(shared, topics) {
+DeadLetters::DeadLetters(Shared& shared, TopicTable& topics, LetterLog& log)
+    : shared_(shared), topics_(topics), log_(log), recording_(log, topics), reader_(shared), freeing_(shared, topics) {
   load_op_.done = &DeadLetters::on_load;
   load_op_.self = this;
 }
@@ -54,7 +54,7 @@ Instant DeadLetters::next_deadline(Now now) const {
 bool DeadLetters::step(Now now) {
   switch (step_) {
     case Step::idle:
-      return files_.empty() ? begin_next(now) : load_next();
+      return files_.empty() ? begin_next(now) : log_.loaded() && load_next();
     case Step::loading:
       return std::exchange(arrived_, false) && take_file(now);
     case Step::locating:
@@ -66,9 +66,10 @@ bool DeadLetters::step(Now now) {
     case Step::storing:
       return std::exchange(arrived_, false) && publish(now);
     case Step::publishing:
+      recording_.advance();
       return std::exchange(arrived_, false) && finish(now);
     case Step::finishing:
-      return origins_.idle() && (std::exchange(arrived_, false) || !shared_.lanes.contains(move_.lane)) && clear(now);
+      return (std::exchange(arrived_, false) || !shared_.lanes.contains(move_.lane)) && clear(now);
     case Step::clearing:
       return std::exchange(arrived_, false) && end_move(now);
   }
@@ -102,6 +103,7 @@ bool DeadLetters::publish(Now now) {
   step_ = Step::publishing;
   move_.encoded_bytes = storage::TopicLog::encoded_bytes(move_.bodies);
   shared_.copies.begin_copy(move_.encoded_bytes);
+  recording_.begin(move_.messages, move_.causes);
   target->publisher.add({.reply = this,
                          .bodies = std::exchange(move_.bodies, {}),
                          .bytes = move_.encoded_bytes,
@@ -111,10 +113,7 @@ bool DeadLetters::publish(Now now) {
   return true;
 }
 
-void DeadLetters::on_appended(Topic& topic, storage::Range positions, MessageId first_id) {
-  move_.first_letter = first_id;
-  for (const LetterCause& cause : move_.causes) topic.letter_causes.add(positions.first++, cause);
-}
+bool DeadLetters::may_append(Topic& topic, storage::Range, MessageId first_id) { return recording_.may_append(topic, first_id); }
 
 void DeadLetters::on_answer(const Outcome& outcome, bool) {
   RQ_CHECK(step_ == Step::publishing || step_ == Step::finishing);  // A Channel waits for its commands before it goes.
@@ -124,10 +123,9 @@ void DeadLetters::on_answer(const Outcome& outcome, bool) {
 
 bool DeadLetters::finish(Now now) {
   shared_.copies.end_copy(move_.encoded_bytes);
+  recording_.end(published_.ok());
   if (!published_.ok()) return refuse(published_.code, now);
   move_.copied = true;
-  for (std::size_t i = 0; i < move_.messages.size(); ++i)
-    origins_.moved(move_.messages[i].id, move_.names.target_topic, move_.first_letter + i, move_.causes[i]);
   step_ = Step::finishing;
   if (ChannelLane* from = source()) {
     from->letters.refused = {};

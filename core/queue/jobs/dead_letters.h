@@ -1,7 +1,7 @@
 // Moves the messages that a Channel has set aside as dead to its dead-letter Topic. A Broker moves one batch at a time:
 //
-//   idle -> selecting -> reading (the bodies) -> [storing (the intent)] -> publishing (the copies, fsynced in every ack mode)
-//        -> finishing (the sources, their WAL fsynced) -> [clearing (the intent)] -> idle
+//   idle -> selecting -> reading (the bodies) -> [storing (the intent)] -> publishing (their records, then the copies,
+//           fsynced in every ack mode) -> finishing (the sources, their WAL fsynced) -> [clearing (the intent)] -> idle
 //
 // Only a batch of one message has an intent file. An intent that was left over is replayed by the same steps, with loading and
 // locating before them.
@@ -31,7 +31,7 @@
 #include "core/queue/jobs/body_reader.h"
 #include "core/queue/jobs/freeing_moves.h"
 #include "core/queue/jobs/job.h"
-#include "core/queue/jobs/letter_origins.h"
+#include "core/queue/jobs/letter_recording.h"
 #include "core/queue/topic/id_search.h"
 #include "core/storage/format/outbox.h"
 #include "core/storage/write/script.h"
@@ -43,7 +43,7 @@ class DeadLetters final : public Job, public LetterMover, private Requester {
   static constexpr std::uint64_t kBatchBytesMax = 1ull << 20;
   static constexpr std::int64_t kRetryNs = kSecond;
 
-  DeadLetters(Shared& shared, TopicTable& topics, LetterOrigins& origins);
+  DeadLetters(Shared& shared, TopicTable& topics, LetterLog& log);
 
   // --- replay, before anything else. File names in byte order.
   void replay(std::vector<std::string> files) { files_.assign(files.begin(), files.end()); }
@@ -54,6 +54,7 @@ class DeadLetters final : public Job, public LetterMover, private Requester {
   bool begin_policy_change(const Topic& topic) override;
   void end_policy_change() override { --policy_changes_; }
   void drop_intents_of(const Topic& topic, storage::Script& script) override;
+  std::uint64_t limit_of_source(const Topic& topic) const override;
 
   void advance(Now now) override;
   Instant next_deadline(Now now) const override;
@@ -78,7 +79,6 @@ class DeadLetters final : public Job, public LetterMover, private Requester {
     Position select_from = 0;   // where the selection goes on
     std::size_t too_large = 0;  // messages that the selection has passed over
     Code refusal = Code::ok;    // of the last message that it has looked at
-    MessageId first_letter = 0;
     bool copied = false;        // The copies are durable.
     std::int64_t pause_ns = 0;  // before the Channel's next turn
   };
@@ -90,7 +90,7 @@ class DeadLetters final : public Job, public LetterMover, private Requester {
   bool moving() const { return step_ != Step::idle; }
   bool may_begin() const;
   void on_answer(const Outcome& outcome, bool changed) override;  // of the copies, or of the sources' finish
-  void on_appended(Topic& topic, storage::Range positions, MessageId first_id) override;
+  bool may_append(Topic& topic, storage::Range positions, MessageId first_id) override;
   // Each step returns false when it has to wait.
   bool step(Now now);
   bool begin_next(Now now);
@@ -126,7 +126,8 @@ class DeadLetters final : public Job, public LetterMover, private Requester {
 
   Shared& shared_;
   TopicTable& topics_;
-  LetterOrigins& origins_;
+  LetterLog& log_;
+  LetterRecording recording_;
   std::set<std::pair<Instant, std::uint64_t>> turns_;  // lanes, by the time from which their next batch may begin
   Step step_ = Step::idle;
   bool arrived_ = false;  // what the step waits for

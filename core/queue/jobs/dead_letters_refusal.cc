@@ -1,8 +1,10 @@
 // A dead letter that a limit refuses: the message waits in its Channel and is tried again, and other messages go on meanwhile.
+#include <algorithm>
 #include <string>
 #include <string_view>
 
 #include "core/base/probe.h"
+#include "core/nsq/names.h"
 #include "core/queue/jobs/dead_letters.h"
 #include "core/storage/format/record.h"
 #include "core/wire/topic_stats.h"
@@ -46,11 +48,37 @@ std::optional<Code> DeadLetters::refusal_of_size(ChannelLane& lane, const Messag
   const std::uint64_t encoded = move_.bytes + next.body_bytes + storage::batch_frame_bytes(move_.messages.size() + 1);
   const std::uint64_t bytes = move_.messages.empty() ? next.body_bytes : encoded;
   if (bytes > dead_letter_body_max(shared_.options.feature_level)) return Code::message_too_large;
-  if (!shared_.copies.fits(2 * bytes)) return Code::storage;  // There may be an intent beside the copy.
+  // Beside the copies there are their records, and perhaps an intent.
+  if (!shared_.copies.fits(bytes + std::max<std::uint64_t>(bytes, (move_.messages.size() + 1) * storage::kLetterRecordBytesMax)))
+    return Code::storage;
   if (encoded <= shared_.copies.for_moves()) return Code::ok;
   if (!move_.freeing_through) move_.freeing_through = freeing_.through(lane, now);
   if (!move_.freeing_through) return std::nullopt;
   return next.position <= *move_.freeing_through ? Code::ok : Code::storage;
+}
+
+// Names may contain dots, and long ones are cut. So the source is a Topic whose Channel has this target, and the name is split
+// only if there is none. Of several limits the smallest counts.
+std::uint64_t DeadLetters::limit_of_source(const Topic& topic) const {
+  const std::string& suffix = shared_.options.dead_letters.suffix;
+  const std::string_view name = topic.name();
+  if (!name.ends_with(suffix) || shared_.declarations.entries().empty()) return 0;
+  const std::string_view stem = name.substr(0, name.size() - suffix.size());
+  std::vector<std::string_view> sources, guesses;
+  const auto consider = [&](const Topic& source) {
+    const auto has_target = [&](const auto& lane) { return dead_letter_target(source.name(), lane.first, suffix) == name; };
+    if (std::ranges::any_of(source.lanes(), has_target)) sources.emplace_back(source.name());
+  };
+  for (std::size_t dot = stem.find('.'); dot != std::string_view::npos; dot = stem.find('.', dot + 1))
+    if (const Topic* source = topics_.find(guesses.emplace_back(stem.substr(0, dot)))) consider(*source);
+  if (name.size() == nsq::kNameBytesMax && !guesses.empty())
+    for (auto at = topics_.upper_bound(guesses.back()); at != topics_.end() && at->first.starts_with(guesses.back()); ++at)
+      consider(*at->second);
+  std::uint64_t limit = 0;
+  for (const std::string_view source : sources.empty() ? guesses : sources)
+    if (const declared::Entry* entry = shared_.entry_of(source); entry != nullptr && entry->max_backlog_bytes > 0)
+      limit = limit == 0 ? entry->max_backlog_bytes : std::min(limit, entry->max_backlog_bytes);
+  return limit;
 }
 
 // It creates the Topic if it may.

@@ -52,7 +52,7 @@ void Finds::request(std::string topic, MessageId id, WaiterId waiter) {
 void Finds::advance(Now now) {
   for (; !queue_.empty() && !shared_.fault; queue_.pop_front()) {
     FindDone done{.waiter = queue_.front().waiter};
-    if (!tracer_) tracer_.emplace(origins_);
+    if (!tracer_) tracer_.emplace(log_);
     if (!answer(queue_.front(), done, now)) return;
     shared_.events.found.push_back(std::move(done));
     tracer_.reset();
@@ -73,12 +73,14 @@ std::string_view Finds::status_without_message(MessageId id) const {
 std::optional<std::string> Finds::topic_of(Request& request) {
   if (status_without_message(request.id) != "gone") return "";
   std::set<std::uint32_t> targets;
-  for (const LetterOrigins::Origin& letter : origins_.lineage_of(request.id).letters) targets.insert(letter.target);
-  const LetterOrigins::Origin* as_letter = origins_.of_letter(request.id);
-  if (as_letter != nullptr) targets = {as_letter->target};
+  const std::optional<LetterOrigins::Lineage> lineage = tracer_->origins().lineage_of(request.id);
+  const std::optional<LetterRecord> as_letter = tracer_->origins().of_letter(request.id);
+  if (!lineage || !as_letter) return std::nullopt;
+  for (const LetterOrigins::Origin& letter : lineage->letters) targets.insert(letter.target);
+  if (as_letter->letter_id != 0) targets = {as_letter->target};
   for (auto at = topics_.begin(); at != topics_.end() && !targets.empty(); ++at) {
     const auto is_target = [&](const std::string& channel) {
-      return targets.contains(LetterOrigins::key_of(dead_letter_target(at->first, channel, shared_.options.dead_letters.suffix)));
+      return targets.contains(letter_target_key(dead_letter_target(at->first, channel, shared_.options.dead_letters.suffix)));
     };
     if (at->second->live() && std::ranges::any_of(backlog_names(*at->second), is_target)) return at->first;
   }
@@ -105,13 +107,17 @@ bool Finds::answer_in(const std::string& topic_name, MessageId id, FindDone& don
   wire::Whereabouts& out = done.message;
   Topic* topic = topics_.live(topic_name);
   const std::set<std::string> names = topic != nullptr ? backlog_names(*topic) : std::set<std::string>{};
-  if (const LetterOrigins::Origin* origin = origins_.of_letter(id))
-    for (const std::string& name : names)
-      if (LetterOrigins::key_of(dead_letter_target(topic_name, name, shared_.options.dead_letters.suffix)) == origin->target)
-        id = origins_.original_id(*origin);
+  const std::optional<LetterRecord> as_letter = tracer_->origins().of_letter(id);
+  if (!as_letter) return false;
+  for (const std::string& name : names)
+    if (as_letter->letter_id != 0 &&
+        letter_target_key(dead_letter_target(topic_name, name, shared_.options.dead_letters.suffix)) == as_letter->target)
+      id = as_letter->original_id;
+  done.channels.assign(names.begin(), names.end());
   out.id = hex16(id);
   out.status = status_without_message(id);
   out.has_topic = topic != nullptr;
+  if (topic == nullptr && !topic_name.empty() && out.status != "elsewhere") done.outcome = {Code::topic_not_found, {}};
   if (topic == nullptr) return true;
 
   const MessageMeta* message = tracer_->at_or_before(*topic, id);
@@ -128,7 +134,9 @@ bool Finds::answer_in(const std::string& topic_name, MessageId id, FindDone& don
     out.status = "absent";  // No position is missing where it would be.
   }
 
-  const Tracer::Subject subject{id, stored ? message : nullptr, stored || out.status == "gone"};
+  // The Channels still know what has become of an expired message while it is in the log.
+  const bool in_log = stored || (message->id == id && position > 0 && position <= expired);
+  const Tracer::Subject subject{id, in_log ? message : nullptr, stored || out.status == "gone"};
   for (const std::string& name : names) {
     const std::expected<Backlog, Outcome> backlog = Backlog::find(shared_, topics_, topic_name, name, now);
     if (!backlog && backlog.error().code == Code::channel_tombstoned) continue;

@@ -3,6 +3,7 @@
 //  I1 It changes nothing and reads no body.
 //  I2 An answer shows one moment. After each wait for a metadata page it is made anew.
 //  I3 A request without a Topic names one only if that stores the message, or its Channel has made a dead letter of it.
+//  I4 An unknown Topic is an error only on the Broker that the id names. The others need not have it.
 #pragma once
 
 #include <deque>
@@ -17,8 +18,7 @@ class Finds final : public Job {
  public:
   static constexpr std::size_t kQueuedMax = 64;
 
-  Finds(Shared& shared, const TopicTable& topics, const LetterOrigins& origins)
-      : shared_(shared), topics_(topics), origins_(origins) {}
+  Finds(Shared& shared, const TopicTable& topics, LetterLog& log) : shared_(shared), topics_(topics), log_(log) {}
 
   void request(std::string topic, MessageId id, WaiterId waiter);
   void advance(Now now) override;
@@ -41,7 +41,7 @@ class Finds final : public Job {
 
   Shared& shared_;
   const TopicTable& topics_;
-  const LetterOrigins& origins_;
+  LetterLog& log_;
   std::deque<Request> queue_;
   std::optional<Tracer> tracer_;  // of the first request
 };

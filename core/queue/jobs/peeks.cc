@@ -31,7 +31,6 @@ PeekedMessage describe_message(const Backlog& backlog, const MessageMeta& messag
   const Channel::Standing standing =
       backlog.lane() != nullptr ? backlog.lane()->channel().standing(message.position) : Channel::Standing{};
   row.attempts = standing.attempts;
-  row.letter = backlog.topic().letter_causes.at(message.position);
   if (standing.holder != ConsumerId::none) {
     row.state = MessageState::in_flight;
     row.holder = standing.holder;
@@ -58,6 +57,7 @@ void Peeks::advance(Now now) {
   if (!task_ || shared_.fault || !step(now)) return;
   shared_.events.peeked.push_back(std::move(task_->done));
   task_.reset();
+  origins_ = LetterOrigins(log_);
 }
 
 void Peeks::begin(Queued queued) {
@@ -76,10 +76,9 @@ void Peeks::begin(Queued queued) {
       task.done.pending = lane.channel().dead_count();
       task.done.refused = task.done.pending > 0 && !lane.letters.refused.empty();
     }
-    if (request.id) task.lookup.emplace(origins_.letter_ids(*request.id, task.done.topic));
   }
   if (request.since_ms > 0) task.search = IdSearch::by_time(request.since_ms * kMillisecond - 1);
-  if (request.id && !task.lookup) task.lookup.emplace(std::vector{*request.id});
+  if (request.id && request.scope != PeekRequest::Scope::dead_letters) task.lookup.emplace(std::vector{*request.id});
 }
 
 std::expected<Backlog, Outcome> Peeks::backlog(Now now) {
@@ -151,6 +150,11 @@ bool Peeks::select(const Backlog& backlog, Now now) {
   Task& task = *task_;
   const PeekRequest& request = task.request;
   storage::MessageLog& log = backlog.log();
+  if (request.id && !task.lookup) {
+    std::optional<std::vector<MessageId>> ids = origins_.letter_ids(*request.id, task.done.topic);
+    if (!ids) return false;
+    task.lookup.emplace(std::move(*ids));
+  }
   if (task.lookup && !task.lookup->advance(shared_, backlog.topic())) return false;
   if (task.search) {
     const std::optional<Position> found = task.search->advance(log);
@@ -178,13 +182,13 @@ bool Peeks::select(const Backlog& backlog, Now now) {
     if (lookup == Lookup::absent || backlog.topic().expiry.expired(message.timestamp_ns, now)) continue;
     PeekedMessage row = describe_message(backlog, message, now);
     if (request.state.value_or(row.state) != row.state) continue;
+    const std::optional<LetterRecord> letter = origins_.of_letter(row.id);
+    if (!letter) return false;
     task.bytes += std::min(message.body_bytes, request.body_bytes);
     if (task.bytes > kPageBytesMax && !task.selected.empty()) break;
-    if (const LetterOrigins::Origin* origin = origins_.of_letter(row.id)) {
-      row.first_id = origins_.original_id(*origin);
-      if (request.body_bytes > 0 || request.errors) row.error = errors_.of(*origin);
-      if (origin->cause != 0) row.letter = {static_cast<DeadLetterCause>(origin->cause), origin->deliveries};
-    }
+    row.first_id = letter->original_id;
+    if (request.body_bytes > 0 || request.errors) row.error = nsq::last_error_text(letter->error);
+    if (letter->cause != 0) row.letter = {static_cast<DeadLetterCause>(letter->cause), letter->deliveries};
     task.selected.push_back(message);
     task.done.messages.push_back(std::move(row));
   }

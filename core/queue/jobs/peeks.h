@@ -14,7 +14,7 @@
 
 #include "core/queue/jobs/body_reader.h"
 #include "core/queue/jobs/job.h"
-#include "core/queue/jobs/letter_errors.h"
+#include "core/queue/jobs/letter_origins.h"
 #include "core/queue/topic/backlog.h"
 #include "core/queue/topic/id_lookup.h"
 
@@ -28,8 +28,8 @@ class Peeks final : public Job {
   static constexpr std::size_t kLooksMax = 16'384;
   static constexpr std::uint64_t kPageBytesMax = 4ull << 20;
 
-  Peeks(Shared& shared, const TopicTable& topics, const LetterOrigins& origins, const LetterErrors& errors)
-      : shared_(shared), topics_(topics), origins_(origins), errors_(errors), reader_(shared) {}
+  Peeks(Shared& shared, const TopicTable& topics, LetterLog& log)
+      : shared_(shared), topics_(topics), log_(log), origins_(log), reader_(shared) {}
 
   void request(PeekRequest request, WaiterId waiter);
   void advance(Now now) override;
@@ -66,8 +66,8 @@ class Peeks final : public Job {
 
   Shared& shared_;
   const TopicTable& topics_;
-  const LetterOrigins& origins_;
-  const LetterErrors& errors_;
+  LetterLog& log_;
+  LetterOrigins origins_;  // of the task
   BodyReader reader_;
   std::deque<Queued> queue_;
   std::optional<Task> task_;

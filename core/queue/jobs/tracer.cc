@@ -15,6 +15,28 @@ bool is_copy_of_another(const RedrivenCopies& redriven, const std::string& chann
   return run == redriven.runs().end() || run->positions.first > position || run->channel != channel;
 }
 
+// How a message has ended that the Channel had, and has finished.
+JobState end_of(const Tracer::Place& place, const MessageMeta& message) {
+  const Topic& topic = place.backlog.topic();
+  const ChannelLane* lane = place.backlog.lane();
+  const Position position = message.position;
+  const bool untracked = message.id < place.first_tracked_id;
+  if (lane != nullptr && lane->channel().discards().positions.contains(position)) return JobState::discarded;
+  if (topic.cancelled.in_time(place.channel, position)) return JobState::finished;
+  if (lane == nullptr)
+    return untracked || position <= topic.manifest->routed_through ? JobState::finished_or_discarded : JobState::discarded;
+  const bool doubtful =
+      position <= lane->channel().discards().doubtful_through || (untracked && lane->finished_at_start.contains(position));
+  return doubtful ? JobState::finished_or_discarded : JobState::finished;
+}
+
+// The job's newest message is this copy, which is not unfinished.
+JobState end_of_copy(const Tracer::Place& place, const Trace& trace) {
+  if (const auto copy = std::ranges::find(trace.finished, trace.copy, &MessageMeta::id); copy != trace.finished.end())
+    return end_of(place, *copy);
+  return std::ranges::count(trace.copies, trace.copy, &MessageMeta::id) > 0 ? JobState::skipped : JobState::unknown;
+}
+
 // Adds a stored message to the trace if the Channel has had it, and returns its own state.
 JobState note_message(const Tracer::Place& place, const MessageMeta& message, Trace& trace, Now now) {
   const Backlog& backlog = place.backlog;
@@ -26,7 +48,7 @@ JobState note_message(const Tracer::Place& place, const MessageMeta& message, Tr
     const Position start = channel != nullptr ? channel->barrier() : backlog.provisional() ? backlog.floor() : 0;
     if (of_another || position <= start) return JobState::skipped;
     trace.finished.push_back(message);
-    return JobState::finished;
+    return end_of(place, message);
   }
   const PeekedMessage row = describe_message(backlog, message, now);
   if (!trace.running || row.state == MessageState::in_flight) trace.running = row;
@@ -49,8 +71,9 @@ MessageId newest_copy_of(const std::vector<LetterOrigins::Origin>& letters) {
 }  // namespace
 
 std::string_view name_of(JobState state) {
-  constexpr std::string_view kNames[] = {"dead_letter",    "in_flight", "waiting", "deferred", "finished_or_letter",
-                                         "letter_removed", "finished",  "skipped", "unknown"};
+  constexpr std::string_view kNames[] = {"dead_letter",        "in_flight",      "waiting",   "deferred",
+                                         "finished_or_letter", "letter_removed", "discarded", "finished_or_discarded",
+                                         "finished",           "skipped",        "unknown"};
   return kNames[static_cast<std::size_t>(state)];
 }
 
@@ -66,13 +89,16 @@ const LetterOrigins::Origin* Trace::shown_letter() const {
 
 Tracer::Place Tracer::place_of(const Shared& shared, const TopicTable& topics, const Backlog& backlog,
                                const std::string& channel) {
-  if (channel.empty()) return {backlog, channel};
+  const MessageId tracked = shared.meta->first_tracked_id();
+  if (channel.empty()) return {backlog, channel, nullptr, 0, tracked};
   const std::string target = dead_letter_target(backlog.topic().name(), channel, shared.options.dead_letters.suffix);
-  return {backlog, channel, topics.live(target), LetterOrigins::key_of(target)};
+  return {backlog, channel, topics.live(target), letter_target_key(target), tracked};
 }
 
 std::optional<Trace> Tracer::trace(const Place& place, const Subject& subject, Now now) {
-  const LetterOrigins::Lineage lineage = origins_.lineage_of(subject.id);
+  const std::optional<LetterOrigins::Lineage> found = origins_.lineage_of(subject.id);
+  if (!found) return std::nullopt;
+  const LetterOrigins::Lineage& lineage = *found;
   Trace trace{.known = lineage.letters_in(place.key)};
   if (subject.stored != nullptr) trace.state = note_message(place, *subject.stored, trace, now);
   // A Channel also has the copies of other Channels if the record of whom they were for is lost.
@@ -94,14 +120,15 @@ std::optional<Trace> Tracer::trace(const Place& place, const Subject& subject, N
   } else if (trace.running) {
     trace.state = job_state(trace.running->state);
   } else if (!trace.known.empty()) {
-    trace.state = newest == trace.copy ? JobState::finished : JobState::letter_removed;
+    trace.state = newest == trace.copy ? end_of_copy(place, trace) : JobState::letter_removed;
   }
   const bool seems_over = trace.letters.empty() && !trace.running && trace.state != JobState::skipped;
   if (!seems_over || (trace.known.empty() && !subject.may_have_been_stored)) return trace;
   const std::optional<bool> unknown_letters = place.letters != nullptr ? has_unknown_letters_after(place, newest) : false;
-  if (!unknown_letters) return std::nullopt;
+  const std::optional<bool> unknown_copies = has_unknown_copies_after(place, newest);
+  if (!unknown_letters || !unknown_copies) return std::nullopt;
   trace.cancelled = was_cancelled(place, trace, std::max(subject.id, trace.copy));
-  if (*unknown_letters || (trace.cancelled != true && has_unknown_copies_after(place, newest))) {
+  if (trace.state != JobState::discarded && (*unknown_letters || (trace.cancelled != true && *unknown_copies))) {
     trace.state = JobState::finished_or_letter;
     if (trace.cancelled == false) trace.cancelled.reset();
   }
@@ -129,14 +156,16 @@ bool Tracer::note_copy(const Place& place, MessageId id, Trace& trace, Now now) 
   return true;
 }
 
-// A run names only its last copy, which stands for the others if the file of the origins was lost.
-bool Tracer::has_unknown_copies_after(const Place& place, MessageId id) const {
+// A run names only its last copy, which stands for the others if their records were lost. Older releases kept only the latest.
+std::optional<bool> Tracer::has_unknown_copies_after(const Place& place, MessageId id) {
   if (place.backlog.lane() == nullptr) return false;
   const Channel& channel = place.backlog.lane()->channel();
   const std::vector<storage::RedrivenRun>& runs = place.backlog.topic().redriven.runs();
   for (auto run = runs.rbegin(); run != runs.rend() && run->last_id > id && run->positions.last > channel.ack_floor(); ++run) {
     if (run->channel != place.channel || channel.next_unfinished(run->positions.first) > run->positions.last) continue;
-    if (origins_.may_have_forgotten_after(id) || !origins_.knows_copy(run->last_id)) return true;
+    if (id < place.first_tracked_id) return true;
+    if (const std::optional<bool> known = origins_.knows_copy(run->last_id); known != true)
+      return known ? std::optional(true) : std::nullopt;
   }
   return false;
 }
@@ -165,10 +194,9 @@ std::optional<bool> Tracer::has_unknown_letters_after(const Place& place, Messag
   storage::MessageLog& log = *place.letters->log();
   const std::uint64_t stored = log.stored_after(before->position), not_durable = log.stored_after(log.durable_position());
   if (stored <= not_durable) return false;
-  if (before->position != 0) return stored > origins_.count_from(id + 1, place.key) + not_durable;
-  MessageMeta first;
-  if (log.find(log.next_present(1), first) == Lookup::loading) return std::nullopt;
-  return stored > origins_.count_from(first.id, place.key) + not_durable;
+  MessageMeta first{.id = id + 1};
+  if (before->position == 0 && log.find(log.next_present(1), first) == Lookup::loading) return std::nullopt;
+  return origins_.count_from(first.id, place.key).transform([&](std::uint64_t known) { return stored > known + not_durable; });
 }
 
 }  // namespace rq::queue

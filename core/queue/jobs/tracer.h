@@ -4,6 +4,7 @@
 //     A copy is not searched before it is appended, so no wait outdates a search.
 //  I2 It changes nothing and reads no body. It costs a binary search for each letter of the Channel and each copy of the job,
 //     and one more for a finished job.
+//  I3 A job is `finished` only if a consumer or a cancel has finished its newest message.
 #pragma once
 
 #include <map>
@@ -24,8 +25,10 @@ enum class JobState : std::uint8_t {
   in_flight,
   waiting,
   deferred,
-  finished_or_letter,  // It may be one of the dead letters or redriven copies whose origins are unknown.
-  letter_removed,      // Its newest dead letter was purged.
+  finished_or_letter,     // It may be one of the dead letters or redriven copies whose origins are unknown.
+  letter_removed,         // Its newest dead letter was purged.
+  discarded,              // It was emptied, purged or dropped, or it has expired.
+  finished_or_discarded,  // The Channel has no record of which.
   finished,
   skipped,  // It was never meant for this Channel.
   unknown,  // The message is not stored, so nobody knows whether the Channel had it.
@@ -61,10 +64,12 @@ class Tracer {
     std::string channel;       // empty for the messages that wait for a first Channel
     Topic* letters = nullptr;  // if it exists
     std::uint32_t key = 0;     // of its name
+    MessageId first_tracked_id = 0;
   };
   static Place place_of(const Shared& shared, const TopicTable& topics, const Backlog& backlog, const std::string& channel);
 
-  explicit Tracer(const LetterOrigins& origins) : origins_(origins) {}
+  explicit Tracer(LetterLog& log) : origins_(log) {}
+  LetterOrigins& origins() { return origins_; }
 
   // These give nothing while a page is being read.
   std::optional<Trace> trace(const Place& place, const Subject& subject, Now now);
@@ -78,10 +83,10 @@ class Tracer {
   };
 
   bool note_copy(const Place& place, MessageId id, Trace& trace, Now now);
-  bool has_unknown_copies_after(const Place& place, MessageId id) const;
+  std::optional<bool> has_unknown_copies_after(const Place& place, MessageId id);
   std::optional<bool> has_unknown_letters_after(const Place& place, MessageId id);
 
-  const LetterOrigins& origins_;
+  LetterOrigins origins_;
   std::map<std::pair<TopicId, MessageId>, Search> searches_;
 };
 

@@ -14,10 +14,13 @@ bool Transfers::choose(const Backlog& from, Now now) {
   const bool move = is(TransferRequest::Kind::move);
   if (!task.lookup) {
     std::vector<MessageId> all;
+    task.source_ids.clear();
     for (const MessageId id : ids) {
       const bool own_id = move || task.request.strict;
-      task.source_ids.push_back(own_id ? std::vector{id} : origins_.letter_ids(id, task.done.dead_letter_topic));
-      all.insert(all.end(), task.source_ids.back().begin(), task.source_ids.back().end());
+      const auto named = own_id ? std::vector{id} : origins_.letter_ids(id, task.done.dead_letter_topic);
+      if (!named) return false;
+      task.source_ids.push_back(*named);
+      all.insert(all.end(), named->begin(), named->end());
     }
     task.lookup.emplace(std::move(all));
     if (!move) from.topic().redriven.retry();
@@ -53,10 +56,11 @@ void Transfers::note_missing(MessageId id) {
   if (std::ranges::count(task_->refused.served, id) == 0) task_->done.not_found.push_back(id);
 }
 
-std::vector<MessageId> Transfers::with_copies(MessageId id) const {
-  std::vector<MessageId> ids = origins_.lineage_of(id).copies;
-  ids.insert(ids.begin(), id);
-  return ids;
+std::optional<std::vector<MessageId>> Transfers::with_copies(MessageId id) {
+  std::optional<LetterOrigins::Lineage> lineage = origins_.lineage_of(id);
+  if (!lineage) return std::nullopt;
+  lineage->copies.insert(lineage->copies.begin(), id);
+  return std::move(lineage->copies);
 }
 
 // The first position from `position` on that the transfer takes.

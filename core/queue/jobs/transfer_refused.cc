@@ -64,21 +64,27 @@ bool Transfers::take_refused_slice(ChannelLane& lane, Now now) {
 bool Transfers::take_chosen_refused(ChannelLane& lane, Now now) {
   Task& task = *task_;
   RefusedPass& pass = task.refused;
+  std::vector<std::vector<MessageId>> jobs;
+  for (const MessageId id : task.request.ids) {
+    std::optional<std::vector<MessageId>> messages = with_copies(id);
+    if (!messages) return false;
+    jobs.push_back(std::move(*messages));
+  }
   if (!pass.lookup) {
     std::vector<MessageId> all;
-    for (const MessageId id : task.request.ids) std::ranges::copy(with_copies(id), std::back_inserter(all));
+    for (const std::vector<MessageId>& job : jobs) std::ranges::copy(job, std::back_inserter(all));
     pass.lookup.emplace(std::move(all));
   }
   if (!pass.lookup->advance(shared_, lane.topic())) return false;
-  for (const MessageId asked : task.request.ids) {
-    for (const MessageId id : with_copies(asked)) {
+  for (const std::vector<MessageId>& job : jobs) {
+    for (const MessageId id : job) {
       const MessageMeta* message = pass.lookup->find(id);
       if (message == nullptr || message->position <= lane.letters.copying_through ||
           lane.channel().is_finished(message->position) ||
           lane.channel().standing(message->position).dead == DeadLetterCause::none)
         continue;
       take_in_place(lane, *message, now);
-      pass.served.push_back(asked);
+      pass.served.push_back(job.front());
       ++pass.unsynced;
       ++task.done.refused;
     }
@@ -87,10 +93,16 @@ bool Transfers::take_chosen_refused(ChannelLane& lane, Now now) {
 }
 
 void Transfers::take_in_place(ChannelLane& lane, const MessageMeta& message, Now now) {
-  if (!is(TransferRequest::Kind::redrive)) return lane.finish_messages(std::span(&message, 1), nullptr, now);
-  lane.commit(lane.channel().revive(message, now), {}, now);
+  std::optional<storage::WalCommand> command;
+  if (is(TransferRequest::Kind::redrive)) {
+    command = lane.channel().revive(message, now);
+    ++shared_.metrics.revived_messages;
+  } else {
+    lane.channel().finish_position(message.position, message.id, command);
+    lane.channel().note_discard(message.position, command);
+  }
+  lane.commit(command, {}, now);
   lane.mark();
-  ++shared_.metrics.revived_messages;
 }
 
 // Under disk pressure the next redrive has the same tail, so the place is forgotten when this one is complete or has failed.

@@ -28,13 +28,14 @@ void Transfers::advance(Now now) {
       queue_.pop_front();
     }
     if (task_->origins == Origins::saving) release_copies();
+    recording_.advance();
     if (task_->awaited > 0 || !step(now)) return;
   }
 }
 
 bool Transfers::holds(const LetterOrigins::Origin& letter) const {
   if (!task_ || task_->step == Step::selecting || is(TransferRequest::Kind::move)) return false;
-  if (is(TransferRequest::Kind::purge)) return letter.target == LetterOrigins::key_of(task_->done.dead_letter_topic);
+  if (is(TransferRequest::Kind::purge)) return letter.target == letter_target_key(task_->done.dead_letter_topic);
   return std::ranges::binary_search(reader_.messages(), letter.letter_id, {}, &MessageMeta::id);
 }
 
@@ -65,7 +66,7 @@ bool Transfers::step(Now now) {
       if (!task.refused.over) return take_refused(now);
       return select(now);
     case Step::reading:
-      return reader_.advance() && copy(now);
+      return reader_.advance() && read_letters() && copy(now);
     case Step::copying:
       task.step = Step::syncing;
       return true;
@@ -90,6 +91,8 @@ bool Transfers::end(Outcome outcome) {
   if (changed && !shared_.fault) std::swap(task_->done.outcome, task_->done.stopped_by);  // I6
   task_->done.remaining += task_->refused.left;
   remember_revival();
+  recording_.end(false);
+  origins_ = LetterOrigins(log_);
   shared_.events.transferred.push_back(std::move(task_->done));
   task_.reset();
   return true;
@@ -134,6 +137,7 @@ bool Transfers::select(Now now) {
   if (task.batch_bytes > dead_letter_body_max(shared_.options.feature_level)) return end({Code::message_too_large, {}});
   reader_.start(from->topic(), std::exchange(task.batch, {}), UINT32_MAX);
   task.batch_bytes = 0;
+  task.letters.clear();
   task.step = Step::reading;
   return true;
 }
@@ -180,6 +184,18 @@ bool Transfers::purge(const Backlog& from) {
 
 // --- copying
 
+bool Transfers::read_letters() {
+  if (!is(TransferRequest::Kind::redrive)) return true;
+  std::vector<LetterRecord>& letters = task_->letters;
+  while (letters.size() < reader_.messages().size()) {
+    std::optional<LetterRecord> letter = origins_.of_letter(reader_.messages()[letters.size()].id);
+    if (!letter) return false;
+    letters.push_back(std::move(*letter));
+  }
+  origins_ = LetterOrigins(log_);
+  return true;
+}
+
 bool Transfers::copy(Now now) {
   Task& task = *task_;
   Publish publish{.reply = this, .bodies = reader_.take_bodies(), .since = now.mono, .more_may_follow = false};
@@ -199,6 +215,7 @@ bool Transfers::copy(Now now) {
   task.copies.reset();
   task.origins = Origins::unknown;
   task.step = Step::copying;
+  if (!publish.returns) recording_.begin(reader_.messages(), {{DeadLetterCause::administrator, task.deliveries}});
   ++task.awaited;
   target->publisher.add(std::move(publish));
   return true;
@@ -206,23 +223,23 @@ bool Transfers::copy(Now now) {
 
 bool Transfers::may_append(Topic& topic, storage::Range positions, MessageId first_id) {
   Task& task = *task_;
-  if (is(TransferRequest::Kind::move) || task.origins == Origins::saved) return true;
+  if (is(TransferRequest::Kind::move)) return recording_.may_append(topic, first_id);
+  if (task.origins == Origins::saved) return true;
   if (std::exchange(task.origins, Origins::saving) == Origins::saving) return false;
   topic.redriven.announce({task.request.channel, positions, first_id + (positions.last - positions.first)});
-  for (const MessageMeta& letter : reader_.messages()) origins_.redriven(letter.id, first_id++);
+  for (std::size_t i = 0; i < task.letters.size(); ++i)
+    if (task.letters[i].letter_id != 0) task.last_record = log_.add_copy(task.letters[i], first_id + i);
   return false;
 }
 
 void Transfers::release_copies() {
   Topic* topic = topics_.live(task_->request.topic);
-  if (topic == nullptr || !origins_.idle() || !topic->redriven.settled()) return;
+  if (topic == nullptr || log_.saved() < task_->last_record || !topic->redriven.settled()) return;
   task_->origins = Origins::saved;
   topic->mark();
 }
 
 void Transfers::on_appended(Topic& topic, storage::Range positions, MessageId first_id) {
-  if (is(TransferRequest::Kind::move))
-    topic.letter_causes.add(positions.first, {DeadLetterCause::administrator, task_->deliveries});
   task_->copies = {topic.id(), positions, first_id, is(TransferRequest::Kind::move)};
 }
 
@@ -256,6 +273,7 @@ bool Transfers::sync(Now now) {
     shared_.committer.want_barrier(target->disk()->active_log());
     return false;
   }
+  recording_.end(true);
   finish_in_other_channels(now);
   if (!task.copies->addressed) return false;
   if (task.awaited > 0) return true;
@@ -265,12 +283,8 @@ bool Transfers::sync(Now now) {
   RQ_SOMETIMES(refused.code == Code::busy, "transfer: a copied batch waits for a rewind");
   if (refused.code == Code::busy || refused.code == Code::management_unavailable) return false;  // I8
   const storage::Range copies = task.copies->positions;
-  if (is(TransferRequest::Kind::redrive)) {
+  if (is(TransferRequest::Kind::redrive))
     target->redriven.save({task.request.channel, copies, task.copies->first_id + (copies.last - copies.first)});
-  } else {
-    origins_.moved(task.request.ids.front(), task.done.dead_letter_topic, task.copies->first_id,
-                   {DeadLetterCause::administrator, task.deliveries});
-  }
   // If the Channel was deleted meanwhile, the letters stay.
   if (!refused.ok()) return end(std::move(refused));
   if (is(TransferRequest::Kind::move) && from->lane() != nullptr) ++from->lane()->outcomes.dead_letters;
@@ -304,7 +318,7 @@ bool Transfers::end_removal() {
   Task& task = *task_;
   const auto saves = [](const Topic* topic) { return topic != nullptr && topic->live() && !topic->redriven.settled(); };
   const Topic* source = task.saves_chosen ? topics_.find(task.source) : nullptr;
-  if (!origins_.idle() || saves(topics_.find(task.request.topic)) || saves(source)) return false;
+  if (saves(topics_.find(task.request.topic)) || saves(source)) return false;
   const bool unsaved = source != nullptr && source->redriven.failed();
   if (unsaved && is(TransferRequest::Kind::purge)) return end({Code::busy, kChoiceUnsaved});
   task.done.count += task.removing;

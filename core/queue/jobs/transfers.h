@@ -29,7 +29,7 @@
 
 #include "core/queue/jobs/body_reader.h"
 #include "core/queue/jobs/job.h"
-#include "core/queue/jobs/letter_origins.h"
+#include "core/queue/jobs/letter_recording.h"
 #include "core/queue/topic/backlog.h"
 #include "core/queue/topic/id_lookup.h"
 
@@ -41,8 +41,8 @@ class Transfers final : public Job, private Requester {
   static constexpr std::size_t kBatchMessagesMax = ChannelLane::kGroupMax;
   static constexpr std::uint64_t kBatchBytesMax = 1ull << 20;
 
-  Transfers(Shared& shared, TopicTable& topics, LetterOrigins& origins)
-      : shared_(shared), topics_(topics), origins_(origins), reader_(shared) {}
+  Transfers(Shared& shared, TopicTable& topics, LetterLog& log)
+      : shared_(shared), topics_(topics), log_(log), origins_(log), recording_(log, topics), reader_(shared) {}
 
   void request(TransferRequest request, WaiterId waiter);
   // Call after watermarks have moved and before any delivery (I3).
@@ -92,6 +92,8 @@ class Transfers final : public Job, private Requester {
     std::uint16_t deliveries = 0;  // of the message that is moved
     std::optional<Copies> copies;
     Origins origins = Origins::unknown;  // of those
+    std::vector<LetterRecord> letters;   // of a redrive's batch
+    std::uint64_t last_record = 0;       // of their copies in the LetterLog
     std::uint64_t copying_bytes = 0;
     RefusedPass refused;
     std::uint32_t awaited = 0;  // answers to its own requests
@@ -114,6 +116,7 @@ class Transfers final : public Job, private Requester {
   bool fill_batch(const Backlog& from, std::uint64_t room);
   bool purge(const Backlog& from);
   bool end_removal();
+  bool read_letters();
   bool copy(Now now);
   void release_copies();
   bool sync(Now now);
@@ -125,7 +128,7 @@ class Transfers final : public Job, private Requester {
   bool choose(const Backlog& from, Now now);
   Position next_in(const Backlog& from, Position position) const;
   bool end_without_any();
-  std::vector<MessageId> with_copies(MessageId id) const;
+  std::optional<std::vector<MessageId>> with_copies(MessageId id);
   void note_missing(MessageId id);
 
   // transfer_refused.cc
@@ -144,7 +147,9 @@ class Transfers final : public Job, private Requester {
 
   Shared& shared_;
   TopicTable& topics_;
-  LetterOrigins& origins_;
+  LetterLog& log_;
+  LetterOrigins origins_;      // of the batch
+  LetterRecording recording_;  // of a move
   BodyReader reader_;
   std::deque<Queued> queue_;
   std::optional<Task> task_;

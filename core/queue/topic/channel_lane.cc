@@ -34,6 +34,11 @@ ChannelLane::ChannelLane(Shared& shared, Topic& topic, const storage::ChannelIma
   pulls.asked_at = shared_.host.clock.now();
   if (!in_memory) add_wal(image.wal_bytes);
   shared_.lanes[serial_] = this;
+  if (in_memory) return;
+  const storage::TopicLog& log = *topic.disk();
+  if ((log.sealed().empty() ? log.active() : log.sealed().front()).first_id >= shared.meta->first_tracked_id()) return;
+  finished_at_start = image.acknowledged;
+  if (image.ack_floor > 0) finished_at_start.insert(storage::Range{1, image.ack_floor});
 }
 
 void ChannelLane::add_wal(std::uint64_t bytes) {
@@ -74,6 +79,7 @@ void ChannelLane::commit(const std::optional<storage::WalCommand>& command, cons
   RQ_SOMETIMES(checkpoint_ == Checkpoint::holding, "channel: commands wait for a checkpoint");
   if (pending_.size() == group_) mark();  // what holds back earlier ones does so when it ends
   pending_.push_back({command, done, now.mono, command ? now_kept() : Kept{}});
+  pending_.back().awaited_error = awaited_error;
   Consumer* consumer = finishing(done);
   if (consumer == nullptr) return;
   if (consumer->finishing < consumer->unsynced_max) mark();
@@ -135,13 +141,15 @@ std::uint64_t ChannelLane::gaps_opened_by(std::span<const MessageMeta> messages)
 void ChannelLane::tell_limit(const storage::WalCommand& command, std::uint32_t count) {
   using Kind = storage::WalCommand::Kind;
   if (command.kind == Kind::finish) topic_.limit.on_changed({command.position, command.position + count - 1});
-  if (command.kind == Kind::empty) topic_.limit.on_changed({1, command.position});
 }
+
+bool ChannelLane::is_saved(std::uint64_t error) const { return error == 0 || error <= topic_.listeners().errors->saved(); }
 
 void ChannelLane::append_group(Now now) {
   const std::uint32_t most = std::min(kGroupMax, group_commands_ + kFramesMax - std::min(kFramesMax, frames_));
   auto run = pending_.cbegin() + group_, end = run;
-  for (; end != pending_.cend() && group_commands_ + end->done.count <= most; ++end, ++group_) group_commands_ += end->done.count;
+  for (; end != pending_.cend() && group_commands_ + end->done.count <= most && is_saved(end->awaited_error); ++end, ++group_)
+    group_commands_ += end->done.count;
   bool urgent = group_commands_ == kGroupMax || end != pending_.cend();  // the group is full
   if (group_ == 0 || (run == end && !urgent)) return;
   urgent = urgent || channel_.slots_wait_for_fsync();
@@ -260,7 +268,7 @@ void ChannelLane::continue_checkpoint() {
     script_->supply(std::exchange(encoder_, nullptr)->take_file());
     script_->release(1);
   }
-  if (encoder_) return;
+  if (encoder_ || !is_saved(checkpoint_error_)) return;
   if (checkpoint_ == Checkpoint::beside && shared_.committer.durable(wal_) >= tail_->from) script_->release(2);
   if (checkpoint_ == Checkpoint::holding && shared_.committer.idle(wal_) && group_ == 0) script_->release(2);
 }
@@ -294,6 +302,7 @@ void ChannelLane::begin_checkpoint() {
   // Everything applied so far is appended, or waits and will be appended again over the new checkpoint, which
   // is idempotent (R21).
   image_changes_ = changes_;
+  checkpoint_error_ = awaited_error;
   checkpoint_kept_ = now_kept();
   checkpoint_ = tail_ ? Checkpoint::beside : Checkpoint::holding;
   if (tail_) tail_->from = shared_.committer.appended(wal_);

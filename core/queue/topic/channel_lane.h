@@ -166,6 +166,11 @@ class ChannelLane {
     Position revived_below = 0;
   };
   Letters letters;
+  // The number of its latest error's record. No later command and no checkpoint is written before that is durable.
+  std::uint64_t awaited_error = 0;
+
+  // What it had finished when it was loaded, if the Topic stores messages from before MetaStore::first_tracked_id().
+  storage::PositionSet finished_at_start;
 
   // --- scheduling
   void mark();  // It may have something to deliver or to write.
@@ -210,9 +215,14 @@ class ChannelLane {
     Done done;
     Instant since;
     Kept kept;  // once this command is durable
-    bool finishes() const { return command && command->kind == storage::WalCommand::Kind::finish; }
+    std::uint64_t awaited_error = 0;
+    bool finishes() const {
+      return command && command->kind == storage::WalCommand::Kind::finish && command->id != storage::kDiscardedId;
+    }
   };
   using Queue = boost::container::deque<Pending, void, boost::container::deque_options_t<boost::container::block_size<16>>>;
+  bool is_saved(std::uint64_t error) const;
+  std::uint64_t checkpoint_error_ = 0;  // `awaited_error` when the checkpoint began
   enum class Checkpoint : std::uint8_t {
     none,     // or only its temporary file is being made
     beside,   // Commands go on, and their frames are copied into the tail.

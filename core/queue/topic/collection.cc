@@ -58,6 +58,7 @@ void Collection::remove_below(Position retain, Now now) {
   topic_.redriven.forget_through(disk.earliest_position() - 1);
   for (const auto& [name, lane] : topic_.lanes()) {
     lane->channel().drop_absent(disk);
+    lane->channel().forget_discards_through(disk.earliest_position() - 1);
     topic_.dispatcher.mark(*lane);
   }
   script.start();

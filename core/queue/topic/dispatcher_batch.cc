@@ -179,6 +179,7 @@ bool Dispatcher::sampled_out(ChannelLane& lane, Consumer& consumer, const Reserv
   std::optional<storage::WalCommand> command;
   const Held held = lane.channel().finish(consumer.id, reservation.message.id, command);
   RQ_CHECK(held == Held::ok);
+  lane.channel().note_discard(reservation.message.position, command);
   lane.commit(command, {.consumer = consumer.id, .id = reservation.message.id, .silent = true}, now);
   return true;
 }

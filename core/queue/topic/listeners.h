@@ -17,6 +17,8 @@ class LetterMover {
   virtual void end_policy_change() = 0;
   // Adds the removal of every intent whose source is this Topic, since a TTL Topic has no dead letters.
   virtual void drop_intents_of(const Topic& topic, storage::Script& script) = 0;
+  // The size limit of the Topic whose dead letters this one holds; 0 if there is none.
+  virtual std::uint64_t limit_of_source(const Topic& topic) const = 0;
 
  protected:
   ~LetterMover() = default;
@@ -25,6 +27,7 @@ class LetterMover {
 class ErrorKeeper {
  public:
   virtual void keep(ChannelLane& lane, MessageId id, std::string_view said) = 0;  // This message is now dead.
+  virtual std::uint64_t saved() const = 0;                                        // The records up to this number are durable.
 
  protected:
   ~ErrorKeeper() = default;

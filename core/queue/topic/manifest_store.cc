@@ -70,6 +70,7 @@ storage::Manifest ManifestStore::edited(const ManifestEdit& edit) const {
   if (edit.expired_messages > 0) next.expired_through = edit.removed_through;
   next.holes_through = std::max(next.holes_through, edit.holes_through);
   next.handed_over_through = std::max(next.handed_over_through, edit.handed_over_through);
+  next.routed_through = std::max(next.routed_through, edit.routed_through);
   next.ttl_discarded_messages += edit.expired_messages;
   RQ_CHECK(next.expired_through >= manifest_.expired_through);  // I2
   RQ_CHECK(!next.unrouted_from || *next.unrouted_from >= manifest_.unrouted_from.value_or(1));

@@ -23,6 +23,7 @@ struct ManifestEdit {
   std::uint64_t expired_messages = 0;       // so many have expired, up to `removed_through`
   Position holes_through = 0;               // raises that bound
   Position handed_over_through = 0;         // likewise
+  Position routed_through = 0;              // likewise
   bool deleted = false;
 };
 

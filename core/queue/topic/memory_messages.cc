@@ -110,6 +110,7 @@ void MemoryMessages::shed(Position position) {
     const Channel::Released delivery{lane->channel().holder(id), id};
     std::optional<storage::WalCommand> none;
     if (!lane->channel().finish_position(position, id, none)) continue;
+    lane->channel().note_discard(position, none);
     topic_.dispatcher.take_back({&delivery, 1});
     ++shared_.metrics.ephemeral_dropped_messages;
     lane->mark();

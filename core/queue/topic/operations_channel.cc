@@ -145,7 +145,7 @@ Operations::Progress Operations::begin_delete_channel(const Operation& operation
   if (topic_.durable_lanes() == 1) {
     const Position boundary = new_boundary(now);
     topic_.provisional.start_at(boundary);
-    topic_.manifest.apply_and_write(script, {.unrouted_from = boundary});
+    topic_.manifest.apply_and_write(script, {.unrouted_from = boundary, .routed_through = topic_.log()->written()});
   }
   // A checkpoint before the WAL goes, so that a crash in between brings the Channel back exactly as it was.
   lane->add_checkpoint(script);
@@ -194,6 +194,7 @@ Operations::Progress Operations::empty_channel(Operation& operation, Now now) {
   log_discard("empty", operation, lane->channel().unfinished_through(*topic_.log(), *through));
   topic_.memory.let_go(*lane, *through);
   const std::optional<storage::WalCommand> command = lane->channel().empty_through(*through, released);
+  if (command) topic_.limit.on_changed({1, *through});
   topic_.dispatcher.take_back(released);
   return commit(operation, *lane, command, now);
 }

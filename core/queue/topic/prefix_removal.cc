@@ -10,7 +10,7 @@ void PrefixRemoval::release(Now now) const {
   for (const auto& [name, lane] : topic_.lanes()) {
     std::vector<Channel::Released> released;
     topic_.memory.let_go(*lane, through_);
-    std::optional<storage::WalCommand> command = lane->channel().evict_through(through_, released);
+    std::optional<storage::WalCommand> command = lane->channel().empty_through(through_, released);
     topic_.dispatcher.take_back(released);
     // A floor that rose over absent positions stands in memory alone.
     if (!command && !lane->in_memory() && lane->durable_floor() < through_)

@@ -146,6 +146,7 @@ void Rewind::set_image(Topic& topic, const Channel& channel) {
   image.ack_floor = finished.next_clear(std::min(image.ack_floor, through) + 1) - 1;
   finished.erase_through(image.ack_floor);
   image.acknowledged = std::move(finished);
+  image.discards.keep_finished(image.ack_floor, image.acknowledged);
   image.attempts.erase(image.attempts.upper_bound(through), image.attempts.end());
   image.requeued_until_ms.erase(image.requeued_until_ms.upper_bound(through), image.requeued_until_ms.end());
   image.barrier = std::min(image.barrier, through);

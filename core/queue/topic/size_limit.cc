@@ -10,8 +10,10 @@ namespace rq::queue {
 
 void SizeLimit::adopt() {
   const declared::Entry* entry = topic_.declared.entry();
-  const std::uint64_t limit = entry != nullptr && topic_.disk() != nullptr ? entry->max_backlog_bytes : 0;
-  drops_ = limit > 0 && entry->overflow == declared::Overflow::drop_oldest;
+  std::uint64_t limit = 0;
+  if (topic_.disk() != nullptr)
+    limit = entry != nullptr ? entry->max_backlog_bytes : topic_.listeners().letters->limit_of_source(topic_);
+  drops_ = limit > 0 && entry != nullptr && entry->overflow == declared::Overflow::drop_oldest;
   if (std::exchange(limit_, limit) != limit || !drops_) overflow_at_ = 0;
   if (limit == 0) meter_.reset();
   if (limit > 0 && !meter_) meter_ = std::make_unique<BacklogMeter>(shared_, topic_);

@@ -10,6 +10,7 @@
 //  I5 A publish waits for at most kWaitsMax pages or slices. Beyond that it is accepted, and the count goes on beside it.
 //  I6 A later Channel's bootstrap window is shortened if, and only if, a Topic that drops would exceed its limit with it. That
 //     counts as a drop and leaves as much room, but takes nothing from the other Channels.
+//  I7 A dead-letter Topic that no entry names has the limit of its source, and always refuses.
 #pragma once
 
 #include <cstdint>

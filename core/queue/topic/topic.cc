@@ -175,7 +175,7 @@ void Topic::remove_lane(std::string_view channel) {
   declared.note_removal();
   if (!live() || !nsq::ephemeral_name(name_) || !lanes_.empty()) return;
   RQ_SOMETIMES(true, "ephemeral: a Topic goes with its last Channel");
-  if (memory.in_use()) manifest.apply_in_memory({.unrouted_from = log_->next_position()});
+  if (memory.in_use()) manifest.apply_in_memory({.unrouted_from = log_->next_position(), .routed_through = log_->written()});
   operations.add({.action = Admin::delete_topic, .if_unused = true});  // a SUB that is queued already keeps the Topic
 }
 

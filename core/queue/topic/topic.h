@@ -138,7 +138,6 @@ class Topic {
   RedrivenCopies redriven{shared_, *this};
   CancelledMessages cancelled{shared_, *this};
   History history{shared_, *this};
-  LetterCauses letter_causes;
   ProvisionalChannels provisional;
   ProvisionalKeeper provisional_keeper{shared_, *this};
   Inheritance inheritance;

@@ -37,6 +37,14 @@ void put_acknowledged(JsonWriter& json, const PositionSet& acknowledged, std::ui
   json.end_array();
 }
 
+void put_discards(JsonWriter& json, const Discards& discards) {
+  if (discards.doubtful_through != 0) json.key("doubtful_through_position").value(discards.doubtful_through);
+  if (discards.positions.empty()) return;
+  json.key("discarded_ranges").begin_array();
+  discards.positions.for_each_range([&](const Range& range) { json.value(range.first).value(range.last); });
+  json.end_array();
+}
+
 // `targets` and `attempts` are pairs of position and value, ascending. The body is written in place behind its frame header.
 template <class Targets, class Attempts>
 void put_checkpoint(std::string& file, const ChannelImage& channel, const Targets& targets, const Attempts& attempts,
@@ -49,6 +57,7 @@ void put_checkpoint(std::string& file, const ChannelImage& channel, const Target
   json.key("barrier_position").value(channel.barrier);
   json.key("ack_floor_position").value(channel.ack_floor);
   put_acknowledged(json, channel.acknowledged, listed_max);
+  put_discards(json, channel.discards);
   json.key("requeued_until").begin_object();
   for (const auto& [position, until_ms] : targets) json.number_key(position).value(until_ms);
   json.end_object();
@@ -91,7 +100,9 @@ std::uint64_t ChannelSnapshot::file_bytes_max() const {
   const PositionSet& acknowledged = image.acknowledged;
   const std::uint64_t finished = acknowledged.size() <= listed_max ? acknowledged.size() * kCheckpointPositionBytes
                                                                    : acknowledged.range_count() * kCheckpointRangeBytes;
-  return kCheckpointFixedBytes + finished + std::max(requeued_until_ms.size(), attempts.size()) * kCheckpointMessageBytes;
+  const std::uint64_t discarded = image.discards.positions.range_count() * kCheckpointRangeBytes;
+  return kCheckpointFixedBytes + finished + discarded +
+         std::max(requeued_until_ms.size(), attempts.size()) * kCheckpointMessageBytes;
 }
 
 std::string encode_checkpoint(const ChannelImage& channel, bool ephemeral) {
@@ -114,7 +125,7 @@ Decoded<Checkpoint> decode_checkpoint(ConstBuf file) {
   ChannelImage& channel = out.channel;
   std::uint8_t format = 0;
   std::optional<std::uint64_t> origin;
-  std::vector<Position> listed, bounds;
+  std::vector<Position> listed, bounds, discarded;
   JsonObject document;
   document.add("format", format);
   document.add("name", channel.name);
@@ -122,6 +133,8 @@ Decoded<Checkpoint> decode_checkpoint(ConstBuf file) {
   document.add("ack_floor_position", channel.ack_floor);
   document.add("acknowledged", listed);
   document.add("acknowledged_ranges", bounds, Need::optional);
+  document.add("discarded_ranges", discarded, Need::optional);
+  document.add("doubtful_through_position", channel.discards.doubtful_through, Need::optional);
   document.add("requeued_until", channel.requeued_until_ms);
   document.add("attempts", channel.attempts, Need::optional);
   document.add("message_count_origin_position", origin, Need::optional);
@@ -139,6 +152,9 @@ Decoded<Checkpoint> decode_checkpoint(ConstBuf file) {
   Decoded<PositionSet> acknowledged = join_acknowledged(listed, bounds);
   if (!acknowledged) return std::unexpected(acknowledged.error());
   channel.acknowledged = std::move(*acknowledged);
+  const Decoded<PositionSet> discards = join_acknowledged({}, discarded);
+  if (!discards) return std::unexpected(std::string("discarded_ranges does not consist of first and last positions"));
+  discards->for_each_range([&](const Range& range) { channel.discards.add(range); });
   return out;
 }
 

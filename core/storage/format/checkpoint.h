@@ -7,6 +7,9 @@
 //
 // Up to kListedPositionsMax positions are all listed in the first. With more, the second holds them all and the first holds the
 // highest. A reader that does not know the second field delivers finished messages again, but never reuses a position.
+//
+// Two optional fields hold the Discards, and versions before 0.18.0 drop them: "discarded_ranges", in the form of
+// "acknowledged_ranges", and "doubtful_through_position".
 #pragma once
 
 #include <string>

@@ -79,6 +79,7 @@ std::string encode_broker_meta(const BrokerMeta& meta) {
   json.key("next_sequence").value(meta.next_sequence);
   json.key("registry_revision").value(meta.registry_revision);
   if (meta.journal_epoch != 0) json.key("journal_epoch").value(meta.journal_epoch);
+  if (meta.tracked_sequence != 0) json.key("tracked_sequence").value(meta.tracked_sequence);
   json.end_object();
   return out;
 }
@@ -92,6 +93,7 @@ Decoded<BrokerMeta> decode_broker_meta(ConstBuf content) {
   document.add("next_sequence", meta.next_sequence);
   document.add("registry_revision", meta.registry_revision, JsonObject::Need::optional);
   document.add("journal_epoch", meta.journal_epoch, JsonObject::Need::optional);
+  document.add("tracked_sequence", meta.tracked_sequence, JsonObject::Need::optional);
   if (JsonDefect defect = read_json(content, document)) return std::unexpected(*defect);
   if (format != kDataFormat) return std::unexpected(wrong_version("format", format));
   if (meta.next_sequence > kSequenceEnd) return std::unexpected(std::string("next_sequence is above 2^48"));

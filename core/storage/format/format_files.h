@@ -41,6 +41,9 @@ struct BrokerMeta {
   std::uint64_t next_sequence = 1;
   std::uint64_t registry_revision = 0;
   std::uint64_t journal_epoch = 0;  // of the last start; 0 if that had no journal, or a version before 0.11.0
+  // No version before 0.18.0 has seen the ids from this sequence on, so their discards are all recorded. Those versions drop the
+  // key, and 0 stands for that.
+  std::uint64_t tracked_sequence = 0;
   bool operator==(const BrokerMeta&) const = default;
 };
 std::string encode_broker_meta(const BrokerMeta& meta);

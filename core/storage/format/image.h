@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "core/storage/format/cancelled_set.h"
+#include "core/storage/format/discards.h"
 #include "core/storage/format/journal_format.h"
 #include "core/storage/format/management_files.h"
 #include "core/storage/format/manifest.h"
@@ -68,6 +69,7 @@ struct ChannelImage {
   bool paused = false;
   std::uint32_t wal_commands = 0;  // commands in the WAL file now
   std::uint64_t wal_bytes = 0;
+  Discards discards{};
 };
 
 struct TopicImage : Manifest {
@@ -87,6 +89,7 @@ struct BrokerImage {
   std::uint64_t node_id = 0;
   std::uint64_t next_sequence = 1;      // first sequence not covered by any durable reservation
   std::uint64_t found_sequence = 1;     // the same, before this opening has raised it
+  std::uint64_t tracked_sequence = 0;   // as in BrokerMeta
   std::uint64_t registry_revision = 0;  // already raised and stored by this opening
   std::uint32_t active_writer_level = 1;
   std::uint32_t minimum_reader_level = 1;

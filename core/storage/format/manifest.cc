@@ -49,6 +49,7 @@ std::string encode_manifest(const Manifest& manifest) {
   if (manifest.handed_over_through != 0) json.key("handed_over_through_position").value(manifest.handed_over_through);
   if (manifest.ttl_declared) json.key("ttl_declared").value(true);
   if (manifest.policy_pending) json.key("policy_pending").value(true);
+  if (manifest.routed_through != 0) json.key("routed_through_position").value(manifest.routed_through);
   json.end_object();
   return out;
 }
@@ -77,6 +78,7 @@ Decoded<Manifest> decode_manifest(ConstBuf content) {
   document.add("handed_over_through_position", manifest.handed_over_through, Need::optional);
   document.add("ttl_declared", manifest.ttl_declared, Need::optional);
   document.add("policy_pending", manifest.policy_pending, Need::optional);
+  document.add("routed_through_position", manifest.routed_through, Need::optional);
   if (JsonDefect defect = read_json(content, document)) return std::unexpected(*defect);
   if (format != kDataFormat) return std::unexpected("format " + std::to_string(format) + ", this program reads 7");
   if (!nsq::valid_name(manifest.name)) return std::unexpected(std::string("invalid Topic name"));

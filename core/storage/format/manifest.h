@@ -26,9 +26,10 @@ struct Manifest {
   std::int64_t last_timestamp_ns = 0;  // Later ones are no lower, also when no message is left to show it.
   // Up to here, a scale-down has left messages only for rewinds, so no new Channel starts below it. 0.16.0 drops the key.
   Position handed_over_through = 0;
-  // Releases before 0.18.0 drop these two keys.
+  // Releases before 0.18.0 drop the remaining keys.
   bool ttl_declared = false;    // The topics file has set the TTL, so it ends with its line there.
   bool policy_pending = false;  // The Topic may still inherit a TTL from its other owners.
+  Position routed_through = 0;  // A Channel that has been deleted may have finished the messages up to here.
   bool operator==(const Manifest&) const = default;
 };
 

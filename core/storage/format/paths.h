@@ -33,6 +33,7 @@ class DataPaths {
   std::string histories() const { return in_root("histories.json"); }
   std::string owners() const { return in_root("owners.json"); }
   std::string following_marker() const { return in_root("follows-discovery"); }
+  std::string letter_log() const { return in_root("dead-letters"); }
   std::string letter_origins() const { return in_root("dead-letters.origins"); }
   std::string letter_errors() const { return in_root("dead-letters.errors"); }
   std::string leases() const { return in_root("http-workers.leases"); }

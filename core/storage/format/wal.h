@@ -18,11 +18,11 @@ inline constexpr std::uint32_t kWalBodyBytesMax = 1u << 20;
 
 struct WalCommand {
   enum class Kind : std::uint8_t {
-    finish = 1,           // position, id
+    finish = 1,           // position, id or kDiscardedId (discards.h)
     requeue = 2,          // position, id, available_at_ms, attempts (feature level 1)
     pause = 3,            // paused
-    empty = 4,            // position = through
-    evict = 5,            // position = through
+    empty = 4,            // position = through; a run of FINs, or before 0.18.0 also an emptying
+    evict = 5,            // position = through; it discards what was unfinished
     timeout = 6,          // count = cumulative timeouts (feature level 2)
     requeue_counted = 7,  // as requeue, and count = cumulative requeues (feature level 2)
     finish_range = 8,     // position = first, count of positions (feature level 3)

@@ -30,6 +30,16 @@ void requeue(ChannelImage& image, const WalCommand& command) {
   if (command.kind == WalCommand::Kind::requeue && !known) ++image.requeue_count;
 }
 
+void note_discards(ChannelImage& image, Position through) {
+  if (through <= image.ack_floor) return;
+  const PositionSet& acknowledged = image.acknowledged;
+  for (Position first = acknowledged.next_clear(image.ack_floor + 1); first != 0 && first <= through;) {
+    const std::optional<Position> end = acknowledged.next_set(first);
+    image.discards.add({first, end ? std::min(*end - 1, through) : through});
+    first = end ? acknowledged.next_clear(*end) : 0;
+  }
+}
+
 void finish_through(ChannelImage& image, Position through) {
   image.ack_floor = std::max(image.ack_floor, through);
   image.requeued_until_ms.erase(image.requeued_until_ms.begin(), image.requeued_until_ms.upper_bound(through));
@@ -53,6 +63,8 @@ bool advance_floor(ChannelImage& image) {
 void apply(ChannelImage& image, const WalCommand& command) {
   switch (command.kind) {
     case WalCommand::Kind::finish:
+      if (command.id == kDiscardedId && !finished(image, command.position))
+        image.discards.add({command.position, command.position});
       finish(image, {command.position, command.position});
       return;
     case WalCommand::Kind::finish_range:
@@ -64,8 +76,10 @@ void apply(ChannelImage& image, const WalCommand& command) {
     case WalCommand::Kind::pause:
       image.paused = command.paused;
       return;
-    case WalCommand::Kind::empty:
     case WalCommand::Kind::evict:
+      note_discards(image, command.position);
+      [[fallthrough]];
+    case WalCommand::Kind::empty:
       finish_through(image, command.position);
       return;
     case WalCommand::Kind::timeout:

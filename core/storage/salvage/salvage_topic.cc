@@ -150,6 +150,7 @@ void TopicSalvage::take_channels() {
 void TopicSalvage::restore_channel(const std::string& stem, const std::string& why) {
   ChannelImage fresh;
   fresh.name = from_hex(stem).value_or("");
+  fresh.discards.doubtful_through = UINT64_MAX;  // The WAL may finish messages that the lost checkpoint called discarded.
   const std::string name = "channels/" + stem + std::string(kCheckpointSuffix);
   new_checkpoints_[dir_ + "/" + name] = encode_checkpoint(fresh);
   lines_.push_back(

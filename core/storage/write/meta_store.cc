@@ -11,6 +11,7 @@ MetaStore::MetaStore(io::Host& host, ScriptRetries& retries, std::string path, c
       path_(std::move(path)),
       node_id_(stored.node_id),
       journal_epoch_(stored.journal_epoch),
+      tracked_(stored.tracked_sequence != 0 ? stored.tracked_sequence : stored.next_sequence),
       found_(found_sequence),
       first_(stored.next_sequence),
       next_(stored.next_sequence),
@@ -39,6 +40,7 @@ void MetaStore::settle() {
   BrokerMeta meta;
   meta.node_id = node_id_;
   meta.journal_epoch = journal_epoch_;
+  meta.tracked_sequence = tracked_;
   meta.next_sequence = reserve_writing_;
   meta.registry_revision = revision_writing_;
   script_->replace_file(path_, encode_broker_meta(meta));

@@ -24,6 +24,7 @@ class MetaStore {
   MessageId newest_id() const { return node_id_ << 48 | (next_ - 1); }  // every later id is higher
   MessageId newest_id_at_start() const { return node_id_ << 48 | (first_ - 1); }
   MessageId newest_id_found() const { return node_id_ << 48 | (found_ - 1); }  // The start has skipped the ids behind it.
+  MessageId first_tracked_id() const { return node_id_ << 48 | tracked_; }     // BrokerMeta::tracked_sequence
   void bump_revision() { ++revision_wanted_; }
   std::uint64_t revision() const { return revision_stored_; }
   std::uint64_t revision_wanted() const { return revision_wanted_; }  // above revision() while a change is not stored
@@ -39,7 +40,7 @@ class MetaStore {
   io::Host& host_;
   ScriptRetries& retries_;
   std::string path_;
-  std::uint64_t node_id_, journal_epoch_;
+  std::uint64_t node_id_, journal_epoch_, tracked_;
   std::uint64_t found_, first_;   // before and after the start has raised the next sequence
   std::uint64_t next_;            // next sequence to give out
   std::uint64_t reserved_;        // durable exclusive end
