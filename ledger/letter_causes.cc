@@ -18,7 +18,8 @@ void Ledger::library_fin_sent(ConsumerRef ref, std::string_view id, bool handled
   req_sent(ref, id, 0, now);
   Copy* copy = copy_with_id(consumers_[ref], id);
   if (copy == nullptr) return;
-  channels_[consumers_[ref].channel].departures[by_id_.at(std::string(id))].finished_by_library = true;
+  Departure& departure = channels_[consumers_[ref].channel].departures[by_id_.at(std::string(id))];
+  departure.finished_by_library = departure.fin_sent = true;
   if (!handled) return;
   ++copy->fins_open;
   copy->settled_at = std::max(copy->settled_at, now.mono);

@@ -63,7 +63,7 @@ void LetterLog::keep(ChannelLane& lane, MessageId id, std::string_view said) {
 
 std::uint64_t LetterLog::add_letter(LetterRecord letter) {
   RQ_CHECK(letter.kind == Kind::letter && letter.original_id <= letter.message_id);
-  unsettled_[letter.letter_id] = {letter.target};
+  unsettled_[letter.letter_id] = {letter.target, letter.message_id};
   return append(std::move(letter));
 }
 

@@ -7,7 +7,8 @@
 //  I1 A record is durable before what it describes: an error before the command that makes its message dead, and a letter's or a
 //     copy's before that message is appended. Only on a nearly full volume does an error stay in memory until the move.
 //  I2 So a recorded letter may never be stored. It is unsettled, and no part of any lineage, until it is durable. If its publish
-//     fails, or a start does not find it, it is abandoned and its record is removed. A mark says that none is unsettled.
+//     fails, or a start finds neither it nor its message finished, it is abandoned and its record is removed. A mark says
+//     that none is unsettled.
 //  I3 A record stays while the dead letter, its message or its copy is stored.
 //  I4 Memory holds kPagesMax files, those that are being written, and a summary of three bytes for each record.
 //  I5 A file is appended to only by the process that has made it, and is not read while it is replaced.
@@ -57,6 +58,7 @@ class LetterLog final : public Job, public ErrorKeeper {
   };
   struct Unsettled {
     std::uint32_t target = 0;
+    MessageId message = 0;
     bool abandoned = false;
   };
   const std::vector<LetterFile>& files() const { return files_; }   // ascending
@@ -93,6 +95,7 @@ class LetterLog final : public Job, public ErrorKeeper {
   void on_listed();
   void take_stored(const storage::LetterRecords& stored);
   bool check_unsettled();
+  bool settle_moved(Topic& topic, const ChannelLane& lane);
   void import_recent();
 
   // letter_log_collect.cc
@@ -132,7 +135,8 @@ class LetterLog final : public Job, public ErrorKeeper {
 
   std::vector<io::DirEntry> unloaded_;
   std::vector<std::string> awaiting_salvage_;
-  std::map<std::uint32_t, IdLookup> checks_;  // by target
+  std::map<std::uint32_t, IdLookup> checks_;         // of the letters, by target
+  std::map<std::uint64_t, IdLookup> source_checks_;  // of their messages, by lane
 
   Instant collect_at_{};
   std::optional<std::uint64_t> sweep_;     // the number of the file at which it goes on

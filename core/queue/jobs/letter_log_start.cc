@@ -40,7 +40,7 @@ void LetterLog::take_stored(const storage::LetterRecords& stored) {
     const bool stale = id > shared_.meta->newest_id_found();  // It is from after the backup that was restored here.
     if (!stale) newest_id_ = std::max(newest_id_, id);
     if (record.kind == Kind::mark && !stale && marked_file_ == 0) marked_file_ = number;
-    if (record.kind == Kind::letter && marked_file_ == 0) unsettled_[id] = {record.target};
+    if (record.kind == Kind::letter && marked_file_ == 0) unsettled_[id] = {record.target, record.message_id};
   }
   unloaded_.pop_back();
   if (!unloaded_.empty()) return read(storage::parse_letter_file_name(unloaded_.back().name).value());
@@ -54,7 +54,7 @@ void LetterLog::take_stored(const storage::LetterRecords& stored) {
 
 // False while an index is being read.
 bool LetterLog::check_unsettled() {
-  if (unsettled_.empty()) return true;
+  if (checks_.empty()) return true;
   for (const auto& [name, topic] : topics_) {
     const auto check = checks_.find(letter_target_key(name));
     if (check != checks_.end() && topic->live() && !check->second.advance(shared_, *topic)) return false;
@@ -65,9 +65,30 @@ bool LetterLog::check_unsettled() {
   std::erase_if(unsettled_, [&](const auto& each) {
     return checks_.at(each.second.target).find(each.first) != nullptr || awaits_salvage(each.second.target);
   });
+  for (const auto& [name, topic] : topics_)
+    for (const auto& [channel, lane] : topic->lanes())
+      if (!unsettled_.empty() && topic->live() && !settle_moved(*topic, *lane)) return false;
   for (auto& [id, letter] : unsettled_) letter.abandoned = true;
   checks_.clear();
+  source_checks_.clear();
   mark();
+  return true;
+}
+
+// A letter can be consumed and collected before its mark is durable. Its message was finished only after it had been stored.
+bool LetterLog::settle_moved(Topic& topic, const ChannelLane& lane) {
+  const std::uint32_t target =
+      letter_target_key(dead_letter_target(topic.name(), lane.channel().name(), shared_.options.dead_letters.suffix));
+  std::vector<MessageId> messages;
+  for (const auto& [id, letter] : unsettled_)
+    if (letter.target == target) messages.push_back(letter.message);
+  if (messages.empty()) return true;
+  IdLookup& lookup = source_checks_.try_emplace(lane.serial(), std::move(messages)).first->second;
+  if (!lookup.advance(shared_, topic)) return false;
+  std::erase_if(unsettled_, [&](const auto& each) {
+    const MessageMeta* message = each.second.target == target ? lookup.find(each.second.message) : nullptr;
+    return message != nullptr && lane.channel().is_finished(message->position);
+  });
   return true;
 }
 

@@ -25,8 +25,10 @@ JobState end_of(const Tracer::Place& place, const MessageMeta& message) {
   if (topic.cancelled.in_time(place.channel, position)) return JobState::finished;
   if (lane == nullptr)
     return untracked || position <= topic.manifest->routed_through ? JobState::finished_or_discarded : JobState::discarded;
-  const bool doubtful =
-      position <= lane->channel().discards().doubtful_through || (untracked && lane->finished_at_start.contains(position));
+  // A request can take several turns. If the message was collected meanwhile, the record of its discard went with it.
+  const bool collected = topic.disk() != nullptr && position < topic.disk()->earliest_position();
+  const bool doubtful = collected || position <= lane->channel().discards().doubtful_through ||
+                        (untracked && lane->finished_at_start.contains(position));
   return doubtful ? JobState::finished_or_discarded : JobState::finished;
 }
 
