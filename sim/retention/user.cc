@@ -33,7 +33,7 @@ void User::clean_up() {
   h_.disk().put("topics.toml", kNoTopics);
   h_.run_for(3'500);
   must("/topic/delete?topic=t");
-  for (const auto& [channel, letters] : letters_) must("/topic/delete?topic=t." + channel + ".DLQ");
+  for (const char* channel : {"a", "b", "elsewhere"}) h_.http("POST", std::string("/topic/delete?topic=t.") + channel + ".DLQ");
   h_.run_for(100);
   for (const std::string& path : h_.disk().files())
     stock_.expect(path.find("/topics/") == path.npos, "S10: a deletion leaves " + path);

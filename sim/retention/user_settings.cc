@@ -33,10 +33,11 @@ std::optional<User::Stock::Terms> User::write_file() {
   }
   if (plan_.history != 0) terms.keep_ms = 1'000 * kKeepSeconds[random_.below(std::size(kKeepSeconds))];
   const std::uint64_t slip = plan_.slips != 0 && random_.chance(400) ? one_to(3) : 0;
-  const std::string text =
-      fmt::format("[[{}]]\nname = '{}'\nmax_backlog_bytes = {}\noverflow = '{}'\nkeep_finished_seconds = {}\n",
-                  slip == 1 ? "topic" : "topics", random_.chance(512) ? "t" : "*", terms.limit_bytes,
-                  terms.drop_oldest ? "drop_oldest" : "refuse", terms.keep_ms / 1'000);
+  std::string text = fmt::format("[[{}]]\nname = '{}'\nmax_backlog_bytes = {}\noverflow = '{}'\nkeep_finished_seconds = {}\n",
+                                 slip == 1 ? "topic" : "topics", random_.chance(512) ? "t" : "*", terms.limit_bytes,
+                                 terms.drop_oldest ? "drop_oldest" : "refuse", terms.keep_ms / 1'000);
+  // The count covers only the limit of "t", which its dead-letter Topics would otherwise inherit.
+  for (const char* channel : {"a", "b", "elsewhere"}) text += fmt::format("[[topics]]\nname = 't.{}.DLQ'\n", channel);
   h_.disk().put("topics.toml", slip == 2 ? "" : text);
   if (slip == 3) h_.disk().remove("topics.toml");
   has_invalid_file_ = slip == 1 || slip == 2;
