@@ -39,18 +39,24 @@ bool FileRead::poll(DiskCall call) {
         return finish(Result::failed);
       }
       file_ = call.op.file();
-      content_.resize(std::min(stat_.bytes, bytes_max_));
+      content_.resize(prefix_ ? std::min(stat_.bytes, bytes_max_) : stat_.bytes + 1);
       state_ = State::read;
       call.disk.read(call.op, file_, 0, std::as_writable_bytes(std::span(content_.data(), content_.size())));
       return false;
     case State::read:
+      // The extra byte shows that a longer file has taken its place since the stat. Its first part alone might be valid too.
+      if (!error && !prefix_ && call.op.value == content_.size() && content_.size() <= bytes_max_) {
+        content_.resize(std::min(2 * content_.size(), bytes_max_ + 1));
+        call.disk.read(call.op, file_, 0, std::as_writable_bytes(std::span(content_.data(), content_.size())));
+        return false;
+      }
       if (error && error.code != Errc::eof) error_ = error;
       content_.resize(error ? 0 : call.op.value);
       state_ = State::close;
       call.disk.close(call.op, file_);
       return false;
     case State::close:
-      return finish(error_ ? Result::failed : Result::ok);
+      return finish(error_ ? Result::failed : content_.size() > bytes_max_ ? Result::too_large : Result::ok);
   }
   return true;
 }
