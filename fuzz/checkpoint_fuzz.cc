@@ -4,6 +4,7 @@
 
 #include "core/storage/format/checkpoint.h"
 #include "core/storage/format/frame.h"
+#include "core/storage/format/packed_positions.h"
 
 using namespace rq;
 using namespace rq::storage;
@@ -28,6 +29,10 @@ void try_file(ConstBuf file) {
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   const ConstBuf input = std::as_bytes(std::span(data, size));
   try_file(input);
+  if (const auto positions = unpack_positions(text_of(input))) {
+    positions->check_invariants();
+    if (unpack_positions(pack_positions(*positions)) != positions) std::abort();
+  }
   std::string framed;
   put_frame(framed, "RCC7", input);
   try_file(bytes_of(framed));

@@ -19,7 +19,7 @@ namespace {
 // What the routes for peek, dead letters and policies accept is within their limits.
 void check_arguments(std::string_view query) {
   using namespace rq::broker;
-  for (const Route route : {Route::peek, Route::dead_letters})
+  for (const Route route : {Route::peek, Route::dead_letters, Route::blocked_keys})
     if (const auto peek = parse_peek(route, query))
       RQ_CHECK(rq::nsq::valid_name(peek->topic) && peek->limit >= 1 && peek->limit <= kPeekMessagesMax);
   for (const Route route : {Route::letters_redrive, Route::letters_redrive_ids, Route::letters_purge, Route::letters_move})

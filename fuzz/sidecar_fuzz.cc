@@ -33,7 +33,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   if (header.entry_offset(messages) != size) std::abort();
   for (std::uint32_t i = 0; i < messages; ++i) {
     MessageMeta meta;
-    if (decode_metadata_entry(file.subspan(header.entry_offset(i), kMetadataEntryBytes), segment_bytes, meta) != nullptr)
+    if (decode_metadata_entry(file.subspan(header.entry_offset(i), kMetadataEntryBytes), header, meta) != nullptr)
       complete = false;
     else if (meta.body_offset + meta.body_bytes > segment_bytes)
       std::abort();

@@ -67,6 +67,10 @@ std::string purge_target(const Letters& letters) {
   return target_of("/v1/dead-letters/purge", {{"topic", topic}, {"channel", channel}, {"via", via}, {"tail", tail}});
 }
 
+std::string key_retry_target(std::string_view topic, std::string_view channel, std::string_view id) {
+  return target_of("/v1/blocked-keys/retry", {{"topic", topic}, {"channel", channel}, {"id", id}});
+}
+
 std::string move_target(std::string_view topic, std::string_view channel, std::string_view id) {
   return target_of("/v1/dead-letters/move", {{"topic", topic}, {"channel", channel}, {"id", id}});
 }

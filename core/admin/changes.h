@@ -37,6 +37,7 @@ std::string purge_target(const Letters& letters);
 std::string redrive_ids_target(const Letters& letters, std::string_view ids);
 std::string purge_ids_target(const Letters& letters, std::string_view ids);
 std::string cancel_target(std::string_view topic, std::string_view channel, std::string_view ids);
+std::string key_retry_target(std::string_view topic, std::string_view channel, std::string_view id);
 std::string move_target(std::string_view topic, std::string_view channel, std::string_view id);
 
 }  // namespace rq::admin

@@ -12,9 +12,17 @@ namespace rq {
 
 struct Rate {
   static constexpr std::uint64_t kRunsMax = 1'000'000;
+  // A worker behind a proxy needs several round trips for a job. A Broker makes up for starts that are late by up to this much.
+  static constexpr std::int64_t kSlackNs = 100 * kMillisecond;
 
   std::uint64_t runs = 0;  // 0: no limit
   std::int64_t per_ns = kSecond;
+
+  // Between two starts, rounded up. 0 without a limit.
+  std::int64_t interval_ns() const {
+    const auto count = static_cast<std::int64_t>(runs);
+    return count == 0 ? 0 : (per_ns + count - 1) / count;
+  }
   bool operator==(const Rate&) const = default;
 };
 

@@ -50,12 +50,15 @@ queue::EngineOptions engine_options(const Config& config, const Process& process
   o.publish_worker_idle_seconds = config.queue.publish_worker_idle_seconds;
   o.bootstrap_retention_seconds = config.queue.bootstrap_retention_seconds;
   o.max_defer_ms = static_cast<std::int64_t>(config.queue.max_defer_ms);
+  o.message_timeout_ms = static_cast<std::int64_t>(config.queue.message_timeout_ms);
   o.max_message_timeout_ms = static_cast<std::int64_t>(config.queue.max_message_timeout_ms);
   o.node_delivery_inflight_bytes = config.limits.node_delivery_inflight_bytes;
   o.connection_delivery_inflight_bytes = config.limits.connection_delivery_inflight_bytes;
   o.payload_read_queue = config.storage.payload_read_queue;
   o.node_delivery_inflight_messages = config.limits.node_delivery_inflight_messages;
   o.dead_letters.max_delivery_attempts = config.queue.max_delivery_attempts;
+  o.dead_letters.attempts_were_chosen = config.gives("queue.max_delivery_attempts") ||
+                                        config.queue.max_delivery_attempts != queue::DeadLetterSettings{}.max_delivery_attempts;
   o.dead_letters.message_retention_seconds = config.queue.message_retention_seconds;
   o.dead_letters.suffix = config.queue.dead_letter_suffix;
   o.max_channel_consumers = config.limits.max_channel_consumers;

@@ -74,9 +74,10 @@ std::string_view reason_of(const Owner& owner, const diagnosis::Flow& flow, cons
   if (owner.waiting == 0) return owner.counts.requeues_since_finish > 0 ? "retrying" : "only_deferred";
   if (owner.paused) return owner.topic_paused ? "topic_paused" : "channel_paused";
   if (const std::string& limit = owner.counts.limited_by; !limit.empty())
-    return limit == wire::kLimitedByRate   ? "limited_by_rate"
-           : limit == wire::kLimitedByKeys ? "limited_by_max_running_per_key"
-                                           : "limited_by_max_running";
+    return limit == wire::kLimitedByRate      ? "limited_by_rate"
+           : limit == wire::kLimitedByKeyRate ? "limited_by_rate_per_key"
+           : limit == wire::kLimitedByKeys    ? "limited_by_max_running_per_key"
+                                              : "limited_by_max_running";
   return flow.http() ? reason_with_http(owner, *flow.http(), workers) : reason_with_nsq(owner, *flow.nsq());
 }
 

@@ -82,7 +82,7 @@ void TopicsJson::put_channel(JsonWriter& json, const Topic& topic, const Channel
   std::uint64_t http_clients = 0;
   for (const wire::ChannelCounts* share : channel.shares) http_clients += share->http_clients;
   if (http_clients > 0) json.key("http_clients").value(http_clients);
-  const auto rate = [&](std::uint64_t ChannelRates::*which) {
+  const auto rate = [&](std::uint64_t ChannelRates::* which) {
     return channel.rates ? std::optional((*channel.rates).*which) : std::nullopt;
   };
   put_rate(json.key("finished_per_second"), rate(&ChannelRates::finished));
@@ -103,8 +103,9 @@ void TopicsJson::put_channel(JsonWriter& json, const Topic& topic, const Channel
   if (channel.max_deliveries) json.key("max_deliveries").value(*channel.max_deliveries);
   if (!channel.rate.empty()) json.key("rate").value(channel.rate);
   if (channel.max_running > 0) json.key("max_running").value(channel.max_running);
-  if (channel.max_running_per_key > 0)
-    json.key("max_running_per_key").value(channel.max_running_per_key).key("waiting_for_key").value(channel.waiting_for_key);
+  if (channel.max_running_per_key > 0) json.key("max_running_per_key").value(channel.max_running_per_key);
+  if (!channel.rate_per_key.empty()) json.key("rate_per_key").value(channel.rate_per_key);
+  if (channel.limits_keys()) json.key("waiting_for_key").value(channel.waiting_for_key);
   if (!channel.limited_by.empty()) json.key("limited_by").value(channel.limited_by);
   put_missing(json, channel.missing);
   json.end_object();

@@ -13,6 +13,7 @@
 #include "core/ctl/change/operation.h"
 #include "core/ctl/change/publish.h"
 #include "core/ctl/ctl.h"
+#include "core/ctl/inspect/blocked_keys.h"
 #include "core/ctl/inspect/consumers.h"
 #include "core/ctl/inspect/credential_use.h"
 #include "core/ctl/inspect/doctor.h"
@@ -35,6 +36,7 @@ std::unique_ptr<Task> make_task(Session& session) {
   if (action == Action::cancel) return std::make_unique<Cancel>(session);
   if (is_operation(action)) return std::make_unique<Operation>(session);
   if (action == Action::peek || action == Action::letters_list) return std::make_unique<Peek>(session);
+  if (action == Action::keys_blocked || action == Action::keys_retry) return std::make_unique<BlockedKeys>(session);
   if (action == Action::publish) return std::make_unique<Publish>(session);
   if (action == Action::consume) return std::make_unique<Consume>(session);
   if (action == Action::find) return std::make_unique<Find>(session);

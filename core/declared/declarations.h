@@ -22,7 +22,10 @@ struct Channel {
   Rate rate{};                                    // of deliveries to all its consumers
   std::uint64_t max_running = 0;                  // messages with a lease; 0 means no limit.
   std::uint64_t max_running_per_key = 0;          // started and unfinished messages; likewise
+  Rate rate_per_key{};
   bool operator==(const Channel&) const = default;
+
+  bool has_limit() const { return rate.runs > 0 || max_running > 0 || max_running_per_key > 0 || rate_per_key.runs > 0; }
 };
 
 enum class Overflow : std::uint8_t { refuse, drop_oldest };

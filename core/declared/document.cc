@@ -57,8 +57,7 @@ Defect defect_without_home(const Entry& entry) {
   constexpr std::string_view kFix = "needs a home for the Topic, such as home = 1, or each Broker would apply it separately";
   if (!entry.schedule.empty()) return fmt::format("its schedule {}", kFix);
   for (const Channel& channel : entry.channels)
-    if (channel.rate.runs > 0 || channel.max_running > 0 || channel.max_running_per_key > 0)
-      return fmt::format("the limit of Channel \"{}\" {}", channel.name, kFix);
+    if (channel.has_limit()) return fmt::format("the limit of Channel \"{}\" {}", channel.name, kFix);
   return std::nullopt;
 }
 
@@ -156,7 +155,7 @@ class EntryReader {
     if (setting.kind != Kind::rate) return read_number(setting, value, place, channel);
     const std::optional<Rate> rate = value.is_string() ? parse_rate(value.get_string()) : std::nullopt;
     if (!rate) return fmt::format("{}: expected {}, found {}", place, kRateExpected, shown_value(value));
-    channel.rate = *rate;
+    channel.*setting.rate = *rate;
     return std::nullopt;
   }
 
@@ -280,7 +279,9 @@ std::string file_text(const Declarations& declarations) {
       for (const Setting<Channel>& setting : channel_settings())
         if (const auto value = setting.get != nullptr ? setting.get(channel) : std::nullopt)
           text += fmt::format(", {} = {}", setting.key, *value);
-      if (channel.rate.runs > 0) text += fmt::format(", rate = \"{}\"", rate_text(channel.rate));
+      for (const Setting<Channel>& setting : channel_settings())
+        if (setting.rate != nullptr && (channel.*setting.rate).runs > 0)
+          text += fmt::format(", {} = \"{}\"", setting.key, rate_text(channel.*setting.rate));
       text += " }";
     }
     text += "]\n";

@@ -53,16 +53,20 @@ constexpr Setting<Channel> kChannelSettings[] = {
     numeric_setting<Channel, &Channel::max_deliveries>(
         "max_deliveries", "maxDeliveries", Kind::count,
         "How often a message is delivered before it becomes a dead letter. 0 means no limit. Without it the Broker's limit "
-        "applies."),
+        "applies, whose default spares jobs that keep their key's order."),
     {"rate", "rate", Kind::rate,
      "The maximum rate of deliveries to all the Channel's workers together, including retries, such as 10/s, 500/m or 100/h. "
-     "The Topic needs a home."},
+     "The Topic needs a home.",
+     nullptr, nullptr, &Channel::rate},
     numeric_setting<Channel, &Channel::max_running>(
         "max_running", "maxRunning", Kind::slots,
         "The most jobs that all the Channel's workers may hold at a time. The Topic needs a home."),
     numeric_setting<Channel, &Channel::max_running_per_key>(
         "max_running_per_key", "maxRunningPerKey", Kind::slots,
         "The most jobs with the same key that may be started and unfinished. With 1, they run in order. The Topic needs a home."),
+    {"rate_per_key", "ratePerKey", Kind::rate,
+     "The maximum rate of deliveries with the same key, including retries, such as 2/s or 100/m. The Topic needs a home.",
+     nullptr, nullptr, &Channel::rate_per_key},
 };
 
 }  // namespace

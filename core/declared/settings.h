@@ -39,6 +39,7 @@ struct Setting {
   // For the kinds that are numbers. `get` is empty while the setting has its default.
   std::optional<std::uint64_t> (*get)(const Owner&) = nullptr;
   void (*set)(Owner&, std::uint64_t) = nullptr;
+  Rate Owner::* rate = nullptr;  // for that kind
 };
 
 std::span<const Setting<Entry>> entry_settings();

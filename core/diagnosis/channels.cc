@@ -125,9 +125,17 @@ void Diagnoser::judge_delivery(const Topic& topic, const Channel& channel) {
   const auto owned = Flow::of(shares, grace);
   const Flow& flow = *owned;
   const bool owners_left_out = judge_readers(topic, channel, shares, flow);
-  const bool key_blocked = judge_keys(topic, channel, shares, is.waiting_seconds);
+  const bool key_blocked = judge_keys(topic, channel, shares);
   if (judge_consumers(topic, channel, flow)) return;
   if (is.blocked_by_gaps) return;  // judge_gaps() names the cause.
+  if (is.blocked && is.blocked_seconds >= grace && channel.waiting_for_key > 0)
+    return tell("channel_blocked", channel.waiting,
+                say("{} wait for their keys, and it has no room to look for other keys behind them; release the blocked keys, or "
+                    "raise limits.node_gap_bytes, or queue.max_ack_gap if that is set",
+                    "{}在等待各自的键，已没有空间查找其后的其他键；请解除被阻塞的键，或提高 limits.node_gap_bytes；"
+                    "若设置了 queue.max_ack_gap，也请提高它",
+                    messages(channel.waiting_for_key)),
+                {"keys blocked " + names, {}, is.blocked_seconds});
   if (is.blocked && is.blocked_seconds >= grace)
     return tell("channel_blocked", channel.waiting,
                 say("its oldest unfinished message holds the ack window, with {} behind it; peek shows that message first, and "

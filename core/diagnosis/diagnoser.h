@@ -78,7 +78,7 @@ class Diagnoser {
   void judge_proxied(const Topic& topic, const Channel& channel);
   void judge_refused_letters(const Topic& topic, const Channel& channel);
   // These return whether they have found something.
-  bool judge_keys(const Topic& topic, const Channel& channel, std::span<const Share> shares, std::uint64_t seconds);
+  bool judge_keys(const Topic& topic, const Channel& channel, std::span<const Share> shares);
   bool judge_readers(const Topic& topic, const Channel& channel, std::span<const Share> shares, const Flow& flow);
   bool judge_consumers(const Topic& topic, const Channel& channel, const Flow& flow);
   bool judge_expiries(const Topic& topic, const Channel& channel, const Flow& flow);

@@ -16,7 +16,8 @@ constexpr std::uint64_t kDelaysPerRequeue = 4;  // They take about as much room.
 struct GapHolder {
   std::string_view topic, channel;
   const wire::ChannelCounts* counts;
-  std::uint64_t size() const { return counts->delay_gaps / kDelaysPerRequeue + counts->requeue_gaps; }
+  std::uint64_t size() const { return (counts->delay_gaps + counts->key_gaps) / kDelaysPerRequeue + counts->requeue_gaps; }
+  bool waits_for_keys() const { return 2 * (counts->key_gaps / kDelaysPerRequeue) > size(); }
 };
 
 GapHolder largest_holder(std::span<const wire::MergedTopic> topics, std::string_view owner, GapHolder largest) {
@@ -30,6 +31,17 @@ GapHolder largest_holder(std::span<const wire::MergedTopic> topics, std::string_
           largest = each;
       }
   return largest;
+}
+
+Text key_gaps_text(const GapHolder& holder) {
+  const wire::ChannelCounts& counts = *holder.counts;
+  const Text cause = say("jobs of {}/{} that wait for their keys cause {}", "{}/{} 中等待各自键的任务造成 {} 个", holder.topic,
+                         holder.channel, grouped(counts.key_gaps));
+  if (counts.key_blocker_id.empty())
+    return say("{}; publish a large import to a Topic of its own", "{}；请将大批量导入发布到单独的 Topic", cause);
+  return say("{}, and {} of them are behind job {}; fix what holds that job up, or give it up with `keys skip`",
+             "{}，其中 {} 条排在任务 {} 之后；请排除该任务受阻的原因，或用 `keys skip` 放弃它", cause,
+             grouped(counts.key_blocker_waiting), counts.key_blocker_id);
 }
 
 }  // namespace
@@ -51,6 +63,10 @@ void Diagnoser::judge_gaps(const Topic& topic, const Channel& channel) {
                                "它在 {} 上已达到空隙上限，不再投递新消息", owner)
                          : say("on {} it uses or will use {} % of the limit on gaps, and new messages stop at 100 %",
                                "它在 {} 上已用掉或将用掉空隙上限的 {}%，达到上限后新消息将暂停投递", owner, counts.gap_percent);
+  const std::string_view code = blocked ? "channel_blocked" : "gaps_filling";
+  if (holder.waits_for_keys())
+    return report(code, topic.name, channel.name, counts.depth, say("{}; {}", "{}；{}", state, key_gaps_text(holder)),
+                  {fmt::format("keys blocked {} {}", holder.topic, holder.channel)});
   Text cure = delays ? say("publish long delays to a Topic of their own in the order of their due times, add Brokers, or "
                            "raise limits.node_gap_bytes, which does not help a Channel beyond 2 million gaps",
                            "请按到期顺序将长延迟消息发布到单独的 Topic、增加 Broker，或提高 limits.node_gap_bytes"
@@ -67,8 +83,7 @@ void Diagnoser::judge_gaps(const Topic& topic, const Channel& channel) {
   if (holder.counts != &counts)
     cause = say("the most gaps there belong to {}/{}, where {}", "该 Broker 上空隙最多的是 {}/{}，其中{}", holder.topic,
                 holder.channel, cause);
-  report(blocked ? "channel_blocked" : "gaps_filling", topic.name, channel.name, counts.depth,
-         say("{}; {}; {}", "{}；{}；{}", state, cause, cure),
+  report(code, topic.name, channel.name, counts.depth, say("{}; {}; {}", "{}；{}；{}", state, cause, cure),
          {delays ? fmt::format("peek {} {} --state deferred", holder.topic, holder.channel)
                  : fmt::format("clients {} {}", holder.topic, holder.channel)});
 }

@@ -125,17 +125,26 @@ void Diagnoser::judge_schedule(const Topic& topic) {
   }
 }
 
-bool Diagnoser::judge_keys(const Topic& topic, const Channel& channel, std::span<const Share> shares, std::uint64_t seconds) {
-  const auto worst = std::ranges::max_element(shares, {}, [](const Share& share) { return share.counts->key_blocker_waiting; });
-  if (worst == shares.end() || worst->counts->key_blocker_waiting == 0 || seconds < options_.grace_seconds) return false;
+// A job that fails for good keeps its Topic's files and its Broker even if nothing waits behind it.
+bool Diagnoser::judge_keys(const Topic& topic, const Channel& channel, std::span<const Share> shares) {
+  const Share* worst = nullptr;
+  for (const Share& share : shares)
+    if (share.counts->key_blocker_attempts >= wire::kBlockerAttemptsMin && !share.paused && !share.stalled &&
+        (worst == nullptr || share.counts->key_blocker_waiting > worst->counts->key_blocker_waiting))
+      worst = &share;
+  if (worst == nullptr || worst->age_seconds < options_.grace_seconds) return false;
   const wire::ChannelCounts& counts = *worst->counts;
-  report("key_blocked", topic.name, channel.name, counts.key_blocker_waiting,
-         say("job {0} has had {1} attempts, with {2} of the same key behind it; fix what makes it fail, or let them pass with "
-             "`dead-letters move`",
-             "任务 {0} 已尝试 {1} 次，其后有 {2}使用同一个键；请排除它失败的原因，或用 `dead-letters move` 将它移走",
+  const Text others = channel.blocked_keys > 1
+                          ? say(", and {} keys are blocked in all", "，共有 {} 个键被阻塞", grouped(channel.blocked_keys))
+                          : say("", "");
+  report("key_blocked", topic.name, channel.name, counts.key_blocker_waiting + 1,
+         say("job {0} has had {1} attempts, with {2} of the same key behind it{3}; until it ends, they count against the size "
+             "limit and hold up a scale-down; fix what makes it fail, or give it up with `keys skip`",
+             "任务 {0} 已尝试 {1} 次，其后有 {2}使用同一个键{3}；在它结束前，这些消息会占用容量上限并阻碍缩容；"
+             "请排除它失败的原因，或用 `keys skip` 放弃它",
              counts.key_blocker_id, counts.key_blocker_attempts,
-             counted(counts.key_blocker_waiting, "waiting message", "条等待中的消息")),
-         {fmt::format("peek {} {} --id {}", topic.name, channel.name, counts.key_blocker_id), {}, seconds});
+             counted(counts.key_blocker_waiting, "waiting message", "条等待中的消息"), others),
+         {fmt::format("keys blocked {} {}", topic.name, channel.name), {}, worst->age_seconds});
   return true;
 }
 
@@ -144,6 +153,9 @@ static Text limit_of(const wire::MergedChannel& channel) {
 }
 
 Text Diagnoser::limit_text(const Channel& channel) {
+  if (channel.limited_by == wire::kLimitedByKeys && channel.max_running_per_key == 1)
+    return say("they wait for earlier jobs of their keys, which keeps them in order; only faster jobs or more keys would help",
+               "它们在等待同一个键的更早任务，以保持顺序；只有加快任务或使用更多的键才有帮助");
   return say("its {} holds them back; raise that limit if they shouldn't wait", "受其 {}限制；若不应等待，请提高该限额",
              limit_of(channel));
 }

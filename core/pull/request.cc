@@ -21,9 +21,12 @@ struct VerbRow {
 };
 // In the order of Verb.
 constexpr VerbRow kVerbs[] = {
-    {"/v1/receive", "topic, channel, wait, lease, max"}, {"/v1/waiting", "topic, channel, wait"},
-    {"/v1/finish", "topic, channel, receipt, receipts"}, {"/v1/requeue", "topic, channel, receipt, receipts, defer, attempt"},
-    {"/v1/reject", "topic, channel, receipt, receipts"}, {"/v1/extend", "topic, channel, receipt, receipts, lease"},
+    {"/v1/receive", "topic, channel, wait, lease, max"},
+    {"/v1/waiting", "topic, channel, wait"},
+    {"/v1/finish", "topic, channel, receipt, receipts"},
+    {"/v1/requeue", "topic, channel, receipt, receipts, defer, attempt, pause_key"},
+    {"/v1/reject", "topic, channel, receipt, receipts"},
+    {"/v1/extend", "topic, channel, receipt, receipts, lease"},
 };
 
 const VerbRow& row_of(Verb verb) { return kVerbs[static_cast<std::size_t>(verb)]; }
@@ -83,6 +86,11 @@ Refusal read_options(const http::Query& query, Request& out) {
   if (const std::string* text = query.find("attempt")) {
     if (*text != "true" && *text != "false") return bad_argument("attempt must be true or false");
     out.counts_attempt = *text == "true";
+  }
+  if (const std::string* text = query.find("pause_key")) {
+    if (*text != "true" && *text != "false") return bad_argument("pause_key must be true or false");
+    if (*text == "true" && query.find("defer") == nullptr) return bad_argument("pause_key needs defer, which says for how long");
+    out.pauses_key = *text == "true" && out.defer_ms > 0;
   }
   return std::nullopt;
 }
@@ -187,6 +195,7 @@ std::string Request::target() const {
   if (defer_ms > 0) out += fmt::format("&defer={}", defer_ms);
   if (max) out += fmt::format("&max={}", *max);
   if (counts_attempt) out += fmt::format("&attempt={}", *counts_attempt);
+  if (pauses_key) out += "&pause_key=true";
   return out;
 }
 

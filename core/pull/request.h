@@ -74,6 +74,7 @@ struct Request {
   bool lists_receipts = false;           // It came with `receipts`, so the response is a list too.
   std::optional<std::uint32_t> max{};    // With it, the response is a batch.
   std::optional<bool> counts_attempt{};  // of a requeue; false gives the job back
+  bool pauses_key = false;               // of a requeue, for its delay
 
   std::string target() const;  // parse() reads the same request from it
   bool operator==(const Request&) const = default;

@@ -113,8 +113,8 @@ Outcome Engine::publish(std::string_view topic, std::vector<Slice> bodies, std::
     if (body.size() > impl.options.max_message_bytes) return {Code::message_too_large, {}};
   }
   RQ_CHECK(attributes.empty() || impl.shared.has_keys());
-  if (impl.shared.has_keys()) storage::add_envelopes(bodies, attributes);
-  const std::uint64_t encoded = storage::TopicLog::encoded_bytes(bodies);
+  const std::uint64_t envelopes = impl.shared.has_keys() ? storage::envelopes_bytes(bodies, attributes) : 0;
+  const std::uint64_t encoded = storage::TopicLog::encoded_bytes(bodies) + envelopes;
   const std::uint64_t payload_max = impl.options.feature_level >= 2 ? storage::kPayloadBytesMax : storage::kPayloadBytesMaxLevel1;
   if (encoded - storage::kRecordHeaderBytes > payload_max)
     return {Code::batch_too_large,
@@ -135,6 +135,7 @@ Outcome Engine::publish(std::string_view topic, std::vector<Slice> bodies, std::
   if (commits && !impl.has_worker_for(found)) return {Code::worker_limit, "all publish workers are busy", Limit::workers};
   if (found == nullptr) found = &impl.topics.create(std::string(topic));
   if (commits) found->publisher.use_worker(now.mono);
+  if (envelopes > 0) storage::add_envelopes(bodies, attributes);
   found->publisher.add({waiter, std::move(bodies), defer_ms, encoded, now.mono});
   return {};
 }
@@ -331,12 +332,17 @@ Code Engine::requeue(ConsumerId id, MessageId message, std::int64_t delay_ms, No
     delay_ms = std::min(rejection_delay_ms(consumer->lane->channel().attempts_in_flight(message)), impl_->options.max_defer_ms);
   const std::int64_t delay = std::clamp<std::int64_t>(delay_ms, 0, requeue_ms_max(id));
   const std::uint64_t dead_before = consumer->lane->channel().dead_count();
+  const std::uint16_t attempts = consumer->lane->channel().attempts_in_flight(message);
+  const bool blocks_key = consumer->lane->channel().blocks_its_key(message);
   if (!rejects) consumer->lane->note_handled(*consumer, message);
   const Held held = consumer->lane->channel().requeue(id, message, delay, now, command, rejects);
   if (held != Held::ok) consumer->library.note_refused_response();
   if (held != Held::ok) return code_of(held);
-  if (!error.empty() && consumer->lane->channel().dead_count() > dead_before)
+  if (!error.empty() && consumer->lane->channel().dead_count() > dead_before) {
     impl_->letter_log.keep(*consumer->lane, message, error);
+  } else if (!error.empty() && blocks_key) {
+    impl_->letter_log.keep_of_retry(*consumer->lane, message, attempts, error);
+  }
   consumer->lane->commit(command, {.consumer = id, .id = message, .requeue = true}, now);
   consumer->lane->mark();
   return Code::ok;
@@ -351,7 +357,7 @@ Code Engine::touch(ConsumerId id, MessageId message, Now now, std::optional<std:
   if (held != Held::ok) return code_of(held);
   if (consumer->lane->topic().policy().ttl_discard) {
     if (const auto timestamp_ns = consumer->lane->channel().timestamp_in_flight(message))
-      consumer->lane->channel().cap_lease(message, consumer->lane->topic().expiry.lease_limit(*timestamp_ns, now));
+      consumer->lane->cap_lease_at_ttl(message, *timestamp_ns, now);
   }
   consumer->lane->mark();
   return Code::ok;

@@ -48,10 +48,7 @@ std::int64_t Engine::lease_ms_max(std::string_view topic) const {
 // A misspelt Channel would get every job of the Topic, and run them without the limit.
 Outcome Engine::Impl::check_new_channel(std::string_view topic, std::string_view channel, Now now) const {
   const declared::Entry* entry = shared.entry_of(topic);
-  const auto is_limited = [](const declared::Channel& each) {
-    return each.rate.runs > 0 || each.max_running > 0 || each.max_running_per_key > 0;
-  };
-  if (entry == nullptr || std::ranges::none_of(entry->channels, is_limited)) return {};
+  if (entry == nullptr || std::ranges::none_of(entry->channels, &declared::Channel::has_limit)) return {};
   if (nsq::ephemeral_name(channel) || entry->channel(channel) != nullptr) return {};
   if (Topic* found = topics.live(topic)) {
     const ChannelLane* lane = found->lane(channel);

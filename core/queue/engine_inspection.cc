@@ -1,4 +1,4 @@
-// The Engine's calls for peek, transfers, cancels and the answers of discovery.
+// The Engine's calls for peek, transfers, cancels, blocked keys and the answers of discovery.
 #include <utility>
 
 #include "core/base/hex.h"
@@ -60,6 +60,24 @@ void Engine::cancel_messages(CancelRequest request, WaiterId waiter) {
   if (refused.ok() && !request.channel.empty() && !nsq::valid_name(request.channel)) refused = {Code::bad_channel_name, {}};
   if (!refused.ok()) return impl_->shared.events.cancelled.push_back({.waiter = waiter, .outcome = std::move(refused)});
   impl_->cancels.request(std::move(request), waiter);
+}
+
+void Engine::retry_blocking_job(std::string_view topic, std::string_view channel, MessageId id, WaiterId waiter, Now now) {
+  const auto refuse = [&](Outcome outcome) { impl_->shared.events.admin.push_back({waiter, std::move(outcome)}); };
+  if (Outcome refused = impl_->check_call(topic, std::nullopt); !refused.ok()) return refuse(std::move(refused));
+  if (impl_->shared.frozen) return refuse({Code::frozen, "deliveries are frozen, so the files must not change"});
+  const std::expected<Backlog, Outcome> backlog = Backlog::find(impl_->shared, impl_->topics, topic, channel, now);
+  if (!backlog) return refuse(backlog.error());
+  ChannelLane* lane = backlog->lane();
+  std::optional<storage::WalCommand> command;
+  using Retried = Channel::Retried;
+  const Retried retried = lane == nullptr  ? Retried::not_blocking
+                          : lane->removing ? Retried::not_known_yet
+                                           : lane->channel().retry_now(id, now, command);
+  if (retried == Retried::not_known_yet) return refuse({Code::busy, "the Channel is still looking up its keys"});
+  if (retried == Retried::not_blocking) return refuse({Code::message_not_found, "no job with this id holds a slot of its key"});
+  lane->commit(command, {.reply = waiter}, now);
+  lane->mark();
 }
 
 void Engine::follow_owners(const OwnersAnswer& answer, Now now) {

@@ -42,6 +42,12 @@ Code Engine::give_back(ConsumerId consumer, MessageId id, std::int64_t delay_ms,
   return Code::ok;
 }
 
+void Engine::pause_key(ConsumerId consumer, MessageId id, std::int64_t delay_ms, Now now) {
+  if (impl_->check_command(consumer, id, now) != Code::ok) return;
+  const std::int64_t delay_ns = std::clamp<std::int64_t>(delay_ms, 0, requeue_ms_max(consumer)) * kMillisecond;
+  lane_of(impl_->shared, consumer)->channel().pause_key(consumer, id, now.mono + delay_ns);
+}
+
 void Engine::set_watched(ConsumerId watcher, bool watched, Now now) {
   ChannelLane* lane = lane_of(impl_->shared, watcher);
   if (lane == nullptr) return;
@@ -65,8 +71,7 @@ void Engine::prolong(ConsumerId consumer, MessageId id, std::int64_t ns, Now now
   ChannelLane* lane = lane_of(impl_->shared, consumer);
   if (lane == nullptr || lane->channel().holder(id) != consumer) return;
   lane->channel().prolong(id, ns);
-  if (lane->topic().policy().ttl_discard)
-    lane->channel().cap_lease(id, lane->topic().expiry.lease_limit(*lane->channel().timestamp_in_flight(id), now));
+  if (lane->topic().policy().ttl_discard) lane->cap_lease_at_ttl(id, *lane->channel().timestamp_in_flight(id), now);
 }
 
 std::optional<storage::SavedJob> Engine::describe_job(ConsumerId consumer, MessageId id, Now now) const {

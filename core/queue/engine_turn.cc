@@ -214,6 +214,8 @@ void Engine::Impl::recovered() {
                                  image.journal ? image.journal->epoch : 0, image.tracked_sequence};
   shared.meta =
       std::make_unique<storage::MetaStore>(host, shared.retries, shared.paths.broker_meta(), meta, image.found_sequence);
+  shared.channel_settings.recovered_run_until = host.clock.now() + options.message_timeout_ms * kMillisecond;
+  shared.channel_settings.stopped_cleanly = opener->was_clean();
   for (storage::TopicImage& topic : image.topics) unsettled.push_back(topics.add_recovered(std::move(topic)).id());
   image.topics.clear();
   for (const auto& [name, topic] : topics) topic->limit.adopt();  // A dead-letter Topic may have come before its source.

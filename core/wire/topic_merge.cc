@@ -60,7 +60,9 @@ void add_channel(MergedChannel& to, const ChannelCounts& from, const Part& part)
   if (to.rate.empty()) to.rate = from.rate;
   if (to.max_running == 0) to.max_running = from.max_running;
   if (to.max_running_per_key == 0) to.max_running_per_key = from.max_running_per_key;
+  if (to.rate_per_key.empty()) to.rate_per_key = from.rate_per_key;
   add_up(to.waiting_for_key, from.waiting_for_key);
+  add_up(to.blocked_keys, from.blocked_keys);
   if (to.limited_by.empty()) to.limited_by = from.limited_by;
   add_earliest(to.oldest_ms, from.oldest_unfinished_ms);
 }
@@ -172,6 +174,7 @@ std::vector<MergedTopic> merge_by_topic(std::span<const Part> parts) {
 
 std::string MergedChannel::limit_value() const {
   if (limited_by == kLimitedByRate) return std::string(rate);
+  if (limited_by == kLimitedByKeyRate) return std::string(rate_per_key);
   return std::to_string(limited_by == kLimitedByKeys ? max_running_per_key : max_running);
 }
 

@@ -38,11 +38,12 @@ struct MergedChannel {
   std::optional<ChannelRates> rates{};     // if every owner has them
   bool declared = false;                   // on at least one owner
   std::optional<std::uint64_t> max_deliveries{};
-  std::string_view rate{}, limited_by{};  // of the first owner that has one, like the next two
+  std::string_view rate{}, rate_per_key{}, limited_by{};  // of the first owner that has one, like the next two
   std::uint64_t max_running = 0, max_running_per_key = 0;
-  std::uint64_t waiting_for_key = 0;
+  std::uint64_t waiting_for_key = 0, blocked_keys = 0;
   Missing missing;
 
+  bool limits_keys() const { return max_running_per_key > 0 || !rate_per_key.empty(); }
   std::string limit_value() const;  // of the one in `limited_by`
 };
 

@@ -30,7 +30,9 @@ inline constexpr std::string_view kRefusedAsFull = "topic_full", kRefusedAtTopic
 
 // The values of `limited_by`.
 inline constexpr std::string_view kLimitedByRate = "rate", kLimitedByRunning = "max_running",
-                                  kLimitedByKeys = "max_running_per_key";
+                                  kLimitedByKeys = "max_running_per_key", kLimitedByKeyRate = "rate_per_key";
+
+inline constexpr std::uint64_t kBlockerAttemptsMin = 3;  // From here on, a job counts as one that keeps failing.
 
 struct ChannelCounts {
   std::string name;
@@ -76,15 +78,16 @@ struct ChannelCounts {
   std::optional<ChannelRates> rates{};            // set by set_rates()
 
   // At 100, its gaps stop the delivery of new messages. Delayed messages that it has yet to reach count too. From 1 on, the other
-  // two say what causes the gaps.
-  std::uint64_t gap_percent = 0, delay_gaps = 0, requeue_gaps = 0;
+  // three say what causes the gaps.
+  std::uint64_t gap_percent = 0, delay_gaps = 0, requeue_gaps = 0, key_gaps = 0;
 
   // The declared limits on all its consumers together, such as "500/m". They are empty or 0 without one.
-  std::string rate{};
+  std::string rate{}, rate_per_key{};
   std::uint64_t max_running = 0, max_running_per_key = 0;
   std::string limited_by{};           // Messages wait and this limit is used up, so more consumers would not help.
-  std::uint64_t waiting_for_key = 0;  // the part of waiting() that is known to lack a slot of its key
-  // Of the jobs that keep failing, the one that has the most others of its key behind it.
+  std::uint64_t waiting_for_key = 0;  // the part of waiting() that is known to wait for its key
+  std::uint64_t blocked_keys = 0;     // whose job keeps failing
+  // Of those jobs, the one that has the most others of its key behind it. If the Channel has stopped, any job qualifies.
   std::string key_blocker_id{};
   std::uint64_t key_blocker_attempts = 0, key_blocker_waiting = 0;
 

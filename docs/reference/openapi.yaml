@@ -198,6 +198,11 @@ paths:
           description: >-
             `false` gives the job back without using an attempt, for example when your worker shuts down.
           schema: {type: boolean}
+        - name: pause_key
+          in: query
+          description: >-
+            `true` keeps every job of this one's key from starting during `defer`, if the Channel has a limit for each key.
+          schema: {type: boolean}
       requestBody:
         description: The error text, whose start a dead letter keeps.
         content:
@@ -647,11 +652,46 @@ paths:
         - $ref: "#/components/parameters/Topic"
         - $ref: "#/components/parameters/Channel"
         - $ref: "#/components/parameters/Id"
+        - name: blocking
+          in: query
+          description: With true, it takes only a job that holds a slot of its key, and ends that key's `pause_key`.
+          schema: {type: boolean}
       responses:
         "200":
           description: What was moved or discarded.
           content:
             application/json: {schema: {$ref: "#/components/schemas/Transfer"}}
+        default: {$ref: "#/components/responses/Refused"}
+  /v1/blocked-keys:
+    get:
+      operationId: listBlockedKeys
+      tags: [dead_letters]
+      summary: List the failing jobs that block their keys
+      x-tokens: [admin]
+      security: [{bearer: []}, {header: []}, {}]
+      parameters:
+        - $ref: "#/components/parameters/Topic"
+        - $ref: "#/components/parameters/Channel"
+        - $ref: "#/components/parameters/PageLimit"
+      responses:
+        "200":
+          description: The jobs with the most others behind them.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/BlockedKeys"}}
+        default: {$ref: "#/components/responses/Refused"}
+  /v1/blocked-keys/retry:
+    post:
+      operationId: retryBlockingJob
+      tags: [dead_letters]
+      summary: End the retry delay of a job that blocks its key
+      x-tokens: [admin]
+      security: [{bearer: []}, {header: []}, {}]
+      parameters:
+        - $ref: "#/components/parameters/Topic"
+        - $ref: "#/components/parameters/Channel"
+        - $ref: "#/components/parameters/Id"
+      responses:
+        "200": {description: The job is due.}
         default: {$ref: "#/components/responses/Refused"}
   /stats:
     get:
@@ -1346,6 +1386,7 @@ components:
         ack_gap: {type: integer, format: int64, description: The number of finished messages above `ack_cursor`.}
         gap_percent: {type: integer, format: int64}
         delay_gaps: {type: integer, format: int64}
+        key_gaps: {type: integer, format: int64}
         requeue_gaps: {type: integer, format: int64}
         client_count: {type: integer, format: int64}
         proxied_clients: {type: integer, format: int64}
@@ -1381,11 +1422,35 @@ components:
         rate: {type: string, description: 'As declared, such as 500/m.'}
         max_running: {type: integer, format: int64}
         max_running_per_key: {type: integer, format: int64}
-        limited_by: {type: string, description: '`rate`, `max_running` or `max_running_per_key`, while messages wait behind it.'}
-        waiting_for_key: {type: integer, format: int64, description: Waiting messages whose key has no free slot.}
+        rate_per_key: {type: string}
+        limited_by: {type: string, description: The name of the limit that messages wait behind.}
+        blocked_keys: {type: integer, format: int64, description: Keys whose job has had at least three attempts.}
+        waiting_for_key: {type: integer, format: int64, description: Messages that wait for their key.}
         key_blocker_id: {$ref: "#/components/schemas/MessageId"}
         key_blocker_attempts: {type: integer, format: int64}
         key_blocker_waiting: {type: integer, format: int64, description: The messages behind the failing one in `key_blocker_id`.}
+    BlockedKeys:
+      type: object
+      required: [node_id, blocked, complete, shows_errors, jobs]
+      properties:
+        node_id: {type: integer}
+        blocked: {type: integer, format: int64, description: 'All such jobs, also beyond `limit`.'}
+        complete: {type: boolean, description: Whether the Broker has looked at every started job.}
+        shows_errors: {type: boolean, description: Whether the jobs have their keys and errors.}
+        jobs:
+          type: array
+          items:
+            type: object
+            required: [id, state, attempts, waiting, timestamp_ns]
+            properties:
+              id: {$ref: "#/components/schemas/MessageId"}
+              key: {type: string}
+              state: {type: string, enum: [waiting, in_flight, deferred]}
+              attempts: {type: integer}
+              waiting: {type: integer, format: int64, description: The jobs of its key behind it.}
+              timestamp_ns: {type: integer, format: int64}
+              due_at_ms: {type: integer, format: int64}
+              error: {type: string, description: That of its last attempt.}
     NsqStatistics:
       type: object
       required: [version, health, start_time, topics, producers]
@@ -1450,6 +1515,7 @@ components:
         expiry_rounds: {type: integer, format: int64}
         first_expiry_seconds: {type: integer, format: int64}
         last_expiry_seconds: {type: integer, format: int64}
+        limited_by: {type: string, description: The name of the limit that messages wait behind.}
         outcomes: {$ref: "#/components/schemas/Outcomes"}
     Outcomes:
       type: object

@@ -176,6 +176,23 @@ class QueueUsage {
     value(move, "ID,--id", command_.id, "ID of the message, as peek shows it", "")->required();
   }
 
+  void add_keys() {
+    CLI::App* keys = group("keys", "List the keys that a failing job blocks, and retry or skip that job",
+                           "keys blocked orders billing\nkeys retry orders billing 0001000000000038");
+    CLI::App* blocked = with_channel(on_topic(keys, "blocked", Action::keys_blocked,
+                                              "Show each blocked key with its job, last error and backlog, the largest first",
+                                              "keys blocked orders billing\nkeys blocked orders billing --limit 1000 -o json"));
+    value(blocked, "--limit", words_.limit, "Show at most this many, up to 1000 (default: 20)", "N");
+    CLI::App* retry = on_topic(keys, "retry", Action::keys_retry, "End the retry delay of a job that blocks its key",
+                               "keys retry orders billing 0001000000000038");
+    CLI::App* skip =
+        change(keys, "skip", Action::letters_move, "Move a job to the dead letters with its error, so that its key goes on",
+               "keys skip orders billing 0001000000000038");
+    skip->preparse_callback([&command = command_](std::size_t) { command.blocking = true; });
+    for (CLI::App* each : {retry, skip})
+      value(with_channel(each), "JOB,--id", command_.id, "ID of the job, as `keys blocked` shows it", "")->required();
+  }
+
   void add_drain() {
     CLI::App* drain = usage_.command(
         &app_, "drain", Action::drain_begin, "Start or end the drain of a Broker outside Kubernetes",
@@ -273,6 +290,7 @@ void add_queue_commands(UsageBuilder& usage, CLI::App& app, CtlWords& words) {
   queue.add_topic();
   queue.add_channel();
   queue.add_dead_letters();
+  queue.add_keys();
   queue.add_drain();
 }
 

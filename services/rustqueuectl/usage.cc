@@ -109,7 +109,7 @@ void add_global(CLI::App& app, CtlWords& words) {
 void group_commands(CLI::App& app) {
   const std::pair<const char*, std::vector<const char*>> groups[] = {
       {"Look at the cluster", {"doctor", "topics", "brokers", "clients", "stats", "scrub"}},
-      {"Work with messages", {"pub", "consume", "tail", "peek", "find", "cancel", "dead-letters"}},
+      {"Work with messages", {"pub", "consume", "tail", "peek", "find", "cancel", "dead-letters", "keys"}},
       {"Change Topics, Channels and Brokers", {"topic", "channel", "drain"}},
       {"Manage users", {"users", "new-user", "new-secret"}},
       {"Operate on Kubernetes", {"status", "rollout", "maintenance", "storage"}},

@@ -51,9 +51,7 @@ TEST_F(Pulling, AUserFindsAJobOnlyInTheChannelsOfItsGrantAndCreatesNoOtherTopic)
   h.config().security.users_file = "users.toml";
   ASSERT_TRUE(h.start());
   const auto as = [this](const std::string& name, std::string_view method, const std::string& target,
-                         std::string_view body = "") {
-    return h.http(method, target, body, {{"X-RustQueue-Token", name}});
-  };
+                         std::string_view body = "") { return h.http(method, target, body, {{"X-RustQueue-Token", name}}); };
   for (const char* name : {"", "shop"}) EXPECT_GE(as(name, "POST", "/v1/receive?topic=t&channel=c&wait=0").status, 401);
   EXPECT_EQ(as("billing", "POST", "/v1/receive?topic=t&channel=other&wait=0").status, 403);
   EXPECT_FALSE(h.broker().engine().has_topic("t"));

@@ -20,10 +20,10 @@ class Start(NamedTuple):
 class LimitedCluster(Cluster):
     """Three Brokers and two proxies."""
 
-    def __init__(self, workspace, limits, jobs):
+    def __init__(self, workspace, limits, jobs, **queue):
         self.topics_file = workspace.folder / "topics.toml"
         self.write(limits)
-        super().__init__(workspace, {"queue": {"topics_file": str(self.topics_file), "http_consumers": True}})
+        super().__init__(workspace, {"queue": {"topics_file": str(self.topics_file), "http_consumers": True, **queue}})
         self.home = self.brokers[HOME - 1]
         self.add_discovery().wait_healthy()
         self.proxies = [self.add_proxy(), self.add_proxy()]

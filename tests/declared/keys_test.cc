@@ -2,61 +2,12 @@
 #include <boost/json/parse.hpp>
 
 #include "core/storage/format/envelope.h"
-#include "sim/kit/pull_replies.h"
-#include "tests/declared/declared_broker.h"
+#include "tests/declared/keyed_broker.h"
 
 namespace rq::sim {
 namespace {
 
 const std::string kTrace = "00-0123456789abcdef0123456789abcdef-0123456789abcdef-01";
-
-class KeyedBroker : public DeclaredBroker {
- public:
-  explicit KeyedBroker(const std::string& limits = ", max_running_per_key = 1", std::uint64_t level = 4,
-                       const BrokerHarness::Tweak& tweak = {})
-      : DeclaredBroker(file(limits), level, [&](broker::Config& config) {
-          config.queue.http_consumers = true;
-          config.security.open_bodies = true;
-          if (tweak) tweak(config);
-        }) {}
-
-  static std::string file(const std::string& limits) {
-    return "[[topics]]\nname = 't'\nhome = 1\nkeep_finished_seconds = 600\nchannels = [{ name = 'c'" + limits + " }]\n";
-  }
-  // Returns the first ID.
-  std::string add(const std::string& parameters, std::string_view lines) {
-    const HttpReply reply = h.http("POST", "/mpub?topic=t" + parameters, lines);
-    EXPECT_EQ(reply.status, 200) << reply.body;
-    return reply.header("x-rustqueue-message-id");
-  }
-  std::vector<PulledJob> receive(const std::string& more = "") {
-    const HttpReply reply = h.http("POST", "/v1/receive?topic=t&channel=c&max=9&wait=100" + more);
-    return reply.status == 200 ? read_jobs(reply, 9).jobs : std::vector<PulledJob>();
-  }
-  // The bodies of all jobs that may start now.
-  std::string start() {
-    std::string bodies;
-    for (auto jobs = receive(); !jobs.empty(); jobs = receive()) {
-      for (PulledJob& job : jobs) {
-        bodies += (bodies.empty() ? "" : " ") + job.body;
-        running[job.body] = std::move(job);
-      }
-    }
-    return bodies;
-  }
-  void end(const std::string& body, const std::string& verb = "finish?") {
-    EXPECT_EQ(h.http("POST", "/v1/" + verb + "&topic=t&channel=c&receipt=" + running.at(body).receipt).status, 200);
-  }
-  wire::ChannelCounts channel() { return topic("t").channels.at(0); }
-
-  std::map<std::string, PulledJob> running;
-};
-
-std::string repeated(std::string_view line, int count) {
-  std::string text;
-  for (; count > 0; --count) text.append(line) += '\n';
-  return text;
-}
 
 TEST(Keys, AJobKeepsItsSlotBetweenRetries) {
   KeyedBroker b;
@@ -69,7 +20,7 @@ TEST(Keys, AJobKeepsItsSlotBetweenRetries) {
   EXPECT_EQ(b.channel().waiting_for_key, 1u);
   EXPECT_EQ(b.channel().limited_by, "max_running_per_key");
   for (const char* body : {"x", "b1", "y"}) b.end(body);
-  ASSERT_TRUE(b.h.restart());
+  ASSERT_TRUE(b.h.stop() && b.h.start());
   EXPECT_EQ(b.start(), "");
   b.h.run_for(5'000);
   EXPECT_EQ(b.start(), "a1");
@@ -93,10 +44,12 @@ TEST(Keys, ADeadLetterFreesItsSlotAndItsRedriveJoinsTheEnd) {
 TEST(Keys, ADelayedJobJoinsWhenItIsDueAndACancelledOneLeaves) {
   KeyedBroker b;
   b.add("&key=a&defer=5000", "late");
-  const std::string first = b.add("&key=a", "a1"), second = b.add("&key=a", "a2");
+  b.add("&key=a", "a1");
+  const std::string second = b.add("&key=a", "a2");
   b.add("&key=a", "a3\na4");
   EXPECT_EQ(b.start(), "a1");
-  b.post("/topic/cancel?topic=t&id=" + first + "," + second);
+  b.post("/topic/cancel?topic=t&id=" + second);
+  b.end("a1");
   EXPECT_EQ(b.start(), "a3");
   b.h.run_for(5'000);
   EXPECT_EQ(b.start(), "");
@@ -146,6 +99,7 @@ TEST(Keys, DoctorNamesTheJobThatBlocksOthersButNotItsKey) {
   EXPECT_TRUE(b.doctor_says("key_blocked", "job " + id + " has had 3 attempts, with 2 waiting messages"));
   EXPECT_NE(b.h.http("GET", "/metrics").body.find(R"(rustqueue_channel_waiting_for_key{topic="t",channel="c"} 2)"),
             std::string::npos);
+  EXPECT_TRUE(b.h.http("GET", "/metrics").body.contains(R"(rustqueue_channel_blocked_keys{topic="t",channel="c"} 1)"));
   for (const char* path : {"/metrics", "/v1/observe", "/stats"})
     EXPECT_EQ(b.h.http("GET", path).body.find("secret"), std::string::npos);
   EXPECT_EQ(b.logged("secret"), 0u);

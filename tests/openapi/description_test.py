@@ -11,7 +11,8 @@ from tests.support.waiting import until
 from tests.support.web import exchange
 
 TOKENS = {name: name + "-secret" for name in ("admin", "publish", "registry", "console")}
-TOPICS = '[[topics]]\nname = "orders"\nmax_backlog_bytes = "1GiB"\nkeep_finished_seconds = 600\n'
+TOPICS = ('[[topics]]\nname = "orders"\nmax_backlog_bytes = "1GiB"\nkeep_finished_seconds = 600\n'
+          '[[topics]]\nname = "ordered"\nhome = 1\nchannels = [{ name = "c", max_running_per_key = 1 }]\n')
 ORDERS, BILLING = {"topic": "orders"}, {"topic": "orders", "channel": "billing"}
 UPGRADE = {"Connection": "Upgrade", "Upgrade": "websocket", "Sec-WebSocket-Version": "13",
            "Sec-WebSocket-Key": "MDEyMzQ1Njc4OWFiY2RlZg==", "Sec-WebSocket-Protocol": "rustqueue.live.v1"}
@@ -100,6 +101,17 @@ def use_a_worker(call):
     receive()
 
 
+def use_a_blocked_key(call):
+    names = {"topic": "ordered", "channel": "c"}
+    call("publishBatch", b"bad\nnext", topic="ordered", key="customer-7")
+    call("receiveMessage", **names)
+    call("requeueMessage", b"HTTP 429", defer=600_000, pause_key=True, receipt=call.headers_seen["X-RustQueue-Receipt"], **names)
+    [job] = call("listBlockedKeys", limit=5, **names)["jobs"]
+    assert (job["key"], job["waiting"], job["error"]) == ("customer-7", 1, "HTTP 429")
+    call("retryBlockingJob", id=job["id"], **names)
+    assert call("moveToDeadLetters", id=job["id"], blocking=True, **names)["moved"] == 1
+
+
 def use_messages(call, client):
     """Leaves a message in flight, a deferred one, and a consumer."""
     call("createTopic", **ORDERS)
@@ -163,6 +175,7 @@ def test_every_operation_and_parameter_works_as_described(broker):
     call = Judge(broker.address, TOKENS)
     use_topics(call)
     use_a_worker(call)
+    use_a_blocked_key(call)
     with broker.connect() as client:
         use_dead_letters(call, use_messages(call, client))
         use_the_broker(call)

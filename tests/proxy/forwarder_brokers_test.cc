@@ -176,8 +176,9 @@ TEST_F(ForwardingToBrokers, OneOfSeveralBrokersIsNotPassedOffAsTheQueue) {
 TEST_F(ForwardingToBrokers, ABrokerThatDiscoveryMissesCountsAsAnother) {
   start_brokers(1);
   front().set(brokers, brokers, 2);
-  for (const char* target : {"/v1/drain", "/v1/manage/topics/delete", "/v1/topics/policy", "/v1/channels/rewind",
-                             "/v1/dead-letters/redrive", "/v1/dead-letters/purge", "/v1/dead-letters/move"})
+  for (const char* target :
+       {"/v1/drain", "/v1/manage/topics/delete", "/v1/topics/policy", "/v1/channels/rewind", "/v1/dead-letters/redrive",
+        "/v1/dead-letters/purge", "/v1/dead-letters/move", "/v1/blocked-keys/retry"})
     EXPECT_EQ(administer(target).status, 409) << target;
   for (const char* target :
        {"/v1/peek?topic=t", "/v1/dead-letters?topic=t&channel=c", "/v1/manage/dead-letters?topic=t&channel=c"}) {

@@ -6,6 +6,7 @@ from tests.pull.attributes import Sent, publish_batch
 from tests.support.waiting import ANSWER_SECONDS, need, until
 
 WORKERS, BATCH, HANDLER_SECONDS, FAILING_SHARE = 8, 25, 0.005, 0.1
+CRASH_PAUSE_MS = 2000
 
 
 class Ledger:
@@ -82,7 +83,7 @@ class Worker(threading.Thread):
 
 class KeyedCluster(LimitedCluster):
     def __init__(self, workspace):
-        super().__init__(workspace, "max_running_per_key = 1, max_deliveries = 0", jobs=0)
+        super().__init__(workspace, "max_running_per_key = 1", jobs=0, message_timeout_ms=CRASH_PAUSE_MS)
         self.ledger, self.published = Ledger(), collections.Counter()
         self.workers = [Worker(self.proxies[number % 2], self.ledger, number) for number in range(WORKERS)]
 

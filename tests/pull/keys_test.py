@@ -25,7 +25,29 @@ def test_no_jobs_of_a_key_overlap_or_overtake_through_retries_and_rolling_restar
 def test_no_kill_repeats_a_job_whose_successor_has_started(keyed):
     keyed.fill(4000, keys=40)
     assert keyed.work(keyed.kill_home, times=3) > 0
-    assert (keyed.ledger.overtakers, keyed.ledger.late_repeats) == ([], [])
+    assert (keyed.ledger.overlaps, keyed.ledger.overtakers, keyed.ledger.late_repeats) == ([], [], [])
+
+
+def test_rustqueuectl_lists_retries_and_skips_a_blocking_job(keyed):
+    def fail(error):
+        [job] = calls.receive(proxy, max=10)
+        calls.post(proxy, "requeue", error, receipt=job.receipt, defer=3_600_000)
+        return job
+    proxy = keyed.proxies[0]
+    keyed.home.restart({"security": {"open_bodies": True}}).wait_healthy()
+    assert b"is blocked" in keyed.ctl("keys", "blocked", "orders", "billing", "-o", "table").stdout
+    publish_batch(proxy, line := [Sent(b"%d" % number, "Zoë <b>") for number in range(3)])
+    job = fail(b"first error")
+    [row] = json.loads(keyed.ctl("keys", "blocked", "orders", "billing", "-o", "json").stdout)["jobs"]
+    assert [row[name] for name in ("key", "id", "attempts", "waiting", "error")] == ["Zoë <b>", job.id, 1, 2, "first error"]
+    keyed.ctl("keys", "retry", "orders", "billing", job.id)
+    assert fail(b"second error").id == job.id
+    assert b"blocks no key" in keyed.ctl("keys", "skip", "orders", "billing", f"{int(job.id, 16) + 1:016x}", status=1).stderr
+    keyed.ctl("keys", "skip", "orders", "billing", job.id)
+    assert sent_as(calls.receive(proxy, max=10)) == line[1:2]
+    assert b"second error" in keyed.ctl("dead-letters", "list", "orders", "billing").stdout
+    assert b"blocks no key" in keyed.ctl("keys", "retry", "orders", "billing", job.id, status=1).stderr
+    assert b"no Broker has the Channel orders/biling" in keyed.ctl("keys", "blocked", "orders", "biling", status=1).stderr
 
 
 def test_doctor_names_a_job_that_blocks_its_key_and_nothing_names_the_key(keyed):

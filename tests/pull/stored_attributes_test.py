@@ -61,7 +61,8 @@ def test_dead_letters_and_a_redrive(workspace):
     take(broker, SAMPLES, "reject")
     until("they are dead letters", lambda: len(listed(broker, "v1/dead-letters")) == len(SAMPLES))
     take(broker, SUCCESSORS, "reject")
-    broker.restart().wait_healthy()
+    broker.stop()  # A kill in the middle of a move may repeat its letters.
+    broker.start().wait_healthy()
     until("all are dead letters", lambda: broker.channel("orders", "billing")["depth"] == 0)
     assert sorted(listed(broker, "v1/dead-letters")) == sorted(SAMPLES + SUCCESSORS)
     broker.post("/v1/dead-letters/redrive" + NAMES)

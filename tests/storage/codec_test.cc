@@ -322,7 +322,7 @@ RC_GTEST_PROP(SidecarProperties, EveryEntryIsReadBack, ()) {
   RC_ASSERT(messages == segment.messages.size());
   for (std::uint32_t i = 0; i < messages; ++i) {
     MessageMeta meta;
-    RC_ASSERT(decode_metadata_entry(bytes_of(view.substr(header.entry_offset(i))), log.size(), meta) == nullptr);
+    RC_ASSERT(decode_metadata_entry(bytes_of(view.substr(header.entry_offset(i))), header, meta) == nullptr);
     RC_ASSERT(meta == segment.messages[i]);
   }
   for (std::uint32_t i = 0; i < header.location_count; ++i) {

@@ -58,7 +58,7 @@ TEST(Envelope, AScanFindsTheHashHoweverTheBytesArrive) {
   ConstBuf payload;
   ASSERT_EQ(scan_record(bytes_of(record), header, payload), RecordScan::record);
   BatchParser parser(header);
-  std::uint32_t found = 0;
+  KeyHash found = 0;
   for (std::size_t at = 0; at < payload.size(); ++at)
     parser.feed(payload.subspan(at, 1), [&](const BatchItem& item) { found = item.key_hash; });
   EXPECT_EQ(found, hash_of_key("acme"));
@@ -67,12 +67,40 @@ TEST(Envelope, AScanFindsTheHashHoweverTheBytesArrive) {
 TEST(Envelope, OnlyASidecarOfLevel4HasTheHash) {
   for (const bool has_keys : {false, true}) {
     SidecarPieces pieces(0, 1, has_keys);
-    pieces.add_message({.position = 1, .id = 1, .body_offset = 72, .key_hash = 0xabcdef, .body_bytes = 3});
+    const LogIndex first = (5ULL << 32) - 1;  // The low half of the next index wraps around.
+    MessageMeta message{.position = 1, .id = 1, .log_index = first + 2, .body_offset = 72, .body_bytes = 3};
+    message.key_hash = 0x12345678abcdef;
+    pieces.add_message(message);
     std::uint64_t at = 0;
     std::string entries;
     ASSERT_TRUE(pieces.take(at, entries));
-    EXPECT_EQ(load64(bytes_of(entries).data() + kMetadataHeaderBytes + 40), has_keys ? 0xabcdef0000000048U : 72U);
+    const ConstBuf entry = bytes_of(entries).subspan(kMetadataHeaderBytes);
+    EXPECT_EQ(load64(entry.data() + 32), has_keys ? 0x0000000112345678U : first + 2);
+    EXPECT_EQ(load64(entry.data() + 40), has_keys ? 0xabcdef0000000048U : 72U);
+    EXPECT_EQ(pieces.header(75, 0).at(4), has_keys ? 3 : 2);
+    MessageMeta read;
+    ASSERT_EQ(decode_metadata_entry(entry, {.segment_bytes = 75, .first_index = first}, read), nullptr);
+    if (!has_keys) message.key_hash = 0;
+    EXPECT_TRUE(read == message);
   }
+}
+
+TEST(Envelope, AKeysHashIsTheStartOfItsSha256) { EXPECT_EQ(hash_of_key("abc"), 0xba7816bf8f01cfU); }
+
+TEST(Envelope, AMillionKeysHaveAMillionHashes) {
+  std::vector<KeyHash> hashes;
+  for (int customer = 0; customer < 1'000'000; ++customer) hashes.push_back(hash_of_key("customer-" + std::to_string(customer)));
+  std::ranges::sort(hashes);
+  EXPECT_EQ(std::ranges::adjacent_find(hashes), hashes.end());
+}
+
+TEST(Envelope, NoBodyOfABatchKeepsTheRequestAlive) {
+  const Slice request = Slice::copy_of(bytes_of("keyedplain"));
+  std::vector<Slice> bodies{request.sub(0, 5), request.sub(5, 5)};
+  add_envelopes(bodies, std::vector<Attributes>{{"acme"}, {}});
+  EXPECT_FALSE(bodies[0].shares_chunk(request) || bodies[1].shares_chunk(request));
+  EXPECT_EQ(text_of(bodies[0].bytes()), enveloped("keyed", {"acme"}));
+  EXPECT_EQ(text_of(bodies[1].bytes()), "plain");
 }
 
 }  // namespace

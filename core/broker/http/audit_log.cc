@@ -39,7 +39,7 @@ bool AuditLog::covers(Route route) {
 std::unique_ptr<AuditLog::Entry> AuditLog::entry_of(const Routed& routed, std::string peer) {
   auto entry = std::make_unique<Entry>();
   entry->peer = std::move(peer);
-  entry->reads = routed.route == Route::peek || routed.route == Route::dead_letters;
+  entry->reads = reads_messages(routed.route);
   if (routed.route == Route::topic_cancel) entry->cancelled = 0;
   entry->polls = entry->reads || entry->cancelled;
   entry->add("route", routed.target.path);

@@ -72,7 +72,7 @@ std::string missing_token_file(const Config::Security& security, TokenClass want
 }
 
 bool shows_content_to_anybody(const Config::Security& security, const Routed& routed) {
-  if (routed.route != Route::peek && routed.route != Route::dead_letters) return false;
+  if (!reads_messages(routed.route)) return false;
   if (routed.for_console) return security.shows_console_errors() && !security.console_token_file;
   return security.shows_bodies() && !security.admin_token_file && !security.users_file;
 }

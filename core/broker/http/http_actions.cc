@@ -70,7 +70,10 @@ void HttpApi::act(Exchange& exchange) {
       return act_find(exchange);
     case Route::peek:
     case Route::dead_letters:
+    case Route::blocked_keys:
       return act_peek(exchange);
+    case Route::key_retry:
+      return act_key_retry(exchange);
     case Route::letters_redrive:
     case Route::letters_redrive_ids:
     case Route::letters_purge:

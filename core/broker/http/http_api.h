@@ -193,6 +193,8 @@ class HttpApi {
 
   // http_backlog.cc: peek, dead letters, cancels, rewinds and policies
   void act_find(Exchange& exchange);
+  void act_key_retry(Exchange& exchange);
+  http::Response blocked_keys_response(queue::PeekDone page) const;
   void act_peek(Exchange& exchange);
   void act_transfer(Exchange& exchange);
   void act_cancel(Exchange& exchange);

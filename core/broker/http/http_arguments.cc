@@ -126,12 +126,26 @@ std::expected<FindArguments, http::Response> parse_find(std::string_view query) 
   return arguments.result(FindArguments{std::move(topic), std::move(channel), id.value_or(0)});
 }
 
+std::expected<FindArguments, http::Response> parse_key_retry(std::string_view query) {
+  Arguments arguments(query);
+  FindArguments job{arguments.topic(), arguments.channel(), arguments.id("id").value_or(0)};
+  if (job.id == 0) arguments.refuse("E_BAD_ARGUMENT", "id must name the job to retry");
+  return arguments.result(std::move(job));
+}
+
 std::expected<queue::PeekRequest, http::Response> parse_peek(Route route, std::string_view query) {
   using Scope = queue::PeekRequest::Scope;
   using State = queue::MessageState;
   Arguments arguments(query);
   queue::PeekRequest request;
   request.topic = arguments.topic();
+  if (route == Route::blocked_keys) {
+    request.scope = Scope::blocked_keys;
+    request.channel = arguments.channel();
+    request.limit = static_cast<std::uint32_t>(arguments.number("limit", 1, kPeekMessagesMax, request.limit));
+    request.errors = true;
+    return arguments.result(std::move(request));
+  }
   if (route == Route::dead_letters) {
     request.scope = Scope::dead_letters;
     request.channel = arguments.channel();
@@ -162,6 +176,7 @@ std::expected<queue::TransferRequest, http::Response> parse_transfer(Route route
   if (request.kind == Kind::move) {
     request.ids = {arguments.id("id").value_or(0)};
     if (request.ids.front() == 0) arguments.refuse("E_BAD_ARGUMENT", "id must name the message to move");
+    request.blocking = arguments.choice<bool>("blocking", {{"true", true}, {"false", false}}).value_or(false);
   } else if (route == Route::letters_redrive_ids || route == Route::letters_purge_ids) {
     request.via = arguments.optional_channel("via");
     request.ids =

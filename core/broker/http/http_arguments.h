@@ -37,6 +37,7 @@ std::optional<http::Response> refuse_arguments_in_body(std::string_view body);
 
 // The error is the refusal.
 std::expected<FindArguments, http::Response> parse_find(std::string_view query);
+std::expected<FindArguments, http::Response> parse_key_retry(std::string_view query);
 std::expected<queue::PeekRequest, http::Response> parse_peek(Route route, std::string_view query);
 std::expected<queue::TransferRequest, http::Response> parse_transfer(Route route, std::string_view query);
 // The Console's forms of the routes for dead letters. `node_id` is this Broker's.

@@ -59,7 +59,8 @@ void HttpApi::act_peek(Exchange& exchange) {
   if (!request) return respond(exchange, std::move(request.error()));
   if (server_.output_bytes() > kOutputBytesMax) return respond(exchange, peeks_unread());
   if (!env_.config.security.shows_bodies()) request->body_bytes = 0;
-  if (!env_.config.security.shows_console_errors()) request->errors = false;
+  const Config::Security& security = env_.config.security;
+  if (!(routed.for_console ? security.shows_console_errors() : security.shows_bodies())) request->errors = false;
   Waiter waiter;
   waiter.bodies = request->body_bytes > 0;
   if (!waiter.bodies && !request->errors) exchange.audit.reset();
@@ -73,6 +74,7 @@ void HttpApi::on_done(queue::PeekDone& done) {
   if (exchange == nullptr) return;
   if (!done.outcome.ok()) return refuse(*exchange, done.outcome);
   if (server_.output_bytes() > kOutputBytesMax) return respond(*exchange, peeks_unread());  // many may have asked at once
+  if (exchange->routed->route == Route::blocked_keys) return respond(*exchange, blocked_keys_response(std::move(done)));
   std::uint64_t bytes = 0;
   std::vector<queue::ConsumerId> holders;
   for (const queue::PeekedMessage& message : done.messages) {

@@ -64,7 +64,9 @@ constexpr Entry kRoutes[] = {
     {"/v1/dead-letters/redrive-ids", "POST", Route::letters_redrive_ids, "topic, channel, via, id"},
     {"/v1/dead-letters/redrive-one", "POST", Route::letters_redrive_ids, "topic, channel, via, id"},
     {"/v1/dead-letters/purge-ids", "POST", Route::letters_purge_ids, "topic, channel, via, id, with_refused"},
-    {"/v1/dead-letters/move", "POST", Route::letters_move, "topic, channel, id"},
+    {"/v1/dead-letters/move", "POST", Route::letters_move, "topic, channel, id, blocking"},
+    {"/v1/blocked-keys", "GET", Route::blocked_keys, "topic, channel, limit"},
+    {"/v1/blocked-keys/retry", "POST", Route::key_retry, "topic, channel, id"},
     // For the Console, `via` would act on another consumer's messages, and `with_refused` on jobs that no list shows.
     {"/v1/manage/dead-letters", "GET", Route::dead_letters,
      "topic, channel, id, limit, errors, from, since_ms, after_ms, after_node, after_position", true},
@@ -251,6 +253,7 @@ std::optional<http::Response> refuse_parameters(const Routed& routed) {
 
 bool is_publish(Route route) { return route == Route::pub || route == Route::mpub; }
 bool is_purge(Route route) { return route == Route::letters_purge || route == Route::letters_purge_ids; }
+bool reads_messages(Route route) { return route == Route::peek || route == Route::dead_letters || route == Route::blocked_keys; }
 bool is_management(Route route) {
   return route == Route::manage_topic || route == Route::manage_channel || route == Route::fences_sync;
 }
@@ -302,6 +305,8 @@ TokenClass token_class(Route route) {
     case Route::letters_purge_ids:
     case Route::topic_cancel:
     case Route::letters_move:
+    case Route::blocked_keys:
+    case Route::key_retry:
     case Route::topic_policy:
     case Route::channel_rewind:
     case Route::users:

@@ -62,6 +62,8 @@ enum class Route : std::uint8_t {
   letters_purge,
   letters_purge_ids,
   letters_move,
+  blocked_keys,
+  key_retry,
   topic_policy,
   channel_rewind,
   users,
@@ -98,9 +100,10 @@ bool serves_while_opening(Route route);
 bool is_probe(Route route);
 bool is_publish(Route route);
 bool is_purge(Route route);
-bool is_lookup(Route route);      // /lookup and its kin
-bool is_json(Route route);        // takes a JSON body, if only an empty one
-bool is_management(Route route);  // exists only with security.console_management_enabled
+bool reads_messages(Route route);  // It may show bodies, keys or errors.
+bool is_lookup(Route route);       // /lookup and its kin
+bool is_json(Route route);         // takes a JSON body, if only an empty one
+bool is_management(Route route);   // exists only with security.console_management_enabled
 std::optional<pull::Verb> pull_verb(Route route);
 bool is_from_proxy(const http::Request& request);
 TokenClass token_class(Route route);

@@ -92,6 +92,7 @@ void Pulls::finish(std::span<const Target> targets, Answer& answer, Now now) {
 queue::Code Pulls::apply(const Target& target, const pull::Request& request, std::string_view error, Now now) {
   Job& job = *target.job;
   if (request.verb == pull::Verb::extend) return extend(target.consumer, job, request.lease_ms.value_or(job.lease_ms), now);
+  if (request.pauses_key) engine_.pause_key(target.consumer, job.id, request.defer_ms, now);
   if (!request.counts_attempt.value_or(true)) return engine_.give_back(target.consumer, job.id, request.defer_ms, now);
   return engine_.requeue(target.consumer, job.id, request.defer_ms, now, request.verb == pull::Verb::reject, error);
 }

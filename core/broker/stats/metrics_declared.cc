@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <string>
+#include <utility>
 
 #include "core/base/rate.h"
 
@@ -21,9 +22,10 @@ void put_channel_limits(MetricsText& out, const std::vector<queue::TopicStats>& 
   std::vector<Row> rows;
   for (const queue::TopicStats& topic : topics)
     for (const queue::ChannelStats& channel : topic.channels)
-      if (!channel.rate.empty() || channel.max_running > 0 || channel.max_running_per_key > 0)
+      if (!channel.rate.empty() || channel.max_running > 0 || channel.max_running_per_key > 0 || !channel.rate_per_key.empty())
         rows.push_back({&topic.name, &channel});
-  std::ranges::stable_sort(rows, {}, [](const Row& row) { return row.channel->limited_by.empty(); });
+  std::ranges::stable_sort(
+      rows, {}, [](const Row& row) { return std::pair(row.channel->blocked_keys == 0, row.channel->limited_by.empty()); });
   if (rows.size() > kLimitSeriesChannelsMax) rows.erase(rows.begin() + kLimitSeriesChannelsMax, rows.end());
 
   out.family("rustqueue_channel_limited", "gauge", "1 while jobs wait behind a limit of `channel` in `topic`, and otherwise 0.");
@@ -38,10 +40,15 @@ void put_channel_limits(MetricsText& out, const std::vector<queue::TopicStats>& 
     if (row.channel->max_running > 0)
       out.sample("rustqueue_channel_max_running", row.labels(), std::to_string(row.channel->max_running));
   out.family("rustqueue_channel_waiting_for_key", "gauge",
-             "Jobs that wait for an earlier one with the same key, if the Channel has a `max_running_per_key`.");
+             "Jobs that wait for their key, if the Channel has a `max_running_per_key` or a `rate_per_key`.");
+  for (const Row& row : rows)
+    if (row.channel->max_running_per_key > 0 || !row.channel->rate_per_key.empty())
+      out.sample("rustqueue_channel_waiting_for_key", row.labels(), std::to_string(row.channel->waiting_for_key));
+  out.family("rustqueue_channel_blocked_keys", "gauge",
+             "Keys whose job has had at least three attempts, and holds up the others under `max_running_per_key`.");
   for (const Row& row : rows)
     if (row.channel->max_running_per_key > 0)
-      out.sample("rustqueue_channel_waiting_for_key", row.labels(), std::to_string(row.channel->waiting_for_key));
+      out.sample("rustqueue_channel_blocked_keys", row.labels(), std::to_string(row.channel->blocked_keys));
 }
 
 }  // namespace

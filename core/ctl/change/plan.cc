@@ -171,7 +171,8 @@ std::vector<Question> requests_for(const Command& command, const Holding& holdin
       if (takes_by_id(command)) return by_ids(command, holding);
       return when(holding.messages > 0, post(purge_target(letters) + (holding.refused > 0 ? "&with_refused=true" : "")));
     case Action::letters_move:
-      return when(holding.messages > 0, only_once(post(admin::move_target(command.argument, command.channel, command.id))));
+      return when(holding.messages > 0, only_once(post(admin::move_target(command.argument, command.channel, command.id) +
+                                                       (command.blocking ? "&blocking=true" : ""))));
     default:
       return {};
   }

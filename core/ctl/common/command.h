@@ -36,8 +36,10 @@ enum class Action : std::uint8_t {
   consume,
   find,
   peek,
+  keys_blocked,
   letters_list,
   // ... and change it.
+  keys_retry,  // `id`
   cancel,
   create,
   configure,
@@ -140,6 +142,7 @@ struct Command {
   std::string via{};                           // the Channel of the dead-letter Topic that holds the letters
   bool yes = false, can_ask = false;           // confirmed in advance; somebody is at a terminal
   bool freeze = false;                         // of drain
+  bool blocking = false;                       // of a move
   bool with_refused = false;                   // of a purge
 
   // Of messages.

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "core/base/utc.h"
 #include "core/base/utf8.h"
 
 namespace rq::ctl {
@@ -17,6 +18,13 @@ std::size_t width_of(std::string_view text) {
 }
 
 }  // namespace
+
+std::string time_text(std::int64_t at_ms, WallTime now, Format format) {
+  if (format != Format::table) return rfc3339_seconds(at_ms / 1'000);
+  constexpr std::int64_t kSecondsMax = 3'000'000'000;
+  const std::int64_t seconds = std::clamp(at_ms / 1'000 - now.ms() / 1'000, -kSecondsMax, kSecondsMax);
+  return seconds > 0 ? "in " + duration_text(seconds * kSecond) : duration_text(-seconds * kSecond) + " ago";
+}
 
 std::string printable(std::string_view text) {
   std::string out;

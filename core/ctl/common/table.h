@@ -36,6 +36,8 @@ class Table {
 
 using diagnosis::count_of, diagnosis::grouped;
 
+// People read "5m3s ago", and scripts get the time itself.
+std::string time_text(std::int64_t at_ms, WallTime now, Format format);
 std::string printable(std::string_view text);  // without control characters, which a terminal would obey
 
 }  // namespace rq::ctl

@@ -360,8 +360,10 @@ std::string Backlog::json(const Command& command) const {
       if (channel.max_running > 0) row["max_running"] = channel.max_running;
       if (channel.max_running_per_key > 0) {
         row["max_running_per_key"] = channel.max_running_per_key;
-        row["waiting_for_key"] = channel.waiting_for_key;
+        row["blocked_keys"] = channel.blocked_keys;
       }
+      if (!channel.rate_per_key.empty()) row["rate_per_key"] = std::string(channel.rate_per_key);
+      if (channel.limits_keys()) row["waiting_for_key"] = channel.waiting_for_key;
       if (!channel.limited_by.empty()) row["limited_by"] = std::string(channel.limited_by);
       channels.push_back(std::move(row));
     }

@@ -18,6 +18,7 @@ std::string declared_channel_text(const wire::MergedChannel& channel) {
   if (!channel.rate.empty()) settings.push_back(fmt::format("rate: {}", channel.rate));
   if (channel.max_running > 0) settings.push_back("max_running: " + grouped(channel.max_running));
   if (channel.max_running_per_key > 0) settings.push_back("max_running_per_key: " + grouped(channel.max_running_per_key));
+  if (!channel.rate_per_key.empty()) settings.push_back(fmt::format("rate_per_key: {}", channel.rate_per_key));
   return printable(settings.empty() ? std::string(channel.name)
                                     : fmt::format("{} ({})", channel.name, fmt::join(settings, ", ")));
 }
@@ -59,8 +60,13 @@ std::string Backlog::declared_table(const Topic& topic, std::int64_t now_ms) {
     if (channel.declared) channels.push_back(declared_channel_text(channel));
   std::string text = "\n" + table.text();
   if (!channels.empty()) text += fmt::format("\nDeclared Channels: {}\n", fmt::join(channels, ", "));
-  for (const wire::MergedChannel& channel : topic.channels)
+  for (const wire::MergedChannel& channel : topic.channels) {
     if (!channel.limited_by.empty()) text += limited_channel_text(channel) + "\n";
+    if (channel.blocked_keys > 0)
+      text += printable(fmt::format("Channel {1} has {2}; see `keys blocked {0} {1}`.", topic.name, channel.name,
+                                    count_of(channel.blocked_keys, "blocked key"))) +
+              "\n";
+  }
   const wire::DeclaredFigures& declared = *topic.declared;
   if (declared.max_lease_seconds) text += fmt::format("\nLongest lease: {}\n", diagnosis::age_text(*declared.max_lease_seconds));
   if (declared.home > 0) text += fmt::format("\nHome: the Broker with node ID {}\n", declared.home);

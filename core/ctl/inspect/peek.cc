@@ -23,14 +23,6 @@ std::string holder_text(const kube::Json& holder) {
   return name.empty() ? escaped_controls(address) : fmt::format("{} ({})", escaped_controls(name), escaped_controls(address));
 }
 
-// People read "5m3s ago", and scripts get the time itself.
-std::string time_text(std::int64_t at_ms, WallTime now, Format format) {
-  if (format != Format::table) return rfc3339_seconds(at_ms / 1'000);
-  constexpr std::int64_t kSecondsMax = 3'000'000'000;
-  const std::int64_t seconds = std::clamp(at_ms / 1'000 - now.ms() / 1'000, -kSecondsMax, kSecondsMax);
-  return seconds > 0 ? "in " + duration_text(seconds * kSecond) : duration_text(-seconds * kSecond) + " ago";
-}
-
 std::string body_cell(const Message& message) {
   if (!message.body) return {};
   if (message.body->size() >= message.size) return escaped_controls(*message.body);
@@ -244,13 +236,12 @@ void Peek::explain_missing_fields() const {
   if (without_error_ > 0)
     session_.terminal.complain(fmt::format(
         "No error is known for {} of these dead letters. A dead letter has one only if the worker sent it with the final "
-        "attempt or let an HTTP lease expire, and a Broker keeps only the newest 4 MiB of errors.",
+        "attempt or let an HTTP lease expire.",
         grouped(without_error_)));
   if (without_origin_ > 0)
     session_.terminal.complain(
-        fmt::format("No original ID is known for {} of these dead letters, so only their own IDs name them. A Broker keeps the "
-                    "original IDs of "
-                    "its newest 65,536 dead letters.",
+        fmt::format("No original ID is known for {} of these dead letters, so only their own IDs name them. Versions before "
+                    "0.18.0 kept only the newest ones.",
                     grouped(without_origin_)));
 }
 

@@ -91,6 +91,8 @@ class Engine {
   // subscribe(), it does not wait for the Topic's files. The result is none if a ConsumerClosed for the watcher is on its way.
   ConsumerId add_lease(ConsumerId watcher, std::int64_t lease_ms, std::uint32_t most, Now now);
   Code give_back(ConsumerId consumer, MessageId id, std::int64_t delay_ms, Now now);  // as requeue(), but it uses no attempt
+  // No job of this one's key starts for the delay, clamped as in requeue(). It does nothing without a key or a limit for it.
+  void pause_key(ConsumerId consumer, MessageId id, std::int64_t delay_ms, Now now);
   // While a Channel is watched, a Supply follows this call and each later dispatch, unless the answer needs a read first.
   void set_watched(ConsumerId watcher, bool watched, Now now);
   std::uint64_t waiting_for(ConsumerId consumer, Now now);  // an estimate of the messages that its Channel could deliver
@@ -136,6 +138,8 @@ class Engine {
   void peek(PeekRequest request, WaiterId waiter);               // PeekDone follows always
   void transfer(TransferRequest request, WaiterId waiter);       // TransferDone follows always
   void cancel_messages(CancelRequest request, WaiterId waiter);  // CancelDone follows always
+  // Ends the retry delay of a job that holds a slot of its key, and that key's pause_key(). AdminDone follows always.
+  void retry_blocking_job(std::string_view topic, std::string_view channel, MessageId id, WaiterId waiter, Now now);
 
   // Sets the Topic's policy; AdminDone follows always, when the policy is durable and what is due under it has been discarded.
   // With `create_missing` a missing Topic is created (managed create), otherwise it is topic_not_found.

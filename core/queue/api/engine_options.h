@@ -41,6 +41,7 @@ struct EngineOptions {
   std::uint64_t scrub_interval_seconds = 3'600;          // from the end of a pass to the next
   std::uint64_t scrub_bytes_per_second = 64ull << 20;    // at least 1
   std::int64_t max_defer_ms = 3'600'000;
+  std::int64_t message_timeout_ms = 60'000;  // After a start, workers may go on with their jobs for so long.
   std::int64_t max_message_timeout_ms = 900'000;
   std::uint64_t node_delivery_inflight_messages = 262'144;
   std::uint64_t node_delivery_inflight_bytes = 512ull << 20;       // twice the bodies on their way to consumers

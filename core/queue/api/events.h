@@ -167,6 +167,7 @@ struct PeekedMessage {
   MessageId first_id = 0;             // likewise
   std::string error;                  // likewise, and only with its body or on request
   std::string key, traceparent;       // only with its body, or if errors are requested
+  std::uint64_t waiting = 0;          // for a blocked key, behind this job
 };
 struct PeekDone {
   WaiterId waiter = WaiterId::none;
@@ -179,6 +180,8 @@ struct PeekDone {
   std::uint64_t log_id = 0;   // changes with every start, and when the Topic is created again
   std::uint64_t pending = 0;  // dead messages that have not reached these letters yet
   bool refused = false;       // Their move is refused.
+  std::uint64_t blocked = 0;  // jobs that block their keys
+  bool complete = true;       // Otherwise the Channel has too many started jobs to look at, and there may be more.
 };
 
 struct FindDone {

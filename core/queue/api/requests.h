@@ -85,6 +85,7 @@ struct PeekRequest {
     backlog,       // the unfinished messages of the Channel; without a Channel, those that no Channel holds
     log,           // every stored message of the Topic
     dead_letters,  // the letters of the Channel
+    blocked_keys,  // its failed jobs whose key has no free slot; those with the most others behind them if there are too many
   };
   Scope scope = Scope::backlog;
   std::string topic = {}, channel = {};
@@ -95,7 +96,7 @@ struct PeekRequest {
   std::uint32_t limit = 20;      // messages
   std::uint32_t body_bytes = 0;  // the most of each body
   std::int64_t since_ms = 0;     // Unix ms; older messages are left out
-  bool errors = false;           // Dead letters have their errors also without their bodies.
+  bool errors = false;           // Errors and keys are shown also without the bodies.
   bool strict = false;           // The Channel must exist, and must not share its dead-letter Topic.
 };
 // `topic` and `channel` name the Channel whose dead letters are meant, never the dead-letter Topic.
@@ -109,6 +110,7 @@ struct TransferRequest {
   std::vector<MessageId> ids = {};               // of the message to move, or of the only letters to redrive or purge
   std::optional<std::uint64_t> tail_start = {};  // as in ManagedRequest
   bool with_refused = false;                     // A purge also discards the messages whose move is refused.
+  bool blocking = false;                         // A move takes only a job that holds a slot of its key, and lets that key go on.
   bool disk_pressure = false;                    // A move is then refused, unless it helps to free a log.
   // Takes only what a strict peek lists: no message whose move is refused, and no letter by the id of its original.
   bool strict = false;

@@ -13,7 +13,7 @@ namespace {
 
 using Kind = storage::WalCommand::Kind;
 
-// No event tells a Channel that others have given back some of the node's gap budget.
+// No event tells a Channel that others have given back some of the node's budgets.
 constexpr std::int64_t kBudgetRetryNs = 100 * kMillisecond;
 
 WallTime wall_of_ms(std::int64_t ms) {
@@ -62,7 +62,7 @@ void Channel::State::finish_through(Position through, std::vector<Released>& rel
   while (Outstanding::Entry* entry = outstanding.lowest()) {
     if (entry->position() > through) break;
     if (entry->state == Outstanding::State::in_flight) released.push_back({entry->owner->id, entry->id});
-    erase(*entry);
+    take_away(*entry);
   }
   floor = std::max(floor, through);
   acks.erase_through(floor);
@@ -93,13 +93,21 @@ Channel::Channel(const storage::ChannelImage& image, bool ephemeral, const Chann
   s.advance();
 
   // A recorded attempt or target makes an unfinished position one to offer again.
+  const auto add = [&](Position position) {
+    Outstanding::Entry& entry = s.outstanding.add(position);
+    entry.start = State::kRecoveredStart;
+    entry.recovered = true;
+    return &entry;
+  };
   for (const auto& [position, attempts] : image.attempts)
-    if (!s.is_finished(position)) s.outstanding.add(position).attempts = attempts;
+    if (!s.is_finished(position)) add(position)->attempts = attempts;
   for (const auto& [position, target_ms] : image.requeued_until_ms) {
     if (s.is_finished(position)) continue;
     Outstanding::Entry* entry = s.outstanding.at(position);
-    if (entry == nullptr) entry = &s.outstanding.add(position);
+    if (entry == nullptr) entry = add(position);
+    if (target_ms == storage::kStartedMs) continue;
     entry->target_ms = target_ms;
+    entry->recovered = !settings.stopped_cleanly;
     s.outstanding.wait(*entry, {wall_of_ms(entry->rejected() ? -target_ms : target_ms), Instant::never()});
   }
   charge_gaps();
@@ -121,6 +129,7 @@ bool Channel::paused() const { return state_->paused; }
 bool Channel::cancel(MessageId id, Token token) {
   Outstanding::Entry* entry = state_->entry_of(id);
   if (entry == nullptr || entry->token != token) return false;
+  state_->end_flight(*entry);
   state_->outstanding.offer(*entry);
   if (!entry->attempts_capped) --entry->attempts;
   state_->set_aside_if_spent(*entry);  // The limit may have been lowered meanwhile.
@@ -128,10 +137,15 @@ bool Channel::cancel(MessageId id, Token token) {
 }
 
 std::size_t Channel::release_all(ConsumerId owner) {
-  state_->batches.single_out_through(state_->cursor);  // everybody's: when many leave, only the first has to look at all
-  Outstanding& outstanding = state_->outstanding;
-  const std::size_t released =
-      outstanding.release_each(state_->release_turn(), state_->deliveries_max, [&] { return outstanding.first_held_by(owner); });
+  State& s = *state_;
+  s.batches.single_out_through(s.cursor);  // everybody's: when many leave, only the first has to look at all
+  const std::size_t released = s.outstanding.release_each(s.release_turn(), s.spent_test(), [&] {
+    Outstanding::Entry* entry = s.outstanding.first_held_by(owner);
+    if (entry == nullptr) return entry;
+    s.pause_if_running(*entry);
+    s.end_flight(*entry);
+    return entry;
+  });
   RQ_SOMETIMES(released > 0, "channel: a consumer left with messages in flight");
   return released;
 }
@@ -186,7 +200,7 @@ Held Channel::requeue(ConsumerId owner, MessageId id, std::int64_t delay_ms, Now
   const std::int64_t from_ms = now.wall.ms() + (delay_ms > 0 && now.wall.ns % kMillisecond > 0 ? 1 : 0);
   std::int64_t target_ms = 0;
   if (__builtin_add_overflow(from_ms, delay_ms, &target_ms)) target_ms = std::numeric_limits<std::int64_t>::max();
-  const std::int64_t stored_ms = rejects && s.deliveries_max != UINT64_MAX ? -target_ms : target_ms;
+  const std::int64_t stored_ms = rejects && s.deliveries.most != UINT64_MAX ? -target_ms : target_ms;
   ++s.requeue_count;
   if (s.records()) {
     out = storage::WalCommand{.kind = s.counted() ? Kind::requeue_counted : Kind::requeue,
@@ -196,6 +210,7 @@ Held Channel::requeue(ConsumerId owner, MessageId id, std::int64_t delay_ms, Now
                               .attempts = entry->attempts};
     if (s.counted()) out->count = s.requeue_count;
   }
+  s.end_flight(*entry);
   if (delay_ms == 0) {
     s.outstanding.requeue(*entry);
   } else {
@@ -213,6 +228,8 @@ Held Channel::touch(ConsumerId owner, MessageId id, Now now, std::int64_t timeou
   Outstanding::Entry* entry = state_->entry_of(id);
   if (entry == nullptr) return Held::not_in_flight;
   if (entry->owner->id != owner) return Held::not_owner;
+  entry->set_lease(timeout_ns);
+  entry->cut_short = false;
   const Instant wanted = now.mono + timeout_ns;
   const Instant limit = entry->delivered + max_timeout_ns;
   // What has reached the limit gets a lane of its own: those deadlines follow the deliveries, not the touches.
@@ -228,10 +245,13 @@ std::size_t Channel::touch_batch(const Reservation& first, Now now, std::int64_t
   return state_->batches.renew(first, now.mono, max_timeout_ns);
 }
 
-void Channel::cap_lease(MessageId id, Instant limit) {
+void Channel::cap_lease(MessageId id, Instant limit, std::int64_t pause_ns) {
   constexpr std::int64_t kCappedLane = -1;  // deadlines that follow the timestamps of messages
   Outstanding::Entry* entry = state_->entry_of(id);
-  if (entry != nullptr && limit < entry->deadline()) state_->outstanding.renew(*entry, limit, kCappedLane);
+  if (entry == nullptr || limit >= entry->deadline()) return;
+  state_->outstanding.renew(*entry, limit, kCappedLane);
+  entry->cut_short = true;
+  entry->set_lease(std::min(entry->lease_ms * kMillisecond, pause_ns));
 }
 
 // Asking leaves the message in its batch, which has only first deliveries.
@@ -251,7 +271,7 @@ bool Channel::finish_position(Position position, MessageId id, std::optional<sto
   State& s = *state_;
   if (s.is_finished(position)) return false;
   s.batches.single_out(id);
-  if (Outstanding::Entry* entry = s.outstanding.at(position)) s.erase(*entry);
+  if (Outstanding::Entry* entry = s.outstanding.at(position)) s.take_away(*entry);
   if (s.records()) out = storage::WalCommand{.kind = Kind::finish, .position = position, .id = id};
   s.acknowledge({position, position});
   return true;
@@ -269,14 +289,18 @@ std::size_t Channel::expire(Now now, std::vector<Released>& released, std::optio
     s.wake(now);
     s.ripe(now);
   }
+  if (s.keys) s.keys->wake(now.mono);
   s.batches.single_out_overdue(now.mono);
   std::size_t count = 0;
-  s.outstanding.release_each(s.release_turn(), s.deliveries_max, [&]() -> Outstanding::Entry* {
+  s.outstanding.release_each(s.release_turn(), s.spent_test(), [&]() -> Outstanding::Entry* {
     Outstanding::Entry* entry = s.outstanding.earliest_in_flight();
     if (entry == nullptr || entry->deadline() > now.mono) return nullptr;
     if (entry->timestamp_ns > ttl_cutoff_ns) ++count;
     if (entry->expiries < 2) ++entry->expiries;
-    released.push_back({entry->owner->id, entry->id, s.is_spent(*entry), entry->deadline() - entry->delivered});
+    if (entry->cut_short) s.pause_if_running(*entry);
+    s.end_flight(*entry);
+    released.push_back({entry->owner->id, entry->id, s.is_spent(*entry), entry->deadline() - entry->delivered, entry->attempts,
+                        blocks_its_key(entry->id)});
     return entry;
   });
   if (count == 0) return 0;
@@ -304,9 +328,11 @@ Instant Channel::next_deadline(Now now) const {
   const State& s = *state_;
   if (s.waking_goes_on()) return now.mono;
   Instant at = std::min(s.outstanding.earliest_deadline(), s.batches.earliest_deadline());
+  if (s.keys) at = std::min(at, std::max(now.mono, s.keys->next_deadline()));
+  if (s.scan_goes_on && (!s.paused || s.keys_unknown_from)) return now.mono;
   if (s.paused) return at;
-  if (s.scan_goes_on) return now.mono;
-  if (s.limit.over_budget(s.load(), GapLimit::Place::ahead)) at = std::min(at, now.mono + kBudgetRetryNs);
+  if (s.limit.over_budget(s.load(), GapLimit::Place::ahead) || (s.lines_are_full && !s.keys->has_turn()))
+    at = std::min(at, now.mono + kBudgetRetryNs);
   return std::min({at, s.outstanding.next_wake(now), s.deferred.next_deadline(now)});
 }
 

@@ -18,6 +18,7 @@
 #include "core/base/time.h"
 #include "core/queue/channel/dead_letter_rules.h"
 #include "core/queue/channel/gap_limit.h"
+#include "core/queue/channel/key_limits.h"
 #include "core/queue/channel/types.h"
 #include "core/queue/channel/view.h"
 #include "core/storage/format/checkpoint.h"
@@ -32,6 +33,10 @@ struct ChannelSettings {
   std::uint64_t max_ack_gap = kNoAckWindow;  // positions from the oldest unfinished message to the newest delivered one
   std::uint64_t checkpoint_bytes = GapLimit::kCheckpointBytes;
   GapBudget* gap_budget = nullptr;  // the node's; it outlives the Channel
+  KeyBudget* key_budget = nullptr;  // likewise
+  // Until then, workers may be running jobs from before the Broker's start. After a clean stop, a requeued job is none of them.
+  Instant recovered_run_until{};
+  bool stopped_cleanly = false;
   std::uint32_t feature_level = 1;
   std::uint32_t deferred_run = 64;  // neighbouring deferred messages that are remembered as one (R24)
   // A message that a timeout or a disconnect released waits behind at most so many first deliveries (R22).
@@ -103,8 +108,8 @@ class Channel {
   std::optional<storage::WalCommand> count_timeouts(std::uint64_t count);
   // New deadline min(now + timeout_ns, delivered + max_timeout_ns).
   Held touch(ConsumerId owner, MessageId id, Now now, std::int64_t timeout_ns, std::int64_t max_timeout_ns);
-  // The lease ends at `limit` at the latest. No effect on what is not in flight.
-  void cap_lease(MessageId id, Instant limit);
+  // The lease ends at `limit` at the latest, and then pauses its key for up to `pause_ns`. No effect on what is not in flight.
+  void cap_lease(MessageId id, Instant limit, std::int64_t pause_ns = INT64_MAX);
   std::uint16_t attempts_in_flight(MessageId id) const;                 // 0 unless it is in flight
   std::optional<std::int64_t> timestamp_in_flight(MessageId id) const;  // nanoseconds
   std::optional<Instant> lease_end(MessageId id) const;                 // of a message in flight
@@ -116,15 +121,21 @@ class Channel {
   void prolong(MessageId id, std::int64_t ns);  // It moves the deadline, and the limit of touch().
   storage::SavedJob describe(MessageId id, Now now) const;
   bool can_resume(Position position, std::uint16_t attempts) const;  // It is as a stop has left it, also after its last attempt.
-  void resume(const MessageMeta& message, ConsumerId owner, Instant delivered, Instant deadline);  // It uses no attempt.
+  // It uses no attempt.
+  void resume(const MessageMeta& message, ConsumerId owner, Instant delivered, Instant deadline, std::int64_t lease_ns);
 
   // --- dead messages, which are not offered, and wait for their move to the dead letters. A message is dead once its last
   // allowed delivery has ended without a FIN.
-  void allow_deliveries(std::uint64_t most, bool keeps_discards);  // Dead messages that this allows are offered again.
+  struct Deliveries {
+    std::uint64_t most = UINT64_MAX, most_with_key = UINT64_MAX;  // They differ only under a limit for each key.
+    bool keeps_discards = false;
+    bool operator==(const Deliveries&) const = default;
+  };
+  void allow_deliveries(Deliveries allowed);  // Dead messages that this allows are offered again.
   bool keeps_discards() const;
   // The owner's library has given up on it. It is dead whatever the limit is, also after a restart.
   std::optional<storage::WalCommand> discard(ConsumerId owner, MessageId id, Now now);
-  bool is_last_attempt(std::uint16_t attempts) const;
+  bool is_last_attempt(const Reservation& reservation) const;
   void set_aside(const Reservation& reservation);  // It is too old for its hand-over, so its attempt does not count.
   std::uint64_t dead_count() const;
   std::uint64_t aged_count() const;  // those of set_aside()
@@ -136,20 +147,45 @@ class Channel {
   // Every unfinished message below this position is dead. The search gives up after `steps` dead ones.
   Position only_dead_below(std::size_t steps) const;
 
-  // --- max_running_per_key (R62). A job holds a slot of its key from its first reservation until its finish is durable.
-  void limit_keys(std::uint64_t slots);         // 0 means no limit.
+  // --- limits for each key (R62). A job holds a slot of its key from its first reservation until it is finished.
+  void limit_keys(KeyLimits limits);
+  KeyLimits key_limits() const;
+  bool look_up_keys(MessageView& view);         // of the jobs that started earlier. False: it waits for a page or the next turn.
   void look_ahead(MessageView& view, Now now);  // It lines up the jobs at the cursor that have keys, for one slice.
-  std::uint64_t keyed_finishes() const;         // so far
-  void free_slots(std::uint64_t durable_finishes);
-  bool slots_wait_for_fsync() const;
-  std::uint64_t waiting_for_key() const;  // Cancelled jobs may still count.
-  // Of the jobs that keep failing, the one with the most others behind it.
+  // The next two are for a reservation with a key. The first returns the number of the start that must be durable before its
+  // hand-over, or 0. If that start is new, `out` holds its command.
+  std::uint64_t log_start(const Reservation& reservation, std::optional<storage::WalCommand>& out);
+  void note_sent(MessageId id, Now now);
+  std::uint64_t starts() const;                                   // the latest one's number
+  void pause_key(ConsumerId owner, MessageId id, Instant until);  // It has no effect unless the owner holds a job with a key.
+  std::vector<KeyPause> key_pauses(Now now);                      // for a Channel that replaces this one
+  void pause_keys(std::span<const KeyPause> pauses);
+  struct KeyCounts {
+    std::uint64_t waiting = 0;  // for their key. Cancelled jobs may still count.
+    std::uint64_t gaps = 0;     // that those leave between finished ranges
+    bool paced = false;         // Most of them wait for the rate.
+  };
+  KeyCounts key_counts() const;
+
+  // --- blocked keys
   struct KeyBlocker {
+    storage::KeyHash key = 0;
+    Position position = 0;
     MessageId id = 0;
     std::uint16_t attempts = 0;
-    std::uint64_t waiting = 0;
+    bool has_failed = false;
+    std::uint64_t waiting = 0;  // behind it
+    Instant paused_until{};
   };
-  std::optional<KeyBlocker> key_blocker() const;
+  struct KeyBlockers {
+    std::vector<KeyBlocker> jobs;  // ascending
+    bool complete = true;
+  };
+  KeyBlockers key_blockers(std::size_t looks_max) const;  // Of the oldest started jobs, those whose key has no free slot.
+  bool blocks_its_key(MessageId id) const;                // It is in flight, and keeps its slot if it fails.
+  enum class Retried : std::uint8_t { ok, not_blocking, not_known_yet };
+  Retried end_key_pause(MessageId id);  // that of pause_key(), if this job holds a slot
+  Retried retry_now(MessageId id, Now now, std::optional<storage::WalCommand>& out);  // It also ends the job's delay.
 
   // --- time. Settles every overdue in-flight entry (steady clock). `released` gets one (owner, id) per entry. At feature level
   // >= 2 `out` holds the cumulative Timeout command when anything timed out.
@@ -158,6 +194,8 @@ class Channel {
     MessageId id;
     bool spent = false;        // It has timed out on its last attempt.
     std::int64_t held_ns = 0;  // from its delivery to the deadline at which it timed out
+    std::uint16_t attempts = 0;
+    bool blocks_key = false;  // as blocks_its_key() said before
   };
   // Returns the number of timeouts. A message with a timestamp up to `ttl_cutoff_ns` has expired, and is not one of them.
   std::size_t expire(Now now, std::vector<Released>& released, std::optional<storage::WalCommand>& out,
@@ -235,7 +273,7 @@ class Channel {
   std::uint64_t message_count(const MessageView& view) const;
   std::uint64_t requeue_count() const;
   std::uint64_t timeout_count() const;
-  // Fresh messages are waiting, and their delivery is paused by the ack window or by the gap limit (R23).
+  // Fresh messages are waiting, and their delivery is paused by the ack window, the gap limit (R23) or the keys' budget.
   bool blocked_by_ack_window(const MessageView& view) const;
   // Brings this Channel's part of the node's gap budget up to date.
   void charge_gaps();
@@ -245,8 +283,10 @@ class Channel {
 
   // --- persistence: the state as a checkpoint, in-flight attempts included. Also the source of golden tests.
   storage::ChannelImage image() const;
+  storage::ChannelImage image_for_stop(Now now) const;  // The next start pauses a key only if a worker may still have its job.
   // The same state in slices: `into` gets the Channel as it is now, whatever happens to it until continue_snapshot(), which
   // copies up to `most` messages, returns true. One snapshot at a time.
+  // Under a limit for each key, many finished ranges are packed, and so are any if `into` lists no position.
   void begin_snapshot(storage::ChannelSnapshot& into);
   bool continue_snapshot(std::size_t most);
   // Counters changed since the last image() was stored without a WAL record.

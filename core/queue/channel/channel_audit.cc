@@ -3,6 +3,7 @@
 
 #include "core/base/check.h"
 #include "core/queue/channel/channel_state.h"
+#include "core/storage/format/packed_positions.h"
 
 namespace rq::queue {
 
@@ -125,12 +126,12 @@ std::uint64_t Channel::timeout_count() const { return state_->timeout_count; }
 
 // --- persistence
 
-storage::ChannelImage Channel::State::image_without_messages() const {
+storage::ChannelImage Channel::State::image_without_messages(const storage::PositionSet& acknowledged) const {
   storage::ChannelImage image;
   image.name = name;
   image.barrier = barrier;
   image.ack_floor = floor;
-  image.acknowledged = acks;
+  image.acknowledged = acknowledged;
   image.discards = discards;
   image.message_count_origin = origin;
   image.requeue_count = requeue_count;
@@ -141,9 +142,10 @@ storage::ChannelImage Channel::State::image_without_messages() const {
 
 storage::ChannelImage Channel::image() const {
   const State& s = *state_;
-  storage::ChannelImage image = s.image_without_messages();
+  storage::ChannelImage image = s.image_without_messages(s.acks);
   s.outstanding.for_each([&](const Outstanding::Entry& entry) {
-    if (entry.target_ms) image.requeued_until_ms.emplace_hint(image.requeued_until_ms.end(), entry.position(), *entry.target_ms);
+    if (const auto target_ms = entry.stored_target_ms())
+      image.requeued_until_ms.emplace_hint(image.requeued_until_ms.end(), entry.position(), *target_ms);
     if (entry.attempts != 0) image.attempts.emplace_hint(image.attempts.end(), entry.position(), entry.attempts);
   });
   s.batches.for_each(
@@ -153,7 +155,10 @@ storage::ChannelImage Channel::image() const {
 
 void Channel::begin_snapshot(storage::ChannelSnapshot& into) {
   State& s = *state_;
-  into.image = s.image_without_messages();
+  constexpr std::uint64_t kUnpackedRangesMax = 16'384;  // about one for each command of the WAL
+  const bool packs = s.keys && s.acks.range_count() > std::min(kUnpackedRangesMax, into.listed_max);
+  if (packs) into.packed = storage::pack_positions(s.acks);
+  into.image = packs ? s.image_without_messages({s.acks.highest()}) : s.image_without_messages(s.acks);
   into.requeued_until_ms.reserve(s.outstanding.returned());
   into.attempts.reserve(s.outstanding.returned() + in_flight_count());
   s.batches.for_each([&](Position position, Token, ConsumerId, Instant) { into.attempts.emplace_back(position, 1); });
@@ -235,17 +240,22 @@ void Channel::check_invariants(const MessageView& view) const {
     RQ_CHECK(position < s.cursor && !s.is_finished(position) && !s.outstanding.contains(position) && token <= s.tokens);
   });
 
-  std::map<KeyLines::Key, std::uint64_t> started;
+  storage::PositionSet remembered;
+  if (s.keys) s.keys->add_waiting_to(remembered);
+  std::map<KeyLines::Key, KeyLines::Started> started;
+  std::uint32_t without_slot = 0;
   s.outstanding.for_each([&](const Outstanding::Entry& entry) {
-    if (entry.key != 0) ++started[entry.key];
+    RQ_CHECK(entry.key != 0 || !entry.holds_slot);
+    RQ_CHECK(!entry.unsent || (entry.holds_slot && entry.state == Outstanding::State::in_flight));
+    RQ_CHECK(entry.state != Outstanding::State::parked || remembered.contains(entry.position()));
+    if (entry.key != 0) ++(entry.holds_slot ? started[entry.key].held : without_slot);
+    if (entry.unsent) ++started[entry.key].unsent;
   });
-  RQ_CHECK(s.keys || started.empty());
+  RQ_CHECK((s.keys || started.empty()) && without_slot == s.without_slot);
   if (s.keys) s.keys->check_invariants(std::move(started));
 
   // R20: nothing unfinished is lost between the sets. Below the cursor and fresh means delayed or in a key's line.
-  storage::PositionSet remembered;
   for (const storage::Range& run : s.deferred.remembered()) remembered.insert(run);
-  if (s.keys) s.keys->add_waiting_to(remembered);
   const Position last = std::min(s.cursor - 1, view.deliverable());
   for (Position position = view.next_present(s.floor + 1); position <= last;
        position = view.next_present(s.acks.next_clear(position + 1)))

@@ -2,6 +2,7 @@
 // unfinished until their copies are among the dead letters. Being dead is not stored, since it follows from attempts, age and
 // the sign of a requeue's target.
 #include <algorithm>
+#include <utility>
 #include <vector>
 
 #include "core/base/check.h"
@@ -10,11 +11,9 @@
 namespace rq::queue {
 
 // A message that may be delivered again still waits for the delay of its last REQ.
-void Channel::allow_deliveries(std::uint64_t most, bool keeps_discards) {
+void Channel::allow_deliveries(Deliveries allowed) {
   State& s = *state_;
-  if (s.deliveries_max == most && s.keeps_discards == keeps_discards && s.outstanding.aged() == 0) return;
-  s.deliveries_max = most;
-  s.keeps_discards = keeps_discards;
+  if (std::exchange(s.deliveries, allowed) == allowed && s.outstanding.aged() == 0) return;
   std::vector<Position> changing;
   s.outstanding.for_each([&](const Outstanding::Entry& entry) {
     if (entry.state != Outstanding::State::in_flight && entry.dead() != s.is_spent(entry)) changing.push_back(entry.position());
@@ -30,18 +29,25 @@ std::optional<storage::WalCommand> Channel::discard(ConsumerId owner, MessageId 
   Outstanding::Entry* entry = s.entry_of(id);
   std::optional<storage::WalCommand> command;
   const Held held = requeue(owner, id, 0, now, command);
-  RQ_CHECK(held == Held::ok && s.keeps_discards);
+  RQ_CHECK(held == Held::ok && s.deliveries.keeps_discards);
   entry->target_ms = Outstanding::kDiscardedMs;
   if (command) command->available_at_ms = Outstanding::kDiscardedMs;
   if (!entry->dead()) s.outstanding.set_aside(*entry, Outstanding::State::spent);
   return command;
 }
 
+// A job that has never started gives up its slot, so that a key's old jobs move together.
 void Channel::set_aside(const Reservation& reservation) {
-  Outstanding::Entry* entry = state_->entry_of(reservation.message.id);
+  State& s = *state_;
+  Outstanding::Entry* entry = s.entry_of(reservation.message.id);
   RQ_CHECK(entry != nullptr);
-  state_->outstanding.set_aside(*entry, Outstanding::State::aged);
+  s.end_flight(*entry);
+  s.outstanding.set_aside(*entry, Outstanding::State::aged);
   if (!entry->attempts_capped) --entry->attempts;
+  if (!entry->holds_slot || entry->start != 0 || entry->attempts != 0) return;
+  entry->holds_slot = false;
+  ++s.without_slot;
+  s.keys->release(entry->key);
 }
 
 std::optional<storage::WalCommand> Channel::revive(const MessageMeta& message, Now now) {
@@ -82,8 +88,10 @@ Position Channel::only_dead_below(std::size_t steps) const {
   return position;
 }
 
-bool Channel::keeps_discards() const { return state_->keeps_discards; }
-bool Channel::is_last_attempt(std::uint16_t attempts) const { return attempts >= state_->deliveries_max; }
+bool Channel::keeps_discards() const { return state_->deliveries.keeps_discards; }
+bool Channel::is_last_attempt(const Reservation& reservation) const {
+  return reservation.attempts >= (reservation.message.key_hash != 0 ? state_->deliveries.most_with_key : state_->deliveries.most);
+}
 std::uint64_t Channel::dead_count() const { return state_->outstanding.dead(); }
 std::uint64_t Channel::aged_count() const { return state_->outstanding.aged(); }
 
@@ -97,7 +105,7 @@ Lookup Channel::next_dead(MessageView& view, Position from, MessageMeta& out) {
   while (Outstanding::Entry* entry = s.outstanding.next_dead(from)) {
     const Position position = entry->position();
     if (const Lookup lookup = view.find_alone(position, out); lookup != Lookup::absent) return lookup;
-    s.erase(*entry);
+    s.take_away(*entry);
     s.add_gap(position, position);
   }
   return Lookup::absent;

@@ -1,4 +1,4 @@
-// Selection under `max_running_per_key`. The cursor steps over every job that has a key, which joins its line (key_lines.h) and
+// Selection under limits for each key. The cursor steps over every job that has a key, which joins its line (key_lines.h) and
 // starts only in its key's turn. Jobs without a key alternate with those turns.
 #include <algorithm>
 
@@ -9,27 +9,30 @@
 namespace rq::queue {
 namespace {
 constexpr std::size_t kKeyReadsAhead = 30;
-constexpr std::uint16_t kBlockerAttemptsMin = 3;
-constexpr std::size_t kBlockerLooksMax = 1'024;  // The oldest started jobs are the likely ones.
 }  // namespace
 
-void Channel::limit_keys(std::uint64_t slots) {
+void Channel::limit_keys(KeyLimits limits) {
   State& s = *state_;
-  if (slots > 0 && s.keys) return s.keys->set_slots(slots);
-  if (slots == 0 && !s.keys) return;
+  if (limits.any() && s.keys) return s.keys->set_limits(limits);
+  if (!limits.any() && !s.keys) return;
   s.batches.single_out_through(s.cursor);
-  if (slots > 0) {
-    s.keys = std::make_unique<KeyLines>();
-    s.keys->set_slots(slots);
+  if (limits.any()) {
+    s.keys = std::make_unique<KeyLines>(limits, s.settings.key_budget);
     s.keys_unknown_from = 1;
     return;
   }
   // The lines are forgotten, so the cursor starts again, as it does after a restart.
   s.keys.reset();
+  s.keys_unknown_from.reset();
+  s.without_slot = 0;
+  s.lines_are_full = false;
   s.outstanding.forget_keys();
   s.deferred.erase_through(s.cursor);
   s.cursor = s.floor + 1;
 }
+
+KeyLimits Channel::key_limits() const { return state_->keys ? state_->keys->limits() : KeyLimits{}; }
+bool Channel::look_up_keys(MessageView& view) { return state_->look_up_keys(view); }
 
 // Jobs from a checkpoint, or from before the limit, hold slots too, but their entries don't say of which key.
 bool Channel::State::look_up_keys(MessageView& view) {
@@ -48,32 +51,57 @@ bool Channel::State::look_up_keys(MessageView& view) {
       return false;
     }
     keys_unknown_from = *position + 1;
-    if (meta.key_hash == 0) continue;
-    RQ_SOMETIMES(true, "keys: a job that had started before gets its slot");
-    Outstanding::Entry& entry = *outstanding.at(*position);
-    entry.id = meta.id;
-    entry.key = static_cast<KeyLines::Key>(meta.key_hash);
-    keys->hold(entry.key);
+    take_key(*outstanding.at(*position), meta);
   }
   keys_unknown_from.reset();
   return true;
+}
+
+// If more of a key's jobs have started than it has slots, the others wait in its line when they are due again.
+void Channel::State::take_key(Outstanding::Entry& entry, const MessageMeta& meta) {
+  const bool runs = entry.state == Outstanding::State::in_flight;
+  if (!runs) entry.id = meta.id;
+  if (meta.key_hash == 0) {
+    if (!runs && !entry.dead()) set_aside_if_spent(entry);
+    return;
+  }
+  RQ_SOMETIMES(true, "keys: a job that had started before gets its slot");
+  entry.key = meta.key_hash;
+  entry.holds_slot = runs || keys->has_free_slot(entry.key);
+  entry.holds_slot ? keys->hold(entry.key) : void(++without_slot);
 }
 
 // Without this, a key would only get its turn once everything before it has been delivered.
 void Channel::look_ahead(MessageView& view, Now now) {
   State& s = *state_;
   if (!s.keys || s.paused || !s.look_up_keys(view)) return;
+  s.keys->wake(now.mono);
+  s.lines_are_full = false;
   MessageMeta plain;
-  s.find_ripe(view, now, plain);
-  s.find_fresh(view, now, plain);
+  if (!s.still_waits(s.seen_ripe, s.ripe(now))) s.find_ripe(view, now, plain);
+  const bool waits_for_ripe = s.seen_fresh.position == s.cursor && s.ripe(now);
+  if (!waits_for_ripe && !s.still_waits(s.seen_fresh, s.cursor)) s.find_fresh(view, now, plain);
 }
 
-// While some key has a turn, longer lines only add fairness. That isn't worth the memory that finished ranges and delays need.
-bool Channel::State::lines_are_long_enough() const {
-  constexpr std::uint64_t kBudgetParts = 4;
-  return keys->has_turn() && settings.gap_budget != nullptr &&
-         keys->memory_bytes() > settings.gap_budget->bytes_max / kBudgetParts;
+// Looking such a job up again would need its page. With more Channels than pages, they would evict each other's without end.
+bool Channel::State::still_waits(Seen seen, std::optional<Position> next) {
+  if (next != seen.position || !is_fresh(seen.position)) return false;
+  if (!seen.has_key) return true;
+  const bool lacks_room = seen.position != floor + 1 && !keys->may_grow();
+  lines_are_full = lines_are_full || lacks_room;
+  return lacks_room;
 }
+
+// Delayed jobs come due in slices, in any order. None may join before all of them are known.
+bool Channel::State::join_line(const MessageMeta& message) {
+  if (waking_goes_on()) return false;
+  lines_are_full = message.position != floor + 1 && !keys->may_grow();
+  RQ_SOMETIMES(lines_are_full, "keys: the lines' memory is used up");
+  if (!lines_are_full) keys->join({message.key_hash, message.position});
+  return !lines_are_full;
+}
+
+// --- turns
 
 Reserve Channel::State::take_in_turn(MessageView& view, Now now, ConsumerId owner, std::int64_t lease_ns, Reservation& out) {
   Reserve keyed = keys_go_first ? take_keyed(view, now, owner, lease_ns, out) : Reserve::none;
@@ -100,8 +128,9 @@ Reserve Channel::State::take_keyed(MessageView& view, Now now, ConsumerId owner,
   std::size_t steps = 0;
   for (std::optional<KeyLines::Job> job; steps < kScanStepsMax && (job = next_turn()); ++steps) {
     const Position position = job->position;
-    if (is_finished(position)) {
-      keys->erase_through(job->key, next_unfinished(position) - 1);
+    Outstanding::Entry* entry = without_slot > 0 ? outstanding.at(position) : nullptr;
+    if (is_finished(position) || (entry != nullptr && entry->state != Outstanding::State::parked)) {
+      keys->erase_through(job->key, std::max(position, next_unfinished(position) - 1));
       continue;
     }
     // Keys that take turns are often neighbours in the log, and then share a whole page of the index.
@@ -113,13 +142,18 @@ Reserve Channel::State::take_keyed(MessageView& view, Now now, ConsumerId owner,
       return Reserve::loading;
     }
     if (lookup == Lookup::absent) {
+      if (entry != nullptr) erase(*entry);
       add_gap(position, position);
       continue;
     }
     keys->start(*job);
     keys_go_first = false;
     last_turn = position;
-    reserve_fresh(meta, now, owner, lease_ns, out).key = job->key;
+    if (entry != nullptr) --without_slot;
+    Outstanding::Entry& taken = entry != nullptr ? reserve_again(*entry, meta, now, owner, lease_ns, out)
+                                                 : reserve_fresh(meta, now, owner, lease_ns, out);
+    taken.key = job->key;
+    taken.holds_slot = taken.unsent = true;
     return Reserve::reserved;
   }
   scan_goes_on = scan_goes_on || steps > 0;  // The lines have shrunk, so the cursor may have room again.
@@ -137,30 +171,34 @@ std::optional<Position> Channel::State::lowest_in_line() {
   return std::nullopt;
 }
 
-// --- slots
+// --- jobs that are due again
 
-std::uint64_t Channel::keyed_finishes() const { return state_->keyed_finishes; }
-bool Channel::slots_wait_for_fsync() const { return state_->keys && state_->keys->waits_for_fsync(); }
+bool Channel::State::park_unless_open(Outstanding::Entry& entry) {
+  pause_if_running(entry);
+  if (entry.holds_slot && keys->may_restart(entry.key)) return false;
+  RQ_SOMETIMES(entry.holds_slot, "keys: a retry waits for its key");
+  RQ_SOMETIMES(!entry.holds_slot, "keys: a job without a slot goes back into its line");
+  entry.holds_slot ? keys->park({entry.key, entry.position()}) : keys->join({entry.key, entry.position()});
+  outstanding.park(entry);
+  return true;
+}
 
-void Channel::free_slots(std::uint64_t durable_finishes) {
-  if (state_->keys) state_->keys->free_through(durable_finishes);
+void Channel::State::unpark_one() {
+  for (std::size_t steps = 0; const std::optional<KeyLines::Job> job = keys->first_retry(); ++steps) {
+    if (steps == kScanStepsMax) return void(scan_goes_on = true);
+    keys->unpark(*job);
+    Outstanding::Entry* entry = outstanding.at(job->position);
+    if (entry != nullptr && entry->state == Outstanding::State::parked && entry->holds_slot) return outstanding.offer(*entry);
+  }
 }
 
 // --- numbers
 
-std::uint64_t Channel::waiting_for_key() const { return state_->keys ? state_->keys->blocked() : 0; }
-
-std::optional<Channel::KeyBlocker> Channel::key_blocker() const {
-  State& s = *state_;
-  if (waiting_for_key() == 0) return std::nullopt;
-  KeyBlocker worst;
-  std::optional<Position> position = 0;
-  for (std::size_t left = kBlockerLooksMax; left > 0 && (position = s.outstanding.next_position(*position + 1)); --left) {
-    const Outstanding::Entry& entry = *s.outstanding.at(*position);
-    if (entry.key != 0 && entry.attempts >= kBlockerAttemptsMin && s.keys->blocked(entry.key) > worst.waiting)
-      worst = {entry.id, entry.attempts, s.keys->blocked(entry.key)};
-  }
-  return worst.waiting > 0 ? std::optional(worst) : std::nullopt;
+Channel::KeyCounts Channel::key_counts() const {
+  const KeyLines* keys = state_->keys.get();
+  if (keys == nullptr) return {};
+  return {keys->blocked(), std::min(keys->ranges(), state_->acks.range_count()),
+          keys->limits().interval_ns > 0 && keys->mostly_paced()};
 }
 
 }  // namespace rq::queue

@@ -50,12 +50,18 @@ bool Channel::can_resume(Position position, std::uint16_t attempts) const {
   return entry->state == Outstanding::State::ready || entry->state == Outstanding::State::spent;
 }
 
-void Channel::resume(const MessageMeta& message, ConsumerId owner, Instant delivered, Instant deadline) {
+void Channel::resume(const MessageMeta& message, ConsumerId owner, Instant delivered, Instant deadline, std::int64_t lease_ns) {
   State& s = *state_;
   Outstanding::Entry& entry = *s.outstanding.at(message.position);
   s.outstanding.offer(entry);
   s.outstanding.take(entry, message, ++s.tokens, owner, delivered, deadline, kRestartLane);
   if (!entry.attempts_capped) --entry.attempts;
+  entry.set_lease(lease_ns);
+  entry.recovered = false;
+  if (entry.key == 0 || entry.holds_slot) return;
+  entry.holds_slot = true;
+  --s.without_slot;
+  s.keys->hold(entry.key);
 }
 
 }  // namespace rq::queue

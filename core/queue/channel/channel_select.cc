@@ -1,6 +1,7 @@
 // Selection: what a Channel hands out next (R22).
 //
-//  1. Reservations that were taken back, or that a stop interrupted, lowest position first. They have had their turn.
+//  1. Reservations that were taken back, or that a stop interrupted, lowest position first. They have had their turn. So has
+//     a message that was parked until its key opened.
 //  2. A requeued message that is due, unless the last delivery was one too.
 //  3. Messages that a timeout or a disconnect released, once they have waited for `released_wait` first deliveries.
 //  4. Deferred messages that are due, then fresh ones, lowest position first, within the ack window and the gap limit (R23).
@@ -32,6 +33,7 @@ Reserve Channel::reserve(MessageView& view, Now now, ConsumerId owner, std::int6
   if (s.paused) return Reserve::none;
   if (s.keys && !s.look_up_keys(view)) return s.scan_goes_on ? Reserve::none : Reserve::loading;
   s.wake(now);
+  if (s.keys) s.unpark_one();
   using Line = State::Line;
   const auto take = [&](Line line) { return s.take_returned(line, view, now, owner, lease_ns, out); };
   Reserve result = take(Line::ready);
@@ -48,7 +50,7 @@ std::size_t Channel::reserve_batch(MessageView& view, Now now, ConsumerId owner,
                                    std::span<Reservation> out) {
   State& s = *state_;
   if (s.paused || out.size() < 2 || s.cursor >= view.deliverable()) return 0;  // one alone is cheaper as an entry
-  if (s.keys && (s.keys_unknown_from || s.keys->has_turn())) return 0;
+  if (s.keys && (s.keys_unknown_from || s.keys->startable() > 0)) return 0;
   s.wake(now);
   for (const State::Line line : {State::Line::ready, State::Line::requeued, State::Line::overdue})
     if (s.first_in(line) != nullptr) return 0;
@@ -100,7 +102,12 @@ Outstanding::Entry* Channel::State::first_in(Line line) {
 
 Reserve Channel::State::take_returned(Line line, MessageView& view, Now now, ConsumerId owner, std::int64_t lease_ns,
                                       Reservation& out) {
-  while (Outstanding::Entry* entry = first_in(line)) {
+  for (std::size_t parked = 0; Outstanding::Entry* entry = first_in(line);) {
+    if (entry->key != 0 && park_unless_open(*entry)) {
+      if (++parked < kScanStepsMax) continue;
+      scan_goes_on = true;
+      break;
+    }
     MessageMeta meta;
     const Position position = entry->position();
     switch (view.find_alone(position, meta)) {
@@ -119,11 +126,19 @@ Reserve Channel::State::take_returned(Line line, MessageView& view, Now now, Con
       continue;
     }
     if (line != Line::ready) requeued_in_a_row = line == Line::requeued ? requeued_in_a_row + 1 : 0;
-    outstanding.take(*entry, meta, ++tokens, owner, now.mono, now.mono + lease_ns, lease_ns);
-    out = Reservation{meta, entry->token, entry->attempts};
+    reserve_again(*entry, meta, now, owner, lease_ns, out).unsent = entry->key != 0;
+    if (entry->unsent) keys->restart(entry->key);
     return Reserve::reserved;
   }
   return Reserve::none;
+}
+
+Outstanding::Entry& Channel::State::reserve_again(Outstanding::Entry& entry, const MessageMeta& meta, Now now, ConsumerId owner,
+                                                  std::int64_t lease_ns, Reservation& out) {
+  outstanding.take(entry, meta, ++tokens, owner, now.mono, now.mono + lease_ns, lease_ns);
+  entry.recovered = false;
+  out = Reservation{meta, entry.token, entry.attempts};
+  return entry;
 }
 
 Reserve Channel::State::take_new(MessageView& view, Now now, ConsumerId owner, std::int64_t lease_ns, Reservation& out) {
@@ -165,6 +180,7 @@ Reserve Channel::State::find_ripe(MessageView& view, Now now, MessageMeta& out) 
       });
       return Reserve::loading;
     }
+    if (keys && meta.position != 0 && view.due(meta).reached(now)) seen_ripe = {*position, meta.key_hash != 0};
     if (meta.position == 0) {  // absent, or finished meanwhile
       deferred.take_ripe();
       if (lookup == Lookup::absent) add_gap(*position, *position);
@@ -173,8 +189,8 @@ Reserve Channel::State::find_ripe(MessageView& view, Now now, MessageMeta& out) 
     } else if (room_at(*position) == 0) {
       return Reserve::none;
     } else if (needs_turn(meta)) {
+      if (!join_line(meta)) return Reserve::none;
       deferred.take_ripe();
-      join_line(meta);
     } else {
       out = meta;
       return Reserve::reserved;
@@ -224,9 +240,9 @@ Reserve Channel::State::find_fresh(MessageView& view, Now now, MessageMeta& out)
       ++cursor;
       continue;
     }
+    seen_fresh = {cursor, meta.key_hash != 0};
     if (needs_turn(meta)) {
-      if (lines_are_long_enough()) return Reserve::none;
-      join_line(meta);
+      if (ripe(now) || !join_line(meta)) return Reserve::none;  // A delayed job of its key may be due, and goes first.
       ++cursor;
       continue;
     }
@@ -255,13 +271,15 @@ std::uint64_t Channel::offerable(const MessageView& view, Now now) {
   const std::uint64_t fresh = blocked_by_ack_window(view) || (s.keys && !s.plain_ahead) ? 0 : end - std::min(end, s.cursor);
   const std::uint64_t keyed = s.keys ? s.keys->startable() : 0;
   s.ripe(now);
-  return s.outstanding.returned() - s.outstanding.waiting_at(now, 0) + s.deferred.ripe_count() + fresh + keyed;
+  const std::uint64_t returned = s.outstanding.returned() - s.outstanding.waiting_at(now, 0) - s.outstanding.parked();
+  return returned + (s.lines_are_full ? 0 : s.deferred.ripe_count()) + fresh + keyed;
 }
 
 bool Channel::blocked_by_ack_window(const MessageView& view) const {
   const State& s = *state_;
   if (const std::optional<Position> ripe = s.deferred.lowest_ripe(); ripe && s.room_at(*ripe) == 0) return true;
   if (s.keys && s.keys->has_turn()) return s.room_at(s.keys->first_turn().value().position) == 0;
+  if (s.lines_are_full) return true;
   return (s.window_full() || s.room_at(s.cursor) == 0) && view.next_present(s.cursor) <= view.deliverable();
 }
 

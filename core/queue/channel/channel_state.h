@@ -1,6 +1,6 @@
 // The state of a Channel and the small steps that its commands (channel.cc), its selection (channel_select.cc and
-// channel_keys.cc), its dead messages (channel_dead.cc), its leases (channel_leases.cc) and its audit (channel_audit.cc) share.
-// Included by those files only.
+// channel_keys.cc), its order (channel_order.cc), its dead messages (channel_dead.cc), its leases (channel_leases.cc) and its
+// audit (channel_audit.cc) share. Included by those files only.
 #pragma once
 
 #include <algorithm>
@@ -19,6 +19,7 @@ namespace rq::queue {
 
 struct Channel::State {
   static constexpr std::size_t kScanStepsMax = 16'384;  // of the cursor in one call, over messages that it cannot deliver
+  static constexpr std::uint64_t kRecoveredStart = 1;   // Whatever the files name has started.
 
   State(const ChannelSettings& given, Token& process_tokens)
       : settings(given), tokens(process_tokens), deferred(given.deferred_run), limit(given.checkpoint_bytes, given.gap_budget) {}
@@ -46,12 +47,19 @@ struct Channel::State {
   std::size_t woken = 0;                // in the turn at `woken_at`
   Instant woken_at{};
 
-  std::unique_ptr<KeyLines> keys;             // while there is a limit for each key; its jobs are all below the cursor
+  std::unique_ptr<KeyLines> keys;             // while there is a limit for each key; its fresh jobs are all below the cursor
   std::optional<Position> keys_unknown_from;  // Entries from here on have yet to be looked up.
-  std::uint64_t keyed_finishes = 0;
+  std::uint64_t without_slot = 0;             // entries that have a key and hold no slot of it
+  std::uint64_t starts = kRecoveredStart;
   Position last_turn = 0;
   bool keys_go_first = true;
-  bool plain_ahead = false;  // The cursor last stopped at a job without a key.
+  bool plain_ahead = false;     // The cursor last stopped at a job without a key.
+  bool lines_are_full = false;  // A job could not join its line for lack of memory.
+  struct Seen {
+    Position position = 0;
+    bool has_key = false;
+  };
+  Seen seen_ripe, seen_fresh;  // the last due job that each search has looked up
 
   std::uint64_t requeue_count = 0;
   std::uint64_t timeout_count = 0;
@@ -59,8 +67,7 @@ struct Channel::State {
   std::uint64_t stored_timeout_count = 0;  // what a crash cannot take back at feature level 1
   bool reports_finished = false;
   std::vector<Position> finished;
-  std::uint64_t deliveries_max = UINT64_MAX;
-  bool keeps_discards = false;
+  Deliveries deliveries;
 
   bool records() const { return !ephemeral; }
   bool counted() const { return settings.feature_level >= 2; }
@@ -80,16 +87,34 @@ struct Channel::State {
   }
 
   bool is_spent(const Outstanding::Entry& entry) const {
-    return entry.attempts >= deliveries_max || (entry.rejected() && deliveries_max != UINT64_MAX) ||
-           (entry.discarded() && keeps_discards);
+    const bool may_have_key = entry.key != 0 || (keys_unknown_from && entry.position() >= *keys_unknown_from);
+    return entry.attempts >= (may_have_key ? deliveries.most_with_key : deliveries.most) ||
+           (entry.rejected() && deliveries.most != UINT64_MAX) || (entry.discarded() && deliveries.keeps_discards);
+  }
+  auto spent_test() const {
+    return [this](const Outstanding::Entry& entry) { return is_spent(entry); };
   }
   void set_aside_if_spent(Outstanding::Entry& entry) {
     if (is_spent(entry)) outstanding.set_aside(entry, Outstanding::State::spent);
   }
 
+  // Call it before an entry leaves its flight.
+  void end_flight(Outstanding::Entry& entry) {
+    if (!entry.unsent) return;
+    entry.unsent = false;
+    keys->take_back(entry.key);
+  }
   void erase(Outstanding::Entry& entry) {
-    if (entry.key != 0) keys->finish(entry.key, ++keyed_finishes);
+    if (entry.key != 0) {
+      end_flight(entry);
+      entry.holds_slot ? keys->release(entry.key) : void(--without_slot);
+    }
     outstanding.erase(entry);
+  }
+  // The same for a message that its worker has not answered.
+  void take_away(Outstanding::Entry& entry) {
+    pause_if_running(entry);
+    erase(entry);
   }
   // They have no entry (any more) and are finished from now on.
   void acknowledge(storage::Range positions);
@@ -100,7 +125,7 @@ struct Channel::State {
   // Everything <= through is finished; what was in flight there goes to `released`.
   void finish_through(Position through, std::vector<Released>& released);
 
-  storage::ChannelImage image_without_messages() const;
+  storage::ChannelImage image_without_messages(const storage::PositionSet& acknowledged) const;
 
   // Waking, in slices. Beyond the turn's slice each call still wakes one, for a consumer that is ready.
   std::size_t wakes_left(Now now) {
@@ -109,7 +134,10 @@ struct Channel::State {
     return waking_goes_on() ? 1 : kWakeSlice - woken;
   }
   bool waking_goes_on() const { return woken >= kWakeSlice; }
-  void wake(Now now) { woken += outstanding.wake(now, wakes_left(now)); }
+  void wake(Now now) {
+    woken += outstanding.wake(now, wakes_left(now));
+    if (keys) keys->wake(now.mono);
+  }
   std::optional<Position> ripe(Now now) {
     woken += deferred.ripen(now, wakes_left(now));
     return deferred.lowest_ripe();
@@ -124,8 +152,7 @@ struct Channel::State {
             .returned = outstanding.returned(),
             .ranges = acks.range_count() + gaps.ranges().size(),
             .deferred_runs = deferred.run_count(),
-            .highest = frontier() + kBatchMax,
-            .key_bytes = keys ? keys->memory_bytes() : 0};
+            .highest = frontier() + kBatchMax};
   }
   // How many first deliveries the gap limit admits, from `position` on.
   std::uint64_t room_at(Position position) const;
@@ -140,17 +167,27 @@ struct Channel::State {
   Reserve find_fresh(MessageView& view, Now now, MessageMeta& out);
   Reserve take_new(MessageView& view, Now now, ConsumerId owner, std::int64_t lease_ns, Reservation& out);
   Outstanding::Entry& reserve_fresh(const MessageMeta& meta, Now now, ConsumerId owner, std::int64_t lease_ns, Reservation& out);
+  Outstanding::Entry& reserve_again(Outstanding::Entry& entry, const MessageMeta& meta, Now now, ConsumerId owner,
+                                    std::int64_t lease_ns, Reservation& out);
   void skip_absent(const MessageView& view);
 
   // Selection by key.
   bool needs_turn(const MessageMeta& message) const { return message.key_hash != 0 && keys; }
-  void join_line(const MessageMeta& message) { keys->join({static_cast<KeyLines::Key>(message.key_hash), message.position}); }
-  bool look_up_keys(MessageView& view);  // False: it waits for a page, or for the next slice.
-  bool lines_are_long_enough() const;
+  bool join_line(const MessageMeta& message);  // False: it has to wait where it is.
+  bool look_up_keys(MessageView& view);        // False: it waits for a page, or for the next slice.
+  bool still_waits(Seen seen, std::optional<Position> next);
+  void take_key(Outstanding::Entry& entry, const MessageMeta& meta);
+  bool park_unless_open(Outstanding::Entry& entry);
+  void unpark_one();
   Reserve take_in_turn(MessageView& view, Now now, ConsumerId owner, std::int64_t lease_ns, Reservation& out);
   std::optional<KeyLines::Job> next_turn() const;
   Reserve take_keyed(MessageView& view, Now now, ConsumerId owner, std::int64_t lease_ns, Reservation& out);
   std::optional<Position> lowest_in_line();
+
+  // Order.
+  bool keeps_order() const { return keys && keys->limits().keeps_order(); }
+  void pause_if_running(Outstanding::Entry& entry);
+  Outstanding::Entry* find_started(MessageId id);
 };
 
 }  // namespace rq::queue

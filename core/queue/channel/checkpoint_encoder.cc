@@ -9,8 +9,8 @@ CheckpointEncoder::CheckpointEncoder(io::Host& host, Channel& channel, void* sel
       when_done_(when_done),
       as_if_large_(io::buggify(host, "checkpoint: as if it were large")) {
   io::bind<&CheckpointEncoder::on_op>(op_, this);
-  channel_.begin_snapshot(snapshot_);
   if (as_if_large_) snapshot_.listed_max = 0;
+  channel_.begin_snapshot(snapshot_);
   copy_slice();
 }
 

@@ -31,6 +31,7 @@ class CheckpointEncoder {
   CheckpointEncoder& operator=(const CheckpointEncoder&) = delete;
 
   bool done() const { return step_ == Step::done; }
+  bool packs() const { return !snapshot_.packed.empty(); }
   std::string take_file() { return std::move(file_); }
 
  private:

@@ -16,6 +16,7 @@ struct DeadLetterSettings {
   std::uint64_t max_delivery_attempts = 16;     // a client sees at most one less; 0 = attempts are no reason
   std::uint64_t message_retention_seconds = 0;  // 0 = age is no reason
   std::string suffix = ".DLQ";                  // 1..16 bytes of a name, without '#'
+  bool attempts_were_chosen = false;            // Otherwise the first is the default, which spares jobs that keep an order.
 };
 
 enum class DeadLetterCause : std::uint8_t { none, attempts, age, administrator, rejected };

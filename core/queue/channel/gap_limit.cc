@@ -57,7 +57,7 @@ GapUse GapBudget::use() const {
 }
 
 std::uint64_t GapLimit::memory_bytes(const GapLoad& load) {
-  return load.returned * kReturnedBytes + load.ranges * kRangeBytes + load.deferred_runs * kDeferredRunBytes + load.key_bytes;
+  return load.returned * kReturnedBytes + load.ranges * kRangeBytes + load.deferred_runs * kDeferredRunBytes;
 }
 
 std::uint64_t GapLimit::percent_used(const GapLoad& load, std::uint64_t checkpoint_bytes, const GapUse& node) {

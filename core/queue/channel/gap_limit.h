@@ -48,7 +48,6 @@ struct GapLoad {
   std::uint64_t ranges = 0;         // of finished or dropped positions
   std::uint64_t deferred_runs = 0;  // they are not part of a checkpoint
   std::uint64_t highest = 0;        // the last position that the checkpoint can name after the next deliveries
-  std::uint64_t key_bytes = 0;      // of its KeyLines, which are no part of a checkpoint either
 };
 
 class GapLimit {

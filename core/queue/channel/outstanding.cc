@@ -11,7 +11,7 @@
 
 namespace rq::queue {
 
-static_assert(sizeof(Outstanding::Entry) + 2 * sizeof(void*) <= GapLimit::kReturnedBytes);
+static_assert(sizeof(Outstanding::Entry) + sizeof(void*) <= GapLimit::kReturnedBytes, "with the allocator's header");
 
 Outstanding::Outstanding() = default;
 
@@ -39,8 +39,8 @@ Outstanding::Entry& Outstanding::allocate(Position position) {
   highest_ = std::max(highest_, position);
   entry.attempts = 0;
   entry.attempts_capped = false;
-  entry.revived = false;
-  entry.key = 0;
+  entry.revived = entry.holds_slot = entry.unsent = entry.recovered = false;
+  entry.id = entry.key = entry.start = 0;
   entry.expiries = 0;
   entry.due = {};
   entry.target_ms.reset();
@@ -89,7 +89,7 @@ bool Outstanding::continue_snapshot(std::size_t most) {
 
 void Outstanding::copy_to_snapshot(Entry& entry) {
   if (std::exchange(entry.snapshot_, snapshots_) == snapshots_) return;
-  if (entry.target_ms) snapshot_->requeued_until_ms.emplace_back(entry.position(), *entry.target_ms);
+  if (const auto target_ms = entry.stored_target_ms()) snapshot_->requeued_until_ms.emplace_back(entry.position(), *target_ms);
   if (entry.attempts != 0) snapshot_->attempts.emplace_back(entry.position(), entry.attempts);
 }
 
@@ -223,6 +223,8 @@ void Outstanding::enter_flight(Entry& entry, const MessageMeta& meta, Token toke
   entry.token = token;
   entry.delivered = now;
   entry.target_ms.reset();
+  entry.cut_short = false;
+  entry.set_lease(lease_ns);
   index(entry);
   entry.state = State::in_flight;
   if (unsorted_.size() == kUnsortedMax) flying();
@@ -303,6 +305,10 @@ void Outstanding::leave(Entry& entry) {
       waiting_.erase(waiting_.iterator_to(entry));
       released_.erase(released_.iterator_to(entry));
       return;
+    case State::parked:
+      waiting_.erase(waiting_.iterator_to(entry));
+      --parked_;
+      return;
     case State::aged:
       --aged_;
       [[fallthrough]];
@@ -337,6 +343,13 @@ void Outstanding::wait(Entry& entry, const MessageView::Due& due) {
   if (due.mono != Instant::never()) by_mono_.insert(by_mono_.end(), entry);
 }
 
+void Outstanding::park(Entry& entry) {
+  leave(entry);
+  entry.state = State::parked;
+  ++parked_;
+  insert(waiting_, entry);
+}
+
 void Outstanding::set_aside(Entry& entry, State state) {
   leave(entry);
   entry.state = state;
@@ -351,10 +364,14 @@ void Outstanding::erase(Entry& entry) {
 }
 
 void Outstanding::forget_keys() {
-  walk(0, [](Entry& entry) {
+  std::vector<Entry*> parked;
+  walk(0, [&](Entry& entry) {
     entry.key = 0;
+    entry.holds_slot = entry.unsent = false;
+    if (entry.state == State::parked) parked.push_back(&entry);
     return true;
   });
+  for (Entry* entry : parked) offer(*entry);
 }
 
 std::size_t Outstanding::wake(Now now, std::size_t most) {
@@ -405,7 +422,7 @@ void Outstanding::check_invariants() const {
     held += count;
   }
   RQ_CHECK(held == in_flight() && lanes_.size() == held &&
-           by_wall_.size() + requeued_.size() + released_.size() + dead_.size() == waiting_.size());
+           by_wall_.size() + requeued_.size() + released_.size() + parked_ + dead_.size() == waiting_.size());
   lanes_.check_invariants();
   Position before = 0;
   for_each([&](const Entry& entry) {

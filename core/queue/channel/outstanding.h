@@ -1,6 +1,6 @@
 // The positions of one Channel that carry delivery state: in flight at a consumer, ready to go first, waiting for a time, in one
-// of two lines as requeued or as released, or dead. Everything a position needs is one entry; the containers are links inside
-// it and spare entries are kept, so that taking, finishing and releasing a message allocates nothing in a steady state.
+// of two lines as requeued or as released, parked, or dead. Everything a position needs is one entry; the containers are links
+// inside it and spare entries are kept, so that taking, finishing and releasing a message allocates nothing in a steady state.
 //
 //  I1 A position has at most one entry, and an entry is in exactly one state.
 //  I2 An entry in flight has an owner, a token and an armed deadline and is found by its id; no other entry has any of them.
@@ -9,6 +9,7 @@
 //     reached yet. So `attempts` and `target_ms` are changed only after a transition, never before it.
 #pragma once
 
+#include <algorithm>
 #include <boost/intrusive/list.hpp>
 #include <boost/intrusive/set.hpp>
 #include <cstdint>
@@ -30,8 +31,9 @@ namespace intrusive = boost::intrusive;
 
 class Outstanding {
  public:
-  // The last two are dead: a spent message has had its last delivery, and an aged one was turned down at its hand-over.
-  enum class State : std::uint8_t { free, in_flight, ready, waiting, requeued, released, spent, aged };
+  // A parked message waits for its key. The last two are dead: a spent message has had its last delivery, and an aged one was
+  // turned down at its hand-over.
+  enum class State : std::uint8_t { free, in_flight, ready, waiting, requeued, released, parked, spent, aged };
   using Link = intrusive::set_member_hook<intrusive::link_mode<intrusive::normal_link>, intrusive::optimize_size<true>>;
 
   struct Entry;
@@ -48,9 +50,20 @@ class Outstanding {
     bool dead() const { return state == State::spent || state == State::aged; }
     bool discarded() const { return target_ms == kDiscardedMs; }  // a kind of rejection
     bool rejected() const { return target_ms && *target_ms < 0 && *target_ms != INT64_MIN; }
+    void set_lease(std::int64_t ns) {
+      lease_ms = static_cast<std::uint32_t>(std::clamp<std::int64_t>(ns / kMillisecond, 0, UINT32_MAX));
+    }
+    // A checkpoint names a started job even if it has neither attempts nor a target.
+    std::optional<std::int64_t> stored_target_ms() const {
+      return !target_ms && attempts == 0 && start != 0 ? storage::kStartedMs : target_ms;
+    }
 
+    // The first three fit into the padding of the base class.
+    State state = State::free;
+    std::uint16_t attempts = 0;  // 0: none recorded
+    std::uint32_t lease_ms = 0;  // in flight: the length that its worker has last asked for
     Position place = 0;
-    MessageId id = 0;               // in flight, or with a key
+    MessageId id = 0;               // in flight, or under a limit for each key
     std::int64_t timestamp_ns = 0;  // in flight
     Token token = 0;                // in flight
     Owner* owner = nullptr;
@@ -60,12 +73,15 @@ class Outstanding {
     // Explicit REQ target; stays until the next reservation, also when it has been reached. A rejection stores it negated, which
     // older releases read as a requeue that is overdue.
     std::optional<std::int64_t> target_ms;
-    std::uint32_t key = 0;             // whose slot it holds; 0: none
-    std::uint16_t attempts = 0;        // 0: none recorded
+    storage::KeyHash key = 0;          // only under a limit for each key
+    std::uint64_t start = 0;           // the number of its logged start; 0: none
     bool attempts_capped : 1 = false;  // the last reservation could not count
     bool revived : 1 = false;
+    bool holds_slot : 1 = false;    // of its key
+    bool unsent : 1 = false;        // It has a key, and is reserved but not handed over.
+    bool recovered : 1 = false;     // A worker may have it from before the Broker's start.
+    bool cut_short : 1 = false;     // A TTL ends its lease.
     std::uint8_t expiries : 2 = 0;  // of its latest leases in a row, up to 2
-    State state = State::free;
 
    private:
     friend class Outstanding;
@@ -90,6 +106,7 @@ class Outstanding {
   std::uint64_t waiting_at(Now now, std::size_t looks_max) const;
   std::uint64_t dead() const { return dead_.size(); }
   std::uint64_t aged() const { return aged_; }
+  std::uint64_t parked() const { return parked_; }
   std::uint64_t held_by(ConsumerId owner) const;
 
   void prefetch() const {
@@ -120,27 +137,28 @@ class Outstanding {
   // --- transitions
   // A new entry in state ready. The position has none yet.
   Entry& add(Position position);
-  // ready, requeued or released -> in_flight.
+  // ready, requeued, released or parked -> in_flight.
   void take(Entry& entry, const MessageMeta& meta, Token token, ConsumerId owner, Instant now, Instant deadline,
             std::int64_t lease_ns);
   // A position without an entry -> in_flight, attempts 1.
   Entry& take_fresh(const MessageMeta& meta, Token token, ConsumerId owner, Instant now, Instant deadline, std::int64_t lease_ns);
   void renew(Entry& entry, Instant deadline, std::int64_t timeout_ns);
-  // any -> ready / requeued / waiting / dead / gone.
+  // any -> ready / requeued / waiting / parked / dead / gone.
   void offer(Entry& entry);
   void requeue(Entry& entry) { line_up(entry, State::requeued, requeued_); }
   void wait(Entry& entry, const MessageView::Due& due);
+  void park(Entry& entry);
   void set_aside(Entry& entry, State state);
   void erase(Entry& entry);
-  void forget_keys();
+  void forget_keys();  // Parked entries become ready.
   // in_flight -> released for every entry that `next()` gives before null. They queue behind those that were released earlier,
-  // lowest position first. Those that have had `deliveries_max` attempts are spent instead. Returns how many there were.
-  template <class Next>
-  std::size_t release_each(std::uint64_t turn, std::uint64_t deliveries_max, Next&& next) {
+  // lowest position first. Those for which `is_spent` holds are set aside instead. Returns how many there were.
+  template <class IsSpent, class Next>
+  std::size_t release_each(std::uint64_t turn, IsSpent&& is_spent, Next&& next) {
     List together;
     std::size_t count = 0;
     for (; Entry* entry = next(); ++count) {
-      entry->attempts >= deliveries_max ? set_aside(*entry, State::spent) : line_up(*entry, State::released, together);
+      is_spent(*entry) ? set_aside(*entry, State::spent) : line_up(*entry, State::released, together);
       entry->turn = turn;
     }
     together.sort(PositionLess{});
@@ -168,6 +186,11 @@ class Outstanding {
       f(entry);
       return true;
     });
+  }
+  // The same until `f` returns false. True if it has seen them all.
+  template <class F>
+  bool for_each_while(F&& f) const {
+    return const_cast<Outstanding*>(this)->walk(0, [&](const Entry& entry) { return f(entry); });
   }
 
   void check_invariants() const;
@@ -245,12 +268,12 @@ class Outstanding {
   mutable Positions sorted_;  // in flight
   mutable List unsorted_;
   Positions ready_;
-  Positions waiting_;                          // and both lines, and the dead
+  Positions waiting_;                          // and both lines, the parked and the dead
   List requeued_, released_;                   // in the order of their turns
   Tree<&Entry::by_wall_, WallLess> by_wall_;   // waiting
   Tree<&Entry::by_mono_, MonoLess> by_mono_;   // waiting, with a steady time
   Tree<&Entry::by_wall_, PositionLess> dead_;  // They wait for no time, so that link is free.
-  std::uint64_t aged_ = 0;
+  std::uint64_t aged_ = 0, parked_ = 0;
   DeadlineLanes<Entry> lanes_;                    // in flight
   storage::ChannelSnapshot* snapshot_ = nullptr;  // that is being filled
   std::uint32_t snapshots_ = 0;                   // begun so far

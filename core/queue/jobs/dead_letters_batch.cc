@@ -6,7 +6,8 @@
 
 namespace rq::queue {
 namespace {
-// Letters that trickle in would keep the disk busy with fsyncs. So a Channel that had only a few gathers the next ones first.
+// Letters that trickle in would keep the disk busy with fsyncs. So a Channel that had only a few gathers the next ones first,
+// unless jobs wait for their keys, which the next ones may hold.
 constexpr std::size_t kFewLetters = 64;
 constexpr std::int64_t kGatherLettersNs = 50 * kMillisecond;
 // On a full volume, a selection looks behind so many messages for a smaller one.
@@ -63,7 +64,7 @@ bool DeadLetters::fill_batch(ChannelLane& lane, Now now) {
     const Lookup lookup = lane.channel().next_dead(*lane.topic().log(), move_.select_from, message);
     if (lookup == Lookup::loading) return false;
     if (lookup == Lookup::absent) {
-      if (batch.size() < kFewLetters) move_.pause_ns = kGatherLettersNs;
+      if (batch.size() < kFewLetters && lane.channel().key_counts().waiting == 0) move_.pause_ns = kGatherLettersNs;
       break;
     }
     const std::uint64_t bytes = move_.bytes + message.body_bytes;

@@ -1,6 +1,7 @@
 #include "core/queue/jobs/letter_log.h"
 
 #include <algorithm>
+#include <bit>
 #include <utility>
 
 #include "core/base/json_writer.h"
@@ -52,13 +53,25 @@ bool LetterLog::idle() const {
 
 // --- writing
 
-void LetterLog::keep(ChannelLane& lane, MessageId id, std::string_view said) {
+LetterRecord LetterLog::note_error(ChannelLane& lane, MessageId id, std::string_view said) {
   const std::string target = dead_letter_target(lane.topic().name(), lane.channel().name(), shared_.options.dead_letters.suffix);
   LetterRecord record{.target = letter_target_key(target), .message_id = id, .error = nsq::last_error_text(said)};
   errors_.keep({id, record.target, record.error});
+  return record;
+}
+
+void LetterLog::keep(ChannelLane& lane, MessageId id, std::string_view said) {
+  LetterRecord record = note_error(lane, id, said);
   if (shared_.reserve.free() < kFreeForErrors) return;
   lane.awaited_error = append(std::move(record));
   waiting_lanes_.insert(lane.serial());
+}
+
+// A job may fail for weeks, so the log gets few of its errors. They matter once a storm of others has pushed out its recent one.
+void LetterLog::keep_of_retry(ChannelLane& lane, MessageId id, std::uint16_t attempts, std::string_view said) {
+  LetterRecord record = note_error(lane, id, said);
+  record.deliveries = attempts;
+  if (std::has_single_bit(attempts) && shared_.reserve.free() >= kFreeForErrors) append(std::move(record));
 }
 
 std::uint64_t LetterLog::add_letter(LetterRecord letter) {

@@ -44,6 +44,7 @@ class LetterLog final : public Job, public ErrorKeeper {
 
   // --- writing. Records are numbered, and each is durable once saved() has reached its number.
   void keep(ChannelLane& lane, MessageId id, std::string_view said) override;
+  void keep_of_retry(ChannelLane& lane, MessageId id, std::uint16_t attempts, std::string_view said) override;
   std::uint64_t add_letter(LetterRecord letter);
   void settle(const LetterRecord& letter, bool stored);
   std::uint64_t add_copy(LetterRecord letter, MessageId copy);
@@ -80,6 +81,7 @@ class LetterLog final : public Job, public ErrorKeeper {
   };
 
   std::string path_of(std::uint64_t number) const;
+  LetterRecord note_error(ChannelLane& lane, MessageId id, std::string_view said);
   std::uint64_t append(LetterRecord record);
   void mark();
   bool has_unwritten() const;

@@ -62,8 +62,11 @@ std::optional<LetterRecord> LetterOrigins::draft_for(MessageId id, std::uint32_t
                      .message_id = id,
                      .original_id = as_copy->empty() ? id : as_copy->back().original_id,
                      .error = std::string(log_->recent_errors().of(id, target))};
+  // A final error is durable before it counts. Of a retry's errors the log has only some, and the recent one is newer.
+  const std::string recent = draft.error;
   for (const LetterRecord& record : *earlier)
-    if (record.kind == Kind::error && record.target == target) draft.error = record.error;
+    if (record.kind == Kind::error && record.target == target)
+      draft.error = record.deliveries == 0 || recent.empty() ? record.error : recent;
   return draft;
 }
 

@@ -1,6 +1,8 @@
 #include "core/queue/jobs/peeks.h"
 
 #include <algorithm>
+#include <functional>
+#include <ranges>
 #include <utility>
 
 #include "core/queue/topic/id_lookup.h"
@@ -18,6 +20,17 @@ void add_body(PeekedMessage& row, Slice stored, const PeekRequest& request, bool
   const Attributes attributes = storage::attributes_in(envelope.bytes());
   row.key = attributes.key;
   row.traceparent = attributes.traceparent;
+}
+
+std::uint32_t letter_key_of(const Shared& shared, const PeekRequest& request) {
+  return letter_target_key(dead_letter_target(request.topic, request.channel, shared.options.dead_letters.suffix));
+}
+
+void add_blocker(PeekedMessage& row, const Channel::KeyBlocker& job, Now now) {
+  row.waiting = job.waiting;
+  if (row.state == MessageState::in_flight || job.paused_until <= now.mono) return;
+  row.state = MessageState::deferred;
+  row.due_at_ms = std::max(row.due_at_ms.value_or(0), wall_ms_of(job.paused_until, now));
 }
 
 }  // namespace
@@ -130,8 +143,27 @@ bool Peeks::step(Now now) {
   return true;
 }
 
+void Peeks::choose_blockers(const Backlog& backlog) {
+  constexpr std::size_t kStartedJobsMax = 65'536;  // Looking at them takes a few milliseconds.
+  Task& task = *task_;
+  Channel::KeyBlockers found =
+      backlog.lane() != nullptr ? backlog.lane()->channel().key_blockers(kStartedJobsMax) : Channel::KeyBlockers{};
+  std::erase_if(found.jobs, [](const Channel::KeyBlocker& job) { return !job.has_failed; });
+  std::ranges::stable_sort(found.jobs, std::greater(), &Channel::KeyBlocker::waiting);
+  task.done.blocked = found.jobs.size();
+  task.done.complete = found.complete;
+  task.blockers.emplace();
+  for (const Channel::KeyBlocker& job : found.jobs | std::views::take(task.request.limit))
+    task.blockers->emplace(job.position, job);
+}
+
 // A message that its Channel has never met is not in flight, and is deferred only within `delayed`.
 Position Peeks::next_candidate(const Backlog& backlog, const std::vector<storage::Range>& delayed) const {
+  if (task_->blockers) {
+    for (auto job = task_->blockers->lower_bound(task_->position); job != task_->blockers->end(); ++job)
+      if (backlog.contains(job->first)) return job->first;
+    return backlog.log().next_position();
+  }
   if (task_->lookup) {
     for (const MessageMeta& message : task_->lookup->found())
       if (message.position >= task_->position && backlog.contains(message.position)) return message.position;
@@ -150,6 +182,7 @@ bool Peeks::select(const Backlog& backlog, Now now) {
   Task& task = *task_;
   const PeekRequest& request = task.request;
   storage::MessageLog& log = backlog.log();
+  if (request.scope == PeekRequest::Scope::blocked_keys && !task.blockers) choose_blockers(backlog);
   if (request.id && !task.lookup) {
     std::optional<std::vector<MessageId>> ids = origins_.letter_ids(*request.id, task.done.topic);
     if (!ids) return false;
@@ -182,8 +215,10 @@ bool Peeks::select(const Backlog& backlog, Now now) {
     if (lookup == Lookup::absent || backlog.topic().expiry.expired(message.timestamp_ns, now)) continue;
     PeekedMessage row = describe_message(backlog, message, now);
     if (request.state.value_or(row.state) != row.state) continue;
-    const std::optional<LetterRecord> letter = origins_.of_letter(row.id);
+    const std::optional<LetterRecord> letter =
+        task.blockers ? origins_.draft_for(row.id, letter_key_of(shared_, request)) : origins_.of_letter(row.id);
     if (!letter) return false;
+    if (task.blockers) add_blocker(row, task.blockers->at(row.position), now);
     task.bytes += std::min(message.body_bytes, request.body_bytes);
     if (task.bytes > kPageBytesMax && !task.selected.empty()) break;
     row.first_id = letter->original_id;

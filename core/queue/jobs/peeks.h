@@ -9,6 +9,7 @@
 #pragma once
 
 #include <deque>
+#include <map>
 #include <optional>
 #include <vector>
 
@@ -49,7 +50,8 @@ class Peeks final : public Job {
     TopicId topic = TopicId::none;  // once it was found
     std::optional<IdSearch> search;
     std::optional<IdLookup> lookup;
-    Position position = 1;  // the next to look at
+    std::optional<std::map<Position, Channel::KeyBlocker>> blockers;  // that it lists
+    Position position = 1;                                            // the next to look at
     std::size_t looks = 0;
     std::uint64_t bytes = 0;
     std::vector<MessageMeta> selected;
@@ -61,6 +63,7 @@ class Peeks final : public Job {
   void begin(Queued queued);
   bool step(Now now);  // true when the answer is complete
   std::expected<Backlog, Outcome> backlog(Now now);
+  void choose_blockers(const Backlog& backlog);
   bool select(const Backlog& backlog, Now now);  // false while it waits for a page
   Position next_candidate(const Backlog& backlog, const std::vector<storage::Range>& delayed) const;
 

@@ -88,8 +88,8 @@ void SavedLeases::restore_job(ChannelLane& lane, const storage::SavedJob& job, c
   ++consumer.outstanding;
   ++shared_.slots_in_use;
   lane.channel().resume(message, consumer.id, now.mono + (kReturnNs - job.used_ms * kMillisecond),
-                        now.mono + (kReturnNs + job.remaining_ms * kMillisecond));
-  if (topic.policy().ttl_discard) lane.channel().cap_lease(job.id, topic.expiry.lease_limit(message.timestamp_ns, now));
+                        now.mono + (kReturnNs + job.remaining_ms * kMillisecond), job.lease_ms * kMillisecond);
+  if (topic.policy().ttl_discard) lane.cap_lease_at_ttl(job.id, message.timestamp_ns, now);
   lane.mark();
   restoring_.saved.jobs.push_back(job);
   ++restored_jobs_;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <limits>
+#include <set>
 
 #include "core/base/hex.h"
 #include "core/queue/jobs/backlog_cost.h"
@@ -67,13 +68,23 @@ void add_known_deferred(Topic& topic, ChannelStats& row, Now now) {
   row.deferred_count = std::min(deferred, row.depth - std::min(row.depth, row.in_flight_count));
 }
 
+// If the Channel has stopped behind a job, that job is named whether it keeps failing or not.
 void add_key_waits(const Channel& channel, ChannelStats& row) {
-  row.waiting_for_key = std::min(channel.waiting_for_key(), row.waiting());
-  const std::optional<Channel::KeyBlocker> blocker = row.waiting_for_key > 0 ? channel.key_blocker() : std::nullopt;
-  if (!blocker) return;
-  row.key_blocker_id = hex16(blocker->id);
-  row.key_blocker_attempts = blocker->attempts;
-  row.key_blocker_waiting = std::min(blocker->waiting, row.waiting_for_key);
+  constexpr std::size_t kLooksMax = 1'024;  // The oldest started jobs are the likely ones.
+  row.waiting_for_key = std::min(channel.key_counts().waiting, row.waiting());
+  std::set<storage::KeyHash> blocked;
+  std::optional<Channel::KeyBlocker> worst;
+  for (const Channel::KeyBlocker& job : channel.key_blockers(kLooksMax).jobs) {
+    const bool keeps_failing = job.attempts >= wire::kBlockerAttemptsMin;
+    if (keeps_failing) blocked.insert(job.key);
+    if ((keeps_failing || (row.blocked_by_ack_window && job.waiting > 0)) && (!worst || job.waiting > worst->waiting))
+      worst = job;
+  }
+  row.blocked_keys = blocked.size();
+  if (!worst) return;
+  row.key_blocker_id = hex16(worst->id);
+  row.key_blocker_attempts = worst->attempts;
+  row.key_blocker_waiting = std::min(worst->waiting, row.waiting_for_key);
 }
 
 // Requeued messages that are due count as deferred until they are woken. False: the turn's looks are used up.

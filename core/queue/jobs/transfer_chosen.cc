@@ -40,6 +40,13 @@ bool Transfers::choose(const Backlog& from, Now now) {
   if (needs_runs && runs.failed() && !task.done.not_found.empty()) return end({Code::busy, kChoiceUnsaved});
   if (Outcome refused = move && !from.provisional() ? refusal(now) : Outcome{}; !refused.ok()) return end(std::move(refused));
   if (chosen.empty()) return end_without_any();
+  if (task.request.blocking) {
+    const Channel::Retried ended =
+        from.lane() != nullptr ? from.lane()->channel().end_key_pause(ids.front()) : Channel::Retried::not_blocking;
+    if (ended == Channel::Retried::not_known_yet) return end({Code::busy, "the Channel is still looking up its keys"});
+    if (ended == Channel::Retried::not_blocking) return end({Code::message_not_found, "this job blocks no key"});
+    from.lane()->mark();
+  }
   if (needs_runs && !runs.has_room_for(chosen))
     return end({Code::too_many_gaps, fmt::format("{} remembers at most {} gaps between its letters; redrive or purge older "
                                                  "letters first",

@@ -33,6 +33,8 @@ Shared::Shared(io::Host& host_ref, const EngineOptions& options_ref, std::size_t
       holds(options_ref.node_delivery_inflight_bytes) {
   gap_budget.bytes_max = options.node_gap_bytes;
   channel_settings.gap_budget = &gap_budget;
+  key_budget.bytes_max = options.node_gap_bytes / 2;
+  channel_settings.key_budget = &key_budget;
   channel_settings.max_ack_gap = options.max_ack_gap;
   channel_settings.feature_level = options.feature_level;
 }

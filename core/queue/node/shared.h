@@ -121,6 +121,7 @@ struct Shared {
   storage::MemoryBudget ephemeral;
   std::unique_ptr<storage::MetaStore> meta;
   GapBudget gap_budget;
+  KeyBudget key_budget;
   std::vector<const DelayLimit*> large_forecasts;  // of the Topics whose delays take more than a free share of that budget
   bool forecast_made = false;  // It needs the delays from before the start, so the statistics read them unasked.
   ChannelSettings channel_settings;

@@ -27,7 +27,8 @@ ChannelLane::ChannelLane(Shared& shared, Topic& topic, const storage::ChannelIma
       topic_(topic),
       serial_(shared.next_serial++),
       channel_(image, in_memory, shared.channel_settings, shared.tokens),
-      ephemeral_(nsq::ephemeral_name(image.name)) {
+      ephemeral_(nsq::ephemeral_name(image.name)),
+      checkpoint_is_packed_(image.was_packed) {
   frames_ = image.wal_commands;
   changes_ = image.wal_commands;
   kept_ = now_kept();
@@ -59,11 +60,11 @@ void ChannelLane::Kept::raise(const Kept& other) {
   floor = std::max(floor, other.floor);
   requeues = std::max(requeues, other.requeues);
   timeouts = std::max(timeouts, other.timeouts);
-  keyed_finishes = std::max(keyed_finishes, other.keyed_finishes);
+  starts = std::max(starts, other.starts);
 }
 
 ChannelLane::Kept ChannelLane::now_kept() const {
-  return {channel_.ack_floor(), channel_.requeue_count(), channel_.timeout_count(), channel_.keyed_finishes()};
+  return {channel_.ack_floor(), channel_.requeue_count(), channel_.timeout_count(), channel_.starts()};
 }
 
 bool ChannelLane::idle() const {
@@ -152,7 +153,6 @@ void ChannelLane::append_group(Now now) {
     group_commands_ += end->done.count;
   bool urgent = group_commands_ == kGroupMax || end != pending_.cend();  // the group is full
   if (group_ == 0 || (run == end && !urgent)) return;
-  urgent = urgent || channel_.slots_wait_for_fsync();
   for (auto at = run; at != end; ++at) {
     shared_.metrics.channel_wait_us.add_us(microseconds_since(at->since, now), at->done.count);
     urgent = urgent || holds_up(at->done);
@@ -308,6 +308,7 @@ void ChannelLane::begin_checkpoint() {
   if (tail_) tail_->from = shared_.committer.appended(wal_);
   if (!shared_.committer.idle(wal_)) shared_.committer.want_barrier(wal_);
   encoder_ = std::make_unique<CheckpointEncoder>(shared_.host, channel_, this, &ChannelLane::on_encoded);
+  checkpoint_is_packed_ = encoder_->packs();
 }
 
 void ChannelLane::on_encoded(void* self) {
@@ -425,10 +426,10 @@ void ChannelLane::fail_waiting(const Outcome& outcome) {
 }
 
 void ChannelLane::add_checkpoint(storage::Script& script) {
-  if (in_memory() || (!changed() && !channel_.counters_dirty())) return;
+  if (in_memory() || (!changed() && !channel_.counters_dirty() && !has_started_keys())) return;
   RQ_CHECK(idle());
   const std::string wal = shared_.committer.path(wal_);
-  storage::ChannelImage image = channel_.image();
+  storage::ChannelImage image = channel_.image_for_stop({shared_.host.clock.now(), shared_.host.clock.wall()});
   script.replace_file(shared_.paths.checkpoint(topic_.name(), channel_.name()), storage::encode_checkpoint(image));
   script.truncate(wal, 0);
   script.sync_dir(storage::parent_of(wal));
@@ -437,7 +438,8 @@ void ChannelLane::add_checkpoint(storage::Script& script) {
 // Only a checkpoint has the attempts of every message, and at feature level 1 the exact counters.
 bool ChannelLane::wal_is_enough() const {
   constexpr std::uint32_t kShortFrames = 2'048;  // A start reads them in the time that a checkpoint takes.
-  if (in_memory() || frames_ > kShortFrames || channel_.counters_dirty()) return false;
+  if (in_memory() || frames_ > kShortFrames || channel_.counters_dirty() || checkpoint_is_packed_ || has_started_keys())
+    return false;
   return (shared_.options.feature_level >= 2 || channel_.requeue_count() == 0) && channel_.image().attempts.empty();
 }
 
@@ -478,7 +480,6 @@ void ChannelLane::reschedule(Now now) {
     next = std::min(next, last_checkpoint_ + kCounterCheckpointNs);
   if (delivers_from > now.mono) next = std::min(next, delivers_from);
   if (start_limit) next = std::min(next, start_limit->next_deadline(now.mono));
-  if (channel_.slots_wait_for_fsync() && pending_.empty() && !shared_.fault) next = now.mono;
   // Each delivery and each FIN moves the deadline. One look that comes too early costs less than following that.
   if (next == Instant::never() || (is_scheduled_ && scheduled_ <= next.ns)) return;
   unschedule();

@@ -139,10 +139,14 @@ class ChannelLane {
   std::unique_ptr<StartLimit> start_limit;      // while it has a rate or max_running
   void declare(const declared::Channel* listed);
   void limit_deliveries();  // Call it when the Topic's policy has changed.
-  void free_key_slots();    // those whose finishes are durable
+  std::optional<std::uint64_t> max_deliveries_of(const MessageMeta& message) const;
+  void cap_lease_at_ttl(MessageId id, std::int64_t timestamp_ns, Now now);
+  // The number of the start that must be durable before the reservation is handed over. 0 if it need not wait.
+  std::uint64_t log_start(const Reservation& reservation, Now now);
   // Jobs wait, and each of them waits for its key. Since a busy key frees a slot all the time, the last such moment counts too.
   bool only_keys_wait = false;
   std::optional<Instant> only_keys_waited_at;
+  bool keys_waited_for_rate = false;  // at that moment
 
   bool takes_for_discard(const Consumer& consumer, MessageId id) const;  // Its FIN of this message then makes a dead letter.
   void note_handled(Consumer& consumer, MessageId id) const;             // It requeues or touches the message.
@@ -184,7 +188,7 @@ class ChannelLane {
   // What no crash takes back: collection decides from the floor alone (R02), /stats shows these counters.
   struct Kept {
     Position floor = 0;
-    std::uint64_t requeues = 0, timeouts = 0, keyed_finishes = 0;
+    std::uint64_t requeues = 0, timeouts = 0, starts = 0;
     void raise(const Kept& other);
   };
   const Kept& kept() const { return kept_; }
@@ -195,7 +199,7 @@ class ChannelLane {
   std::uint64_t commands_durable() const { return answered_commands_; }
 
   void note_changed() { ++changes_; }  // attempts or counters moved without a command
-  bool changed() const { return changes_ != checkpointed_changes_; }
+  bool changed() const { return changes_ != checkpointed_changes_ || checkpoint_is_packed_; }
 
   // --- life
   bool idle() const;       // nothing in flight on disk
@@ -221,6 +225,8 @@ class ChannelLane {
     }
   };
   using Queue = boost::container::deque<Pending, void, boost::container::deque_options_t<boost::container::block_size<16>>>;
+  std::optional<std::uint64_t> max_deliveries_with_key() const;
+  bool has_started_keys() const;  // A stop then has to say which of them may be running.
   bool is_saved(std::uint64_t error) const;
   std::uint64_t checkpoint_error_ = 0;  // `awaited_error` when the checkpoint began
   enum class Checkpoint : std::uint8_t {
@@ -260,7 +266,7 @@ class ChannelLane {
   std::uint64_t serial_;
   Channel channel_;
   bool ephemeral_;
-  std::uint64_t key_slots_ = 0;
+  bool checkpoint_is_packed_;  // The stored one, or the one being written. A clean stop replaces it.
   storage::Committer::LogId wal_ = storage::Committer::kNoLog;
   Queue pending_;  // not answered yet; the first one has a command
   std::uint64_t answered_commands_ = 0;

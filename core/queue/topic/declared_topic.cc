@@ -168,6 +168,7 @@ void DeclaredTopic::add_stats(TopicStats& stats) const {
     row.max_running = listed->max_running;
     row.max_running_per_key = listed->max_running_per_key;
     if (listed->rate.runs > 0) row.rate = rate_text(listed->rate);
+    if (listed->rate_per_key.runs > 0) row.rate_per_key = rate_text(listed->rate_per_key);
   }
 }
 

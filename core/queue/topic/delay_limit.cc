@@ -203,7 +203,9 @@ void DelayLimit::add_stats(TopicStats& stats, Now now) {
     row.gap_percent =
         lane != topic_.lanes().end() && lane->second->channel().gaps_outgrow_volume() ? 100 : percent_used(found->second, node);
     if (row.gap_percent == 0) continue;
-    row.delay_gaps = std::max(found->second.deferred_runs, ranges_behind_delays(found->second));
+    if (lane != topic_.lanes().end()) row.key_gaps = lane->second->channel().key_counts().gaps;
+    const std::uint64_t ranges = ranges_behind_delays(found->second);
+    row.delay_gaps = std::max(found->second.deferred_runs, ranges - std::min(ranges, row.key_gaps));
     row.requeue_gaps = found->second.returned;
   }
 }

@@ -131,15 +131,18 @@ std::string_view Dispatcher::limited_by(const ChannelLane& lane, Now now) const 
           ? lane.start_limit->limited_by(lane.pulls.watched || std::ranges::any_of(lane.consumers, is_ready), now.mono)
           : "";
   const bool keys_waited = lane.only_keys_waited_at && now.mono - *lane.only_keys_waited_at < kSecond;
-  return limit.empty() && (lane.only_keys_wait || keys_waited) ? wire::kLimitedByKeys : limit;
+  if (!limit.empty() || (!lane.only_keys_wait && !keys_waited)) return limit;
+  return lane.keys_waited_for_rate ? wire::kLimitedByKeyRate : wire::kLimitedByKeys;
 }
 
 // The most messages that one batch may have: those that may start, divided by the ready consumers. Otherwise one consumer works
 // through a burst while the others idle.
 std::uint64_t Dispatcher::fair_share(ChannelLane& lane, Now now) {
-  if (lane.consumers.size() == 1) return kLongBatchMessages;
+  // A consumer gets one batch of logged starts for each fsync.
+  const std::uint64_t most = lane.channel().key_limits().keeps_order() ? ChannelLane::kGroupMax : kLongBatchMessages;
+  if (lane.consumers.size() == 1) return most;
   const std::uint64_t waiting = supply(lane, now);
-  if (waiting >= kLongBatchMessages * lane.consumers.size()) return kLongBatchMessages;
+  if (waiting >= most * lane.consumers.size()) return most;
   std::uint64_t ready = 0;
   for (auto id = lane.consumers.begin(); id != lane.consumers.end() && ready < waiting; ++id)
     if (shared_.consumers.find(*id)->ready()) ++ready;
@@ -153,7 +156,9 @@ void Dispatcher::dispatch(ChannelLane& lane, Now now) {
   // The wait for a catch-up must not let a message expire, become a dead letter, or meet a size limit.
   const bool begun = now.mono >= lane.delivers_from || topic_.policy().ttl_discard ||
                      shared_.options.dead_letters.message_retention_seconds > 0 || topic_.limit.meter() != nullptr;
-  lane.free_key_slots();
+  // Until its key is known, a job's limit of deliveries isn't either.
+  const bool knows_keys = !lane.channel().key_limits().any() ||
+                          (settled && topic_.live() && !lane.removing && lane.channel().look_up_keys(*topic_.log()));
   if (topic_.live() && access != Code::ok && !lane.removing) {
     refuse_consumers(lane, access);
   } else if (settled && topic_.live() && !lane.removing && topic_.delivers(lane) && begun) {
@@ -166,9 +171,10 @@ void Dispatcher::dispatch(ChannelLane& lane, Now now) {
     report_supply(lane, access == Code::ok && topic_.delivers(lane) && starts_left(lane, now) > 0, now);
   if (lane.start_limit) lane.start_limit->note_in_flight(lane.channel().in_flight_count(), now.mono);
   if (lane.only_keys_wait) lane.only_keys_waited_at = now.mono;
-  lane.only_keys_wait =
-      !lane.removing && lane.channel().waiting_for_key() > 0 && lane.channel().offerable(*topic_.log(), now) == 0;
-  if (lane.channel().dead_count() > 0) topic_.listeners().letters->on_dead(lane, now);
+  const Channel::KeyCounts keys = lane.channel().key_counts();
+  lane.only_keys_wait = !lane.removing && keys.waiting > 0 && lane.channel().offerable(*topic_.log(), now) == 0;
+  if (lane.only_keys_wait) lane.keys_waited_for_rate = keys.paced;
+  if (knows_keys && lane.channel().dead_count() > 0) topic_.listeners().letters->on_dead(lane, now);
   topic_.memory.let_go_of_finished(lane);
   note_window(lane, now);
   lane.reschedule(now);
@@ -238,7 +244,7 @@ void Dispatcher::expire(ChannelLane& lane, Now now) {
     if (consumer->is_lease()) lane.expired_leases.add(consumer->answered_at, now.mono);
   }
   for (const Channel::Released& entry : released)
-    if (entry.spent) note_expired_lease(lane, entry);
+    if (entry.spent || entry.blocks_key) note_expired_lease(lane, entry);
   take_back(released);
   RQ_SOMETIMES(timeouts > 0, "delivery: a message times out");
   shared_.metrics.timed_out_messages += timeouts;
@@ -248,14 +254,15 @@ void Dispatcher::expire(ChannelLane& lane, Now now) {
   mark(lane);
 }
 
-// The worker has said nothing, so the Broker gives the dead letter its error.
+// The worker has said nothing, so the Broker gives the dead letter or the blocked key its error.
 void Dispatcher::note_expired_lease(ChannelLane& lane, const Channel::Released& entry) {
   const Consumer* consumer = shared_.consumers.find(entry.owner);
   if (consumer == nullptr || consumer->options.role != Role::lease) return;
   const auto [cap_ms, setting] = shared_.longest_lease(topic_.declared.entry());
   std::string error = "lease expired";
   if (entry.held_ns >= cap_ms * kMillisecond) error += fmt::format(" at its limit of {} s ({})", cap_ms / 1'000, setting);
-  topic_.listeners().errors->keep(lane, entry.id, error);
+  ErrorKeeper& errors = *topic_.listeners().errors;
+  entry.spent ? errors.keep(lane, entry.id, error) : errors.keep_of_retry(lane, entry.id, entry.attempts, error);
 }
 
 void Dispatcher::take_back(std::span<const Channel::Released> released) {

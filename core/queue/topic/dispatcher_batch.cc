@@ -36,10 +36,11 @@ bool Dispatcher::fill(ChannelLane& lane, Consumer& consumer, std::uint64_t share
     return false;
   }
   const std::uint64_t most = std::min(consumer.free_rdy(), share);
-  const std::size_t want = consumer.is_lease() ? most : std::min<std::uint64_t>(most, kBatchMessages);
+  const bool takes_all = consumer.is_lease() || lane.channel().key_limits().keeps_order();
+  const std::size_t want = takes_all ? most : std::min<std::uint64_t>(most, kBatchMessages);
   const bool backlog = topic_.log()->deliverable() >= lane.channel().cursor() + kLongBatchMessages * lane.consumers.size();
   Batch batch;
-  batch.messages_max = backlog ? std::min<std::uint64_t>(most, kLongBatchMessages) : want;
+  batch.messages_max = backlog && !takes_all ? std::min<std::uint64_t>(most, kLongBatchMessages) : want;
   batch.bytes_max = std::min(shared_.room_of(consumer), consumer.is_lease() ? Engine::kLeaseBytesMax : UINT64_MAX);
   const std::size_t handed_before = shared_.events.deliveries.size();
   Taken taken = Taken::one;
@@ -125,7 +126,8 @@ void Dispatcher::pass_on(ChannelLane& lane, Consumer& consumer, Batch& batch, co
                          Now now) {
   const std::uint64_t held = 2 * std::uint64_t{reservation.message.body_bytes};
   if (!body.empty()) ++shared_.metrics.payload_cache_hits;
-  if (!batch.fetch && !body.empty() && shared_.holds.take(held, Shared::size_of(body.size()))) {
+  const std::uint64_t start = lane.log_start(reservation, now);
+  if (start == 0 && !batch.fetch && !body.empty() && shared_.holds.take(held, Shared::size_of(body.size()))) {
     consumer.held_bytes += held;
     if (const std::uint64_t spare = hand_over(lane, consumer.id, reservation, std::move(body), now))
       shared_.give_back_bytes(consumer, spare);
@@ -142,6 +144,7 @@ void Dispatcher::pass_on(ChannelLane& lane, Consumer& consumer, Batch& batch, co
     batch.fetch = std::make_unique<Fetch>(shared_, topic_, lane, consumer.id);
     batch.fetch->items.reserve(batch.messages_max);
   }
+  batch.fetch->awaited_start = std::max(batch.fetch->awaited_start, start);
   batch.fetch->add(reservation, std::move(body));
 }
 
@@ -161,8 +164,9 @@ void Dispatcher::note_fetch(std::uint64_t messages, std::uint64_t bytes, bool re
 // A message that is too old goes to the dead letters instead, and so does every message if no delivery is allowed.
 bool Dispatcher::set_aside_if_dead(ChannelLane& lane, const Reservation& reservation, Now now) {
   if (topic_.policy().ttl_discard) return false;
-  const DeadLetterCause cause = dead_letter_cause(shared_.options.dead_letters, topic_.name(), reservation.attempts,
-                                                  age_origin_ns(reservation.message), now.wall, lane.max_deliveries);
+  const DeadLetterCause cause =
+      dead_letter_cause(shared_.options.dead_letters, topic_.name(), reservation.attempts, age_origin_ns(reservation.message),
+                        now.wall, lane.max_deliveries_of(reservation.message));
   if (cause == DeadLetterCause::none) return false;
   if (cause == DeadLetterCause::age && lane.channel().was_revived(reservation.message.position)) return false;
   RQ_SOMETIMES(cause == DeadLetterCause::age, "dead letters: a message is too old");
@@ -187,10 +191,11 @@ bool Dispatcher::sampled_out(ChannelLane& lane, Consumer& consumer, const Reserv
 std::uint64_t Dispatcher::hand_over(ChannelLane& lane, ConsumerId consumer, const Reservation& reservation, Slice body, Now now) {
   if (lane.start_limit) lane.start_limit->start(now.mono);
   const MessageMeta& message = reservation.message;
+  if (message.key_hash != 0) lane.channel().note_sent(message.id, now);
   shared_.events.deliveries.push_back({consumer, message.id, reservation.token, message.timestamp_ns, reservation.attempts,
                                        std::move(body), WallTime{topic_.expiry.time_of(message.timestamp_ns)}});
   Delivery& delivery = shared_.events.deliveries.back();
-  delivery.is_last_attempt = lane.channel().is_last_attempt(reservation.attempts);
+  delivery.is_last_attempt = lane.channel().is_last_attempt(reservation);
   delivery.expired_twice = reservation.attempts > 2 && lane.channel().expired_twice(message.id);
   if (!shared_.has_keys() || !storage::begins_with_marker(delivery.body.bytes())) return 0;
   delivery.envelope = storage::take_envelope(delivery.body);
@@ -200,7 +205,7 @@ std::uint64_t Dispatcher::hand_over(ChannelLane& lane, ConsumerId consumer, cons
 // The lease ends with the message at the latest. False: it has expired.
 bool Dispatcher::limit_lease(ChannelLane& lane, const MessageMeta& message, Now now) {
   if (topic_.expiry.expired(message.timestamp_ns, now)) return false;
-  lane.channel().cap_lease(message.id, topic_.expiry.lease_limit(message.timestamp_ns, now));
+  lane.cap_lease_at_ttl(message.id, message.timestamp_ns, now);
   return true;
 }
 

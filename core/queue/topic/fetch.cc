@@ -1,6 +1,7 @@
 #include "core/queue/topic/fetch.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "core/base/crc32c.h"
 #include "core/base/probe.h"
@@ -36,10 +37,14 @@ void Fetch::start() {
 void Fetch::on_granted(ByteHolds::Waiter& hold) { static_cast<Fetch*>(hold.self)->read(); }
 
 void Fetch::give_up() {
-  if (started_) return;
-  started_ = true;
-  shared_.holds.withdraw(hold_);
   topic_.mark();
+  if (std::exchange(started_, true)) return;
+  shared_.holds.withdraw(hold_);
+}
+
+bool Fetch::complete() const {
+  const bool starts_are_durable = lane == nullptr || consumer == ConsumerId::none || lane->kept().starts >= awaited_start;
+  return started_ && running_ == 0 && starts_are_durable;
 }
 
 std::uint64_t Fetch::pass_on() {

@@ -3,6 +3,7 @@
 //
 //  I1 Nothing is read before the node's byte budget holds room for the batch, the gaps that its reads span included.
 //  I2 While it waits for the budget it keeps no body of the cache alive.
+//  I3 It is complete only once the starts of its jobs are durable, so after a crash each key goes on with the job that it had.
 #pragma once
 
 #include <cstdint>
@@ -39,11 +40,12 @@ class Fetch {
   std::uint64_t held_bytes() const { return hold_.granted ? hold_.bytes : 0; }
   // The batch has been handed over: the charge for its bodies is the consumer's from now on.
   std::uint64_t pass_on();
-  bool complete() const { return started_ && running_ == 0; }
+  bool complete() const;
 
   ChannelLane* lane;    // null once the Channel is gone
   ConsumerId consumer;  // none once the consumer is gone
   std::vector<Item> items;
+  std::uint64_t awaited_start = 0;
   Instant leases_end = Instant::never();  // of its reservations; never, once they have been put back
 
  private:

@@ -27,7 +27,9 @@ class LetterMover {
 class ErrorKeeper {
  public:
   virtual void keep(ChannelLane& lane, MessageId id, std::string_view said) = 0;  // This message is now dead.
-  virtual std::uint64_t saved() const = 0;                                        // The records up to this number are durable.
+  // This one will be delivered again, and blocks its key until then.
+  virtual void keep_of_retry(ChannelLane& lane, MessageId id, std::uint16_t attempts, std::string_view said) = 0;
+  virtual std::uint64_t saved() const = 0;  // The records up to this number are durable.
 
  protected:
   ~ErrorKeeper() = default;

@@ -14,8 +14,7 @@ static_assert(kStartTickNs < StartLimit::kSlackNs);
 
 void StartLimit::set(Rate rate, std::uint64_t max_running) {
   RQ_CHECK(rate.runs <= Rate::kRunsMax && rate.per_ns > 0);
-  const auto runs = static_cast<std::int64_t>(rate.runs);
-  interval_ns_ = runs == 0 ? 0 : (rate.per_ns + runs - 1) / runs;
+  interval_ns_ = rate.interval_ns();
   max_running_ = max_running;
 }
 

@@ -18,8 +18,7 @@ namespace rq::queue {
 
 class StartLimit {
  public:
-  // A worker behind a proxy needs several round trips for a job. Starts that are late by up to this much are made up for.
-  static constexpr std::int64_t kSlackNs = 100 * kMillisecond;
+  static constexpr std::int64_t kSlackNs = Rate::kSlackNs;
 
   struct Load {
     std::uint64_t in_flight = 0;

@@ -151,10 +151,12 @@ ChannelLane& Topic::replace_lane(const storage::ChannelImage& image) {
   dispatcher.drop_fetches(old);
   dispatcher.unmark(old);
   const Outcomes outcomes = old.outcomes;
+  const std::vector<KeyPause> pauses = old.channel().key_pauses({shared_.host.clock.now(), shared_.host.clock.wall()});
   if (!old.finished_early.empty() || cancelled.any_behind(image.name, image.ack_floor)) recount_delays();
   lanes_.erase(image.name);
   ChannelLane& replacement = add_lane(image, false);
   replacement.outcomes = outcomes;
+  replacement.channel().pause_keys(pauses);
   return replacement;
 }
 

@@ -2,10 +2,12 @@
 
 #include <algorithm>
 
+#include "core/base/base64.h"
 #include "core/base/json_reader.h"
 #include "core/base/json_writer.h"
 #include "core/nsq/names.h"
 #include "core/storage/format/frame.h"
+#include "core/storage/format/packed_positions.h"
 
 namespace rq::storage {
 namespace {
@@ -48,7 +50,7 @@ void put_discards(JsonWriter& json, const Discards& discards) {
 // `targets` and `attempts` are pairs of position and value, ascending. The body is written in place behind its frame header.
 template <class Targets, class Attempts>
 void put_checkpoint(std::string& file, const ChannelImage& channel, const Targets& targets, const Attempts& attempts,
-                    std::uint64_t listed_max, bool ephemeral) {
+                    std::uint64_t listed_max, std::string_view packed, bool ephemeral) {
   file.append(kCheckpointMagic).resize(kFrameHeaderBytes);
   JsonWriter json(file);
   json.begin_object();
@@ -57,6 +59,7 @@ void put_checkpoint(std::string& file, const ChannelImage& channel, const Target
   json.key("barrier_position").value(channel.barrier);
   json.key("ack_floor_position").value(channel.ack_floor);
   put_acknowledged(json, channel.acknowledged, listed_max);
+  if (!packed.empty()) json.key("acknowledged_packed").value(to_base64(packed));
   put_discards(json, channel.discards);
   json.key("requeued_until").begin_object();
   for (const auto& [position, until_ms] : targets) json.number_key(position).value(until_ms);
@@ -81,10 +84,10 @@ void sort_unless_sorted(Vector& values) {
   if (!std::is_sorted(values.begin(), values.end())) std::sort(values.begin(), values.end());
 }
 
-// Both fields may be in any order and may overlap.
-Decoded<PositionSet> join_acknowledged(const std::vector<Position>& listed, const std::vector<Position>& bounds) {
+// The fields may be in any order and may overlap.
+Decoded<PositionSet> join_acknowledged(const std::vector<Position>& listed, const std::vector<Position>& bounds,
+                                       PositionSet acknowledged = {}) {
   if (bounds.size() % 2 != 0) return std::unexpected(std::string("acknowledged_ranges has an odd number of positions"));
-  PositionSet acknowledged;
   for (std::size_t at = 0; at < bounds.size(); at += 2) {
     if (bounds[at] == 0 || bounds[at] > bounds[at + 1])
       return std::unexpected(std::string("acknowledged_ranges has a range that begins at 0 or ends before it begins"));
@@ -101,20 +104,21 @@ std::uint64_t ChannelSnapshot::file_bytes_max() const {
   const std::uint64_t finished = acknowledged.size() <= listed_max ? acknowledged.size() * kCheckpointPositionBytes
                                                                    : acknowledged.range_count() * kCheckpointRangeBytes;
   const std::uint64_t discarded = image.discards.positions.range_count() * kCheckpointRangeBytes;
-  return kCheckpointFixedBytes + finished + discarded +
+  return kCheckpointFixedBytes + finished + 2 * packed.size() + discarded +
          std::max(requeued_until_ms.size(), attempts.size()) * kCheckpointMessageBytes;
 }
 
 std::string encode_checkpoint(const ChannelImage& channel, bool ephemeral) {
   std::string file;
-  put_checkpoint(file, channel, channel.requeued_until_ms, channel.attempts, kListedPositionsMax, ephemeral);
+  put_checkpoint(file, channel, channel.requeued_until_ms, channel.attempts, kListedPositionsMax, {}, ephemeral);
   return file;
 }
 
 void encode_checkpoint(ChannelSnapshot& snapshot, std::string& file) {
   sort_unless_sorted(snapshot.requeued_until_ms);
   sort_unless_sorted(snapshot.attempts);
-  put_checkpoint(file, snapshot.image, snapshot.requeued_until_ms, snapshot.attempts, snapshot.listed_max, false);
+  put_checkpoint(file, snapshot.image, snapshot.requeued_until_ms, snapshot.attempts, snapshot.listed_max, snapshot.packed,
+                 false);
 }
 
 Decoded<Checkpoint> decode_checkpoint(ConstBuf file) {
@@ -126,6 +130,7 @@ Decoded<Checkpoint> decode_checkpoint(ConstBuf file) {
   std::uint8_t format = 0;
   std::optional<std::uint64_t> origin;
   std::vector<Position> listed, bounds, discarded;
+  std::string packed;
   JsonObject document;
   document.add("format", format);
   document.add("name", channel.name);
@@ -133,6 +138,7 @@ Decoded<Checkpoint> decode_checkpoint(ConstBuf file) {
   document.add("ack_floor_position", channel.ack_floor);
   document.add("acknowledged", listed);
   document.add("acknowledged_ranges", bounds, Need::optional);
+  document.add("acknowledged_packed", packed, Need::optional);
   document.add("discarded_ranges", discarded, Need::optional);
   document.add("doubtful_through_position", channel.discards.doubtful_through, Need::optional);
   document.add("requeued_until", channel.requeued_until_ms);
@@ -149,7 +155,10 @@ Decoded<Checkpoint> decode_checkpoint(ConstBuf file) {
   channel.message_count_origin = origin.value_or(channel.barrier);
   if (channel.message_count_origin > channel.barrier)
     return std::unexpected(std::string("message_count_origin_position is above barrier_position"));
-  Decoded<PositionSet> acknowledged = join_acknowledged(listed, bounds);
+  std::optional<PositionSet> unpacked = from_base64(packed).and_then(unpack_positions);
+  if (!unpacked) return std::unexpected(std::string("acknowledged_packed does not decode"));
+  channel.was_packed = !packed.empty();
+  Decoded<PositionSet> acknowledged = join_acknowledged(listed, bounds, std::move(*unpacked));
   if (!acknowledged) return std::unexpected(acknowledged.error());
   channel.acknowledged = std::move(*acknowledged);
   const Decoded<PositionSet> discards = join_acknowledged({}, discarded);

@@ -1,12 +1,14 @@
 // The Channel checkpoint: one frame (core/storage/format/frame.h, magic "RCC7") around a JSON document.
 //
-// The finished positions above the floor are the union of two fields:
+// The finished positions above the floor are the union of three fields:
 //
 //   "acknowledged"         [position, ...]                   required
 //   "acknowledged_ranges"  [first, last, first, last, ...]   optional; closed ranges
+//   "acknowledged_packed"  base64 of packed_positions.h      optional
 //
 // Up to kListedPositionsMax positions are all listed in the first. With more, the second holds them all and the first holds the
 // highest. A reader that does not know the second field delivers finished messages again, but never reuses a position.
+// The third stands in for the second behind blocked keys. Versions before 0.18.0 do not know it, so a clean stop never leaves it.
 //
 // Two optional fields hold the Discards, and versions before 0.18.0 drop them: "discarded_ranges", in the form of
 // "acknowledged_ranges", and "doubtful_through_position".
@@ -43,6 +45,7 @@ struct ChannelSnapshot {
   std::vector<std::pair<Position, std::int64_t>> requeued_until_ms;
   std::vector<std::pair<Position, std::uint16_t>> attempts;
   std::uint64_t listed_max = kListedPositionsMax;
+  std::string packed;  // If it has the finished positions, the image has only the highest.
 
   std::uint64_t file_bytes_max() const;
 };

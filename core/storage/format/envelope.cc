@@ -1,6 +1,9 @@
 #include "core/storage/format/envelope.h"
 
+#include <openssl/evp.h>
+
 #include <algorithm>
+#include <array>
 #include <string>
 
 #include "core/base/crc32c.h"
@@ -10,6 +13,10 @@ namespace {
 
 constexpr std::uint8_t kKeyTag = 1, kTraceparentTag = 2;
 constexpr std::size_t kAttributesLengthOffset = 16;
+
+constexpr std::uint32_t kLow24Bits = (1U << 24) - 1;
+
+std::uint32_t key_check(std::string_view key) { return key.empty() ? 0 : std::max(crc32c(bytes_of(key)) & kLow24Bits, 1U); }
 
 std::uint32_t attribute_bytes(std::string_view value) { return value.empty() ? 0 : 2 + static_cast<std::uint32_t>(value.size()); }
 
@@ -31,7 +38,7 @@ void put_attribute(std::string& out, std::uint8_t tag, std::string_view value) {
 
 void put_envelope(std::string& out, const Attributes& attributes) {
   out += kEnvelopeMarker;
-  put32(out, hash_of_key(attributes.key));
+  put32(out, key_check(attributes.key));
   put16(out, static_cast<std::uint16_t>(attribute_bytes(attributes.key) + attribute_bytes(attributes.traceparent)));
   put_attribute(out, kKeyTag, attributes.key);
   put_attribute(out, kTraceparentTag, attributes.traceparent);
@@ -50,14 +57,25 @@ std::uint32_t leading_envelope_bytes(ConstBuf stored) {
   if (bytes >= stored.size()) return 0;
   const Attributes attributes = attributes_in(stored.first(bytes));
   const bool is_ours = envelope_bytes(attributes, stored.subspan(bytes)) == bytes && defect_of(attributes).empty() &&
-                       load32(stored.data() + kEnvelopeMarker.size()) == hash_of_key(attributes.key);
+                       load32(stored.data() + kEnvelopeMarker.size()) == key_check(attributes.key);
   return is_ours ? bytes : 0;
 }
 
 }  // namespace
 
-std::uint32_t hash_of_key(std::string_view key) {
-  return key.empty() ? 0 : std::max(crc32c(bytes_of(key)) % (1u << kKeyHashBits), 1u);
+// Finding the algorithm costs several times as much as the hash, so that happens once.
+KeyHash hash_of_key(std::string_view key) {
+  if (key.empty()) return 0;
+  static const EVP_MD* const kSha256 = EVP_MD_fetch(nullptr, "SHA256", nullptr);
+  std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
+  RQ_CHECK(EVP_Digest(key.data(), key.size(), digest.data(), nullptr, kSha256, nullptr) == 1);
+  const KeyHash hash = load64(std::as_bytes(std::span(digest)).data()) >> 8;
+  return (hash & kLow24Bits) == 0 ? hash | 1 : hash;
+}
+
+KeyHash hash_of_leading_key(ConstBuf marked) {
+  if (marked.size() < kEnvelopeHeaderBytes || load32(marked.data() + kEnvelopeMarker.size()) == 0) return 0;
+  return hash_of_key(attributes_in(marked.first(std::min<std::size_t>(marked.size(), kThroughKeyBytesMax))).key);
 }
 
 std::uint64_t envelopes_bytes(std::span<const Slice> bodies, std::span<const Attributes> attributes) {
@@ -69,16 +87,20 @@ std::uint64_t envelopes_bytes(std::span<const Slice> bodies, std::span<const Att
 
 // The attributes may point into the bodies' chunk, so the caller keeps that alive.
 void add_envelopes(std::span<Slice> bodies, std::span<const Attributes> attributes) {
+  std::uint64_t total = envelopes_bytes(bodies, attributes);
+  if (total == 0) return;
+  for (const Slice& body : bodies) total += body.size();
+  RQ_CHECK(total <= UINT32_MAX);
+  Chunk* const chunk = new_chunk(static_cast<std::uint32_t>(total));
+  std::byte* at = chunk->data();
   std::string envelope;
   for (std::size_t i = 0; i < bodies.size(); ++i) {
     const Attributes own = attributes_at(attributes, i);
-    const std::uint32_t bytes = envelope_bytes(own, bodies[i].bytes());
-    if (bytes == 0) continue;
     envelope.clear();
-    put_envelope(envelope, own);
-    Chunk* chunk = new_chunk(bytes + bodies[i].size());
-    std::ranges::copy(bodies[i].bytes(), std::ranges::copy(bytes_of(envelope), chunk->data()).out);
-    bodies[i] = Slice(chunk, chunk->data(), bytes + bodies[i].size());
+    if (envelope_bytes(own, bodies[i].bytes()) > 0) put_envelope(envelope, own);
+    std::byte* const end = std::ranges::copy(bodies[i].bytes(), std::ranges::copy(bytes_of(envelope), at).out).out;
+    bodies[i] = Slice(chunk, at, static_cast<std::uint32_t>(end - at));
+    at = end;
   }
 }
 

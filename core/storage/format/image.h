@@ -70,6 +70,7 @@ struct ChannelImage {
   std::uint32_t wal_commands = 0;  // commands in the WAL file now
   std::uint64_t wal_bytes = 0;
   Discards discards{};
+  bool was_packed = false;  // its checkpoint
 };
 
 struct TopicImage : Manifest {

@@ -25,7 +25,7 @@ namespace rq::storage {
 
 struct LetterRecord {
   enum class Kind : std::uint8_t {
-    error = 1,  // A message is dead, and waits for its move.
+    error = 1,  // A message is dead, and waits for its move. With `deliveries`, it has only failed, and blocks its key.
     letter,     // It is about to become this dead letter.
     copy,       // A redrive is about to make this copy of the letter.
     mark,       // Every letter of the records before this one was stored.

@@ -180,10 +180,12 @@ std::size_t BatchParser::take_field(ConstBuf bytes) {
 std::size_t BatchParser::take_body(ConstBuf bytes) {
   const std::size_t taken = std::min<std::size_t>(body_left_, bytes.size());
   item_.body_crc = crc32c(bytes.first(taken), item_.body_crc);
-  if (const std::size_t seen = item_.body_bytes - body_left_; seen < kEnvelopeHeaderBytes) {
-    const std::size_t more = std::min(taken, kEnvelopeHeaderBytes - seen);
-    std::memcpy(body_start_ + seen, bytes.data(), more);
-    item_.key_hash = stored_key_hash({body_start_, seen + more});
+  const std::size_t seen = item_.body_bytes - body_left_, needed = std::min(item_.body_bytes, kThroughKeyBytesMax);
+  if (seen == 0 && taken >= needed) {
+    item_.key_hash = stored_key_hash(bytes.first(needed));
+  } else if (seen < needed) {
+    std::memcpy(body_start_ + seen, bytes.data(), std::min(taken, needed - seen));
+    if (seen + taken >= needed) item_.key_hash = stored_key_hash({body_start_, needed});
   }
   body_left_ -= static_cast<std::uint32_t>(taken);
   offset_ += taken;

@@ -104,7 +104,7 @@ struct BatchItem {
   std::uint64_t payload_offset = 0;  // of the body, from the start of the payload
   std::uint32_t body_bytes = 0;
   std::uint32_t body_crc = 0;
-  std::uint32_t key_hash = 0;
+  KeyHash key_hash = 0;
 };
 
 // Takes a PublishBatch payload apart, piece by piece, without holding it: nothing is allocated, and every field is checked
@@ -146,7 +146,7 @@ class BatchParser {
   std::uint32_t body_left_ = 0;
   bool item_complete_ = false;
   std::byte field_[kBatchItemBytes];
-  std::byte body_start_[kEnvelopeHeaderBytes];
+  std::byte body_start_[kThroughKeyBytesMax];  // only of a body that arrives in pieces
   std::uint32_t field_bytes_ = 0;
   const char* error_ = nullptr;
 };

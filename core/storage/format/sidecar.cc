@@ -10,7 +10,8 @@ namespace {
 
 constexpr std::string_view kSidecarMagic = "RQI7";
 constexpr std::string_view kMetadataMagic = "RQTM";
-constexpr std::uint32_t kVersion = 2;
+constexpr std::uint32_t kVersion = 2, kVersionWithKeys = 3;
+constexpr std::uint32_t kHashBitsBesideOffset = 64 - kBodyOffsetBits;
 constexpr std::uint32_t kSidecarCrcOffset = 56;
 constexpr std::uint32_t kEntryCrcOffset = 56;
 
@@ -44,8 +45,9 @@ void SidecarPieces::add_message(const MessageMeta& message) {
   store64(at + 8, message.id);
   store64(at + 16, static_cast<std::uint64_t>(message.timestamp_ns));
   store64(at + 24, static_cast<std::uint64_t>(message.available_at_ms));
-  store64(at + 32, message.log_index);
-  const std::uint64_t key_hash = has_keys_ ? message.key_hash : 0;
+  const KeyHash key_hash = has_keys_ ? message.key_hash : 0;
+  header_.has_keys = header_.has_keys || key_hash != 0;
+  store64(at + 32, key_hash == 0 ? message.log_index : message.log_index << 32 | key_hash >> kHashBitsBesideOffset);
   store64(at + 40, key_hash << kBodyOffsetBits | message.body_offset);
   store32(at + 48, message.body_bytes);
   store32(at + 52, message.body_crc);
@@ -70,7 +72,7 @@ bool SidecarPieces::take(std::uint64_t& at, std::string& piece) {
 std::string SidecarPieces::header(std::uint64_t segment_bytes, std::uint32_t segment_crc) {
   RQ_CHECK(locations_at_ == header_.metadata_offset() && entries_at_ == header_.file_bytes());
   std::string out(kSidecarMagic);
-  put8(out, kVersion);
+  put8(out, header_.has_keys ? kVersionWithKeys : kVersion);
   out.append(3, '\0');
   put64(out, segment_bytes);
   put32(out, segment_crc);
@@ -98,7 +100,9 @@ std::string encode_sidecar(const ActiveSegment& segment) {
 const char* decode_sidecar_header(ConstBuf head, std::uint64_t file_bytes, std::uint64_t segment_bytes, SidecarHeader& out) {
   if (file_bytes < kSidecarHeaderBytes || file_bytes > kSidecarBytesMax || head.size() < kSidecarHeaderBytes) return "size";
   const std::byte* at = head.data();
-  if (text_of(head.first(4)) != kSidecarMagic || static_cast<std::uint32_t>(at[4]) != kVersion) return "magic or version";
+  const auto version = static_cast<std::uint32_t>(at[4]);
+  if (text_of(head.first(4)) != kSidecarMagic || (version != kVersion && version != kVersionWithKeys)) return "magic or version";
+  out.has_keys = version == kVersionWithKeys;
   if (crc32c(head.first(kSidecarCrcOffset)) != load32(at + kSidecarCrcOffset)) return "header checksum";
   out.segment_bytes = load64(at + 8);
   out.segment_crc = load32(at + 16);
@@ -127,7 +131,7 @@ const char* decode_metadata_header(ConstBuf bytes, const SidecarHeader& header, 
   return nullptr;
 }
 
-const char* decode_metadata_entry(ConstBuf bytes, std::uint64_t segment_bytes, MessageMeta& out) {
+const char* decode_metadata_entry(ConstBuf bytes, const SidecarHeader& header, MessageMeta& out) {
   if (bytes.size() < kMetadataEntryBytes) return "metadata size";
   const std::byte* at = bytes.data();
   if (crc32c(bytes.first(kEntryCrcOffset)) != load32(at + kEntryCrcOffset)) return "metadata entry checksum";
@@ -138,10 +142,14 @@ const char* decode_metadata_entry(ConstBuf bytes, std::uint64_t segment_bytes, M
   out.log_index = load64(at + 32);
   out.body_offset = load64(at + 40) % kSegmentBytesMax;
   out.key_hash = load64(at + 40) >> kBodyOffsetBits;
+  if (out.key_hash != 0) {
+    out.key_hash |= KeyHash{load32(at + 36)} << kHashBitsBesideOffset;
+    out.log_index = header.first_index + (load32(at + 32) - static_cast<std::uint32_t>(header.first_index));
+  }
   out.body_bytes = load32(at + 48);
   out.body_crc = load32(at + 52);
   if (out.position == 0 || out.id == 0 || out.body_bytes == 0) return "metadata entry with a zero field";
-  if (out.body_offset > segment_bytes || out.body_bytes > segment_bytes - out.body_offset)
+  if (out.body_offset > header.segment_bytes || out.body_bytes > header.segment_bytes - out.body_offset)
     return "metadata entry outside the segment";
   return nullptr;
 }

@@ -14,6 +14,7 @@ namespace rq::storage {
 using Position = std::uint64_t;   // per Topic, from 1; 0 is invalid
 using LogIndex = std::uint64_t;   // record number per Topic, from 1, never a gap
 using MessageId = std::uint64_t;  // node_id << 48 | sequence; 0 is invalid
+using KeyHash = std::uint64_t;    // 56 bits of a key's SHA-256; 0 without a key
 
 inline constexpr std::uint32_t kDataFormat = 7;
 inline constexpr std::uint32_t kRecordHeaderBytes = 48;
@@ -40,13 +41,13 @@ struct MessageMeta {
   std::int64_t timestamp_ns = 0;
   std::int64_t available_at_ms = 0;
   LogIndex log_index = 0;
-  std::uint64_t body_offset : kBodyOffsetBits = 0;    // in the segment file
-  std::uint64_t key_hash : 64 - kBodyOffsetBits = 0;  // of its envelope; 0 without a key
+  std::uint64_t body_offset = 0;  // in the segment file
+  KeyHash key_hash = 0;
   std::uint32_t body_bytes = 0;
   std::uint32_t body_crc = 0;
   bool operator==(const MessageMeta&) const = default;
 };
-static_assert(sizeof(MessageMeta) == 56);
+static_assert(sizeof(MessageMeta) == 64, "what MetadataBudget and the PageCache charge");
 
 // Why opening, verifying or a running operation failed: the file, where it is known the offset of the record or frame, and what
 // is wrong there. The text of message() names file and offset in decimal.

@@ -16,6 +16,9 @@ namespace rq::storage {
 
 inline constexpr std::uint32_t kWalBodyBytesMax = 1u << 20;
 
+// A requeue with this target says that a job has started. To every release it is one that is overdue.
+inline constexpr std::int64_t kStartedMs = 1;
+
 struct WalCommand {
   enum class Kind : std::uint8_t {
     finish = 1,           // position, id or kDiscardedId (discards.h)

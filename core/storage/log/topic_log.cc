@@ -15,7 +15,7 @@ struct TopicLog::PageRead {
   LogIndex base = 0;
   std::uint32_t page = 0, entries = 0;
   Position first = 0, first_of_segment = 0;
-  std::uint64_t segment_bytes = 0;
+  SidecarHeader header;  // as far as it is needed to find and decode entries
   bool holes = false;
   std::string buffer;
   ReadPool::Read read;
@@ -219,7 +219,7 @@ void TopicLog::Index::meta_in_record(const SegmentInfo& segment, std::size_t at,
   out.available_at_ms = available_at_ms(at);
   out.log_index = segment.first_index + at;
   out.body_offset = record.offset + message.offset;
-  out.key_hash = message.key_hash;
+  out.key_hash = std::bit_cast<KeyHash>(message.key_hash);
   out.body_bytes = message.bytes;
   out.body_crc = message.crc;
 }
@@ -306,16 +306,16 @@ void TopicLog::request_page(const SegmentInfo& segment, std::uint32_t page, std:
   read.page = page;
   read.entries = entries;
   read.first_of_segment = segment.first_position;
-  read.segment_bytes = segment.bytes;
+  read.header = {.segment_bytes = segment.bytes,
+                 .location_count = static_cast<std::uint32_t>(segment.record_count),
+                 .first_index = segment.first_index};
   read.holes = segment.has_holes();
   const std::uint64_t first = std::uint64_t{page} * entries;
   read.first = read.holes ? segment.excerpt_starts[first / kMetadataExcerptEntries] : segment.first_position + first;
   const std::uint64_t count = std::min<std::uint64_t>(entries, segment.message_count - first);
   read.buffer.resize(count * kMetadataEntryBytes);
   read.read.path = shared_.paths.sidecar(name_, segment.base);
-  SidecarHeader header;
-  header.location_count = static_cast<std::uint32_t>(segment.record_count);
-  read.read.at = header.entry_offset(first);
+  read.read.at = read.header.entry_offset(first);
   read.read.into = std::as_writable_bytes(std::span(read.buffer.data(), read.buffer.size()));
   read.read.done = &TopicLog::on_page;
   read.read.self = &read;
@@ -349,7 +349,7 @@ void TopicLog::on_page(ReadPool::Read& done) {
     const ConstBuf bytes = bytes_of(read.buffer);
     for (std::size_t i = 0; i < count; ++i) {
       const ConstBuf entry = bytes.subspan(i * kMetadataEntryBytes, kMetadataEntryBytes);
-      if (decode_metadata_entry(entry, read.segment_bytes, page[i]) == nullptr && in_order(i)) continue;
+      if (decode_metadata_entry(entry, read.header, page[i]) == nullptr && in_order(i)) continue;
       fault(done.at + i * kMetadataEntryBytes, first + i, "metadata entry is damaged");
       page.clear();
       break;

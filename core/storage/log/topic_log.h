@@ -9,6 +9,8 @@
 //     but for 8 bytes per 32 messages of a segment with holes.
 #pragma once
 
+#include <array>
+#include <bit>
 #include <boost/unordered/unordered_flat_map.hpp>
 #include <cstdint>
 #include <deque>
@@ -195,11 +197,11 @@ class TopicLog final : public MessageLog {
     std::uint32_t offset;  // of the body, from the start of its record
     std::uint32_t bytes;
     std::uint32_t crc;
-    std::uint32_t key_hash;
+    std::array<std::uint32_t, 2> key_hash;  // in halves, which need no padding
 
     static Message of(const MessageMeta& meta, std::uint64_t record_offset) {
       return {static_cast<std::uint32_t>(meta.body_offset - record_offset), meta.body_bytes, meta.body_crc,
-              static_cast<std::uint32_t>(meta.key_hash)};
+              std::bit_cast<decltype(key_hash)>(meta.key_hash)};
     }
   };
   void add_record(std::uint64_t offset, MessageId first_id, std::int64_t timestamp_ns, std::int64_t available_at_ms);

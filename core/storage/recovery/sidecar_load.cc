@@ -102,7 +102,7 @@ void SidecarLoad::next_piece(io::DiskCall call) {
 const char* SidecarLoad::take_page(ConstBuf page) {
   for (; !page.empty(); page = page.subspan(kMetadataEntryBytes)) {
     MessageMeta meta;
-    if (const char* wrong = decode_metadata_entry(page, segment_bytes_, meta)) return wrong;
+    if (const char* wrong = decode_metadata_entry(page, header_, meta)) return wrong;
     if (const char* wrong = take_entry(meta)) return wrong;
     if (visitor_ != nullptr) visitor_->on_message(meta);
     ++next_;
@@ -111,6 +111,7 @@ const char* SidecarLoad::take_page(ConstBuf page) {
 }
 
 const char* SidecarLoad::take_entry(const MessageMeta& meta) {
+  if (meta.key_hash != 0 && !header_.has_keys) return "key hashes of 24 bits";
   if (meta.log_index < std::max(header_.first_index, last_log_index_) || meta.log_index > header_.last_index)
     return "metadata record index";
   if (meta.position <= info_.last_position) return "metadata positions";

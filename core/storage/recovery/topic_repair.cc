@@ -187,7 +187,11 @@ void TopicRepair::add_segments(Script& script) {
   script.sync_dir(dir);
 }
 
-void TopicRepair::add_new_sidecar(Script& script) { script.write_new(temporary_of(sidecar_path()), {}); }
+// The old one is of no use, and on a full volume the new one needs its blocks.
+void TopicRepair::add_new_sidecar(Script& script) {
+  script.unlink(sidecar_path());
+  script.write_new(temporary_of(sidecar_path()), {});
+}
 
 void TopicRepair::add_sidecar_rename(Script& script) {
   const std::string path = sidecar_path();

@@ -232,7 +232,7 @@ spec:
                             maxDeliveries:
                               type: integer
                               format: int32
-                              description: "How often a message is delivered before it becomes a dead letter. 0 means no limit. Without it the Broker's limit applies."
+                              description: "How often a message is delivered before it becomes a dead letter. 0 means no limit. Without it the Broker's limit applies, whose default spares jobs that keep their key's order."
                               minimum: 0
                               maximum: 65534
                             rate:
@@ -250,6 +250,9 @@ spec:
                               description: "The most jobs with the same key that may be started and unfinished. With 1, they run in order. The Topic needs a home."
                               minimum: 1
                               maximum: 65534
+                            ratePerKey:
+                              type: string
+                              description: "The maximum rate of deliveries with the same key, including retries, such as 2/s or 100/m. The Topic needs a home."
                           required:
                             - name
                     required:
