@@ -30,6 +30,7 @@ Ledger::Copy* Ledger::copy_with_id(const Consumer& consumer, std::string_view id
 void Ledger::fin_sent(ConsumerRef ref, std::string_view id, Now now) {
   Consumer& consumer = consumers_[ref];
   ++totals_.fins;
+  note_answer(ref, id, now);
   if (const auto message = by_id_.find(std::string(id)); message != by_id_.end())
     channels_[consumer.channel].departures[message->second].fin_sent = true;
   // Also for a message that the client no longer holds: its next delivery may be on the way, and then this FIN finishes that.
@@ -88,6 +89,7 @@ void Ledger::settle_fins(Consumer& consumer, Now now) {
 void Ledger::req_sent(ConsumerRef ref, std::string_view id, std::int64_t delay_ns, Now now) {
   Consumer& consumer = consumers_[ref];
   ++totals_.requeues;
+  note_answer(ref, id, now);
   const auto entry = consumer.held.find(std::string(id));
   if (entry == consumer.held.end()) return;
   Held& held = entry->second;

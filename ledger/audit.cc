@@ -53,8 +53,11 @@ std::vector<Ledger::Promise> Ledger::promises(Now now) const {
         const bool known = copy != channel.copies.end(), finished = known && (copy->second.finished || copy->second.cancelled);
         const bool kept = settings_.relaxed_ns == 0 && !(known && copy->second.settled()) && untouched(channel, ref) &&
                           !may_be_cancelled(channel, ref);
+        const bool cancelled = std::ranges::any_of(
+            messages_[ref].cancels, [&](CancelRef each) { return cancels_[each].taken && concerns(cancels_[each], channel); });
         if (finished || kept)
-          all.push_back({topics_[channel.topic].name, channel.name, messages_[ref].label, messages_[ref].hash, finished});
+          all.push_back(
+              {topics_[channel.topic].name, channel.name, messages_[ref].label, messages_[ref].hash, finished, cancelled});
       }
     }
   }

@@ -24,7 +24,7 @@ std::uint64_t Ledger::acknowledged_bytes(std::string_view name) {
 // A drop leaves seven eighths of the limit less one message, so a message is safe while all that may be stored from it on stays
 // within that. What clients do at the same time allows no exact count of the backlog; stock.h has that.
 void Ledger::note_droppable(std::uint32_t ref) {
-  constexpr std::uint64_t kFramingBytes = 72;
+  constexpr std::uint64_t kFramingBytes = 72, kEnvelopeBytes = 20;
   Topic& topic = topics_[ref];
   if (topic.drop_bytes == 0) return;
   std::vector<std::pair<Instant, std::uint64_t>> stored;  // the latest time of the append, and the bytes
@@ -33,7 +33,8 @@ void Ledger::note_droppable(std::uint32_t ref) {
     const Publish& publish = publishes_[record.publish];
     last_sent = std::max(last_sent, publish.sent.mono);
     if (publish.topic == ref && publish.answer != Answer::refused)
-      stored.emplace_back(publish.answer == Answer::ok ? publish.ended.mono : Instant::never(), record.bytes + kFramingBytes);
+      stored.emplace_back(publish.answer == Answer::ok ? publish.ended.mono : Instant::never(),
+                          record.bytes + kFramingBytes + (record.key.empty() ? 0 : kEnvelopeBytes + record.key.size()));
   }
   std::sort(stored.rbegin(), stored.rend());
   std::uint64_t bytes = 0;

@@ -78,6 +78,7 @@ void Ledger::delivered(ConsumerRef ref, std::string_view id, std::int64_t timest
   check_cancelled(consumers_[ref], message, now);
   check_copy(ref, message, attempts, now);
   check_holders(ref, message, attempts, now);
+  check_limits(ref, message, now);
   Copy& copy = channel.copies[message];
   if (copy.deliveries++ > 0) ++totals_.redeliveries;
   Consumer& consumer = consumers_[ref];
@@ -194,7 +195,7 @@ void Ledger::check_holders(ConsumerRef ref, MessageRef message, std::uint16_t at
       continue;
     }
     const std::int64_t waited = now.mono - held.sent.mono + jumps_ns_;
-    if (waited + settings_.delay_slack_ns < held.delay_ns)
+    if (waited + settings_.delay_slack_ns < held.delay_ns && !channel.departures[message].retried)
       suspect(holder, "L7",
               fmt::format("{} is delivered {} ms after a REQ of {} ms", describe(channel, message), waited / kMillisecond,
                           held.delay_ns / kMillisecond),

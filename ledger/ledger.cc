@@ -11,7 +11,8 @@ namespace {
 constexpr std::size_t kLabelBytes = 24;
 }  // namespace
 
-PublishRef Ledger::publish_sent(std::string_view topic, std::span<const std::string> bodies, std::int64_t defer_ns, Now now) {
+PublishRef Ledger::publish_sent(std::string_view topic, std::span<const std::string> bodies, std::int64_t defer_ns, Now now,
+                                std::string_view key) {
   Publish publish;
   publish.topic = topic_ref(topic);
   publish.first = static_cast<MessageRef>(messages_.size());
@@ -29,6 +30,7 @@ PublishRef Ledger::publish_sent(std::string_view topic, std::span<const std::str
     record.hash = hash64(body);
     record.check = hash64(body, kSecondHash);
     record.label = body.substr(0, kLabelBytes);
+    record.key = key;
     messages_.push_back(std::move(record));
   }
   publishes_.push_back(publish);

@@ -30,14 +30,20 @@
 //  L20 a receipt is taken for as long as its lease lasts, also after clean stops with a healthy disk
 //  L21 a library that gives up on a message has not finished it, so L4 asks for its dead letter
 //  L22 a cancel calls a message finished only if a consumer has sent its FIN, or another cancel has named it
+//  L23 with one slot for each key, no job starts after one that was stored behind it, or that has started since its own start
+//  L24 and no job starts while a handler of its key is within its lease
+//  L25 a Channel, and each of its keys, stays within its rate and its number of running jobs
+//  L26 no job starts while a worker has paused its key
 //
 // The owner reports events in the order of time. Bodies must be unique over the whole history.
 #pragma once
 
 #include <algorithm>
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -71,6 +77,7 @@ enum class Removal : std::uint8_t { empty_channel, delete_channel, delete_topic,
 
 struct Settings {
   std::int64_t transit_ns = 2 * kSecond;  // longest way of a frame from the Broker's decision to the client, disk reads included
+  std::int64_t wire_ns = 2 * kSecond;     // the part of that behind the hand-over
   std::int64_t bootstrap_ns = 90 * kSecond;
   std::int64_t zombie_ns = 120 * kSecond;          // longest time that the Broker serves a connection whose client is gone
   std::int64_t delay_slack_ns = 2 * kMillisecond;  // delays are kept in milliseconds
@@ -99,6 +106,8 @@ struct Totals {
   std::uint64_t letters = 0;           // dead letters seen
   std::uint64_t repeated_letters = 0;  // those that a crash has left beside their messages
   std::uint64_t cancelled = 0;         // (Channel, message) pairs that a cancel has found unfinished
+  std::uint64_t keyed_starts = 0;      // in Channels with limits
+  std::uint64_t ordered_pairs = 0;     // of those, that L23 has compared
   std::uint64_t audited = 0;           // (Channel, message) pairs that had to be there
 };
 
@@ -107,7 +116,8 @@ class Ledger {
   explicit Ledger(Settings settings = {}) : settings_(settings) {}
 
   // --- publishing
-  PublishRef publish_sent(std::string_view topic, std::span<const std::string> bodies, std::int64_t defer_ns, Now now);
+  PublishRef publish_sent(std::string_view topic, std::span<const std::string> bodies, std::int64_t defer_ns, Now now,
+                          std::string_view key = {});
   void publish_answered(PublishRef publish, Answer answer, Now now);
 
   // --- consuming. `lease_ns`: the message timeout that the connection negotiated.
@@ -165,6 +175,15 @@ class Ledger {
   }
   std::uint64_t acknowledged_bytes(std::string_view topic);  // of the bodies
 
+  // --- a Channel's limits; 0 means none. One that changes is not judged until the Broker has applied all that were sent.
+  struct Limits {
+    std::int64_t key_slots = 0, key_interval_ns = 0, max_running = 0, interval_ns = 0;
+  };
+  void limits_sent(std::string_view topic, std::string_view channel, const Limits& limits);
+  void limits_in_force(Now now);
+  void key_paused(ConsumerRef consumer, std::string_view id, Instant until, Now now);  // by a requeue that is confirmed
+  void retry_sent(MessageRef message, std::string_view channel);                       // It may end a delay and such a pause.
+
   // --- rewinds, one at a time for each Channel. Times are the Broker's timestamps.
   void rewind_sent(std::string_view topic, std::string_view channel, std::int64_t since_ns, Now now);
   // With `owed_from_ns` it has succeeded. Without, it may or may not happen, or have happened.
@@ -201,6 +220,7 @@ class Ledger {
     std::string_view topic, channel, label;
     std::uint64_t body_hash;  // hash64()
     bool finished;            // Otherwise it is unfinished in that Channel, or among its dead letters.
+    bool cancelled;           // A cancel has found it unfinished, so it must stay cancelled through a rewind.
   };
   std::vector<Promise> promises(Now now) const;
 
@@ -234,7 +254,7 @@ class Ledger {
     PublishRef publish = 0;
     std::uint32_t bytes = 0;
     std::uint64_t hash = 0, check = 0;  // two hashes of the body
-    std::string label;
+    std::string label, key;
     std::string id;
     std::int64_t timestamp_ns = 0;
     bool coarse = false;                  // Only batches have shown its timestamp.
@@ -268,7 +288,20 @@ class Ledger {
   struct Departure {
     std::vector<Letter> letters;  // in the order of their timestamps
     std::uint32_t moves_sent = 0, cancels_sent = 0;
-    bool rejected = false, finished_by_library = false, fin_sent = false;
+    bool rejected = false, finished_by_library = false, fin_sent = false, retried = false;
+  };
+  struct Limit {
+    std::int64_t value = 0;
+    Instant since = Instant::never();  // It is certainly in force.
+  };
+  // One delivery in a Channel with limits.
+  struct Start {
+    MessageRef message = 0;
+    ConsumerRef consumer = 0;
+    std::uint32_t run = 0;
+    Instant handed_after, arrived;
+    Instant answered = Instant::never();
+    bool may_be_answered = false;  // by what its connection has sent for an earlier delivery
   };
   struct RunEnd {
     Now at;
@@ -327,6 +360,16 @@ class Ledger {
       Instant until;  // It may take effect until then.
     };
     std::vector<Rewound> rewinds;
+    bool limited = false;
+    Limit key_slots, key_interval, max_running, interval;
+    std::deque<Start> starts;  // the latest ones, as they have arrived
+    struct KeyPause {
+      MessageRef message;
+      std::uint32_t run;
+      Instant received, confirmed, until;
+    };
+    std::vector<KeyPause> key_pauses;
+    std::set<std::string> retried_keys;
   };
   struct Held {
     MessageRef message = 0;
@@ -430,6 +473,19 @@ class Ledger {
   bool owed(const Channel& channel, const Publish& publish) const;
   void audit_order(Now now);
   void audit_whole(const Channel& channel, Now now);
+  void note_answer(ConsumerRef ref, std::string_view id, Now now);
+  std::uint32_t run_at(Instant at) const;
+  bool may_be_deleted_since(const Channel& channel, Instant since) const;
+  bool may_be_replayed_since(const Channel& channel, Instant since) const;
+  static bool handed_over_before(const Start& earlier, const Start& later);
+  bool is_ahead_of(const Channel& channel, MessageRef first, MessageRef second) const;
+  bool runs(const Start& start, Instant now) const;
+  bool was_held_at(const Start& start, const Start& other, Instant now) const;
+  void check_limits(ConsumerRef ref, MessageRef message, Now now);
+  void check_order(const Channel& channel, const Start& start, Now now);
+  void check_pace(const Channel& channel, const Start& start, const Limit& interval, std::string_view key, Now now);
+  void check_running(const Channel& channel, const Start& start, const Limit& slots, std::string_view key, Now now);
+  void check_key_pause(const Channel& channel, const Start& start, Now now);
   std::string describe(const Channel& channel, MessageRef message) const;
 
   Settings settings_;

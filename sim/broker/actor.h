@@ -33,8 +33,9 @@ struct Stage {  // shared by all actors of one run; set by the runner
   std::uint64_t broker_crashes = 0;  // unclean ends of runs that have served
   std::uint64_t misdeeds = 0;        // connections of clients that misbehave
   std::uint64_t feed_messages = 0;   // read by live feeds
-  // Where a crash may hurt: a batch is on its way, a Topic was just paused. Empty in plans without such crashes.
-  enum class Moment : std::uint8_t { batch, pause };
+  // Where a crash may hurt: a batch is on its way, a Topic was just paused, a change was just confirmed. Empty in plans without
+  // such crashes.
+  enum class Moment : std::uint8_t { batch, pause, confirmation };
   std::function<void(Moment)> exposed;
   std::string trouble;  // the first protocol violation an actor saw
   void complain(std::string what) {
@@ -46,7 +47,9 @@ struct Stage {  // shared by all actors of one run; set by the runner
     world.recorder().mark_failure();
     if (failure.empty()) failure = std::move(reason);
   }
-  Now now() const { return {world.now(), WallTime{WorldOptions{}.wall_start_ns + world.now().ns}}; }
+  std::int64_t max_running = 0;  // the highest that the first Channel has had; 0 once it has had none
+  std::int64_t wall_start_ns = WorldOptions{}.wall_start_ns;
+  Now now() const { return {world.now(), WallTime{wall_start_ns + world.now().ns}}; }
 };
 
 class Actor : public io::Shard {

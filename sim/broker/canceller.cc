@@ -28,7 +28,20 @@ void Canceller::on_time(Now now) {
   next_ = now.mono + static_cast<std::int64_t>(random_.below(2'000 * gap_ms + 1)) * kMicrosecond;
   body_.clear();
   named_.clear();
-  random_.chance(keyed_ ? 990 : 400) ? choose_reminder() : choose_cancel();
+  if (keyed_ && random_.chance(10)) return choose_retry();
+  random_.chance(!keyed_                                                       ? 400
+                 : stage_.swarm.ordered != 0 && stage_.swarm.cancel_gap_ms > 0 ? 900
+                                                                               : 990)
+      ? choose_reminder()
+      : choose_cancel();
+}
+
+void Canceller::choose_retry() {
+  if (reminders_.empty()) return;
+  const Named& job = reminders_[random_.below(reminders_.size())];
+  const bool lists = random_.chance(512);
+  if (!lists) stage_.ledger.retry_sent(job.message, "channel0");
+  target_ = fmt::format("/v1/blocked-keys{}topic={}&channel=channel0", lists ? "?" : "/retry?id=" + job.id + "&", job.topic);
 }
 
 void Canceller::choose_reminder() {
@@ -65,9 +78,10 @@ void Canceller::choose_cancel() {
 void Canceller::on_connected(Now now) {
   if (idle()) return link_->close();
   sent_ = true;
-  if (!body_.empty()) publish_ = stage_.ledger.publish_sent(topic_, std::span(&body_, 1), defer_ms_ * kMillisecond, now);
+  if (!body_.empty())
+    publish_ = stage_.ledger.publish_sent(topic_, std::span(&body_, 1), defer_ms_ * kMillisecond, now, key_of(body_));
   for (Named& each : named_) each.cancel = stage_.ledger.cancel_sent(each.message, channel_, now);
-  link_->send(http_request("POST", target_, body_, {}));
+  link_->send(http_request(target_.starts_with("/v1/blocked-keys?") ? "GET" : "POST", target_, body_, {}));
   if (stage_.exposed && !named_.empty()) stage_.exposed(Stage::Moment::batch);
 }
 
@@ -84,7 +98,9 @@ void Canceller::on_closed(Now now) { on_reply({}, now); }
 void Canceller::on_reply(const HttpReply& reply, Now now) {
   if (!std::exchange(sent_, false)) return;
   stage_.world.note(fmt::format("{} {} {}", std::exchange(target_, {}), reply.status, reply.body));
-  body_.empty() ? on_cancelled(reply, now) : on_published(reply, now);
+  if (!body_.empty()) return on_published(reply, now);
+  if (!named_.empty()) return on_cancelled(reply, now);
+  if (reply.status == 400 || reply.status == 500) stage_.complain("a request for blocked keys is answered with " + reply.body);
 }
 
 void Canceller::on_published(const HttpReply& reply, Now now) {
@@ -123,6 +139,7 @@ void Canceller::on_cancelled(const HttpReply& reply, Now now) {
                  "cancel: the message is in flight");
     ledger.cancel_answered(named_[i].cancel, states, known, now);
   }
+  if (stage_.exposed && results != nullptr) stage_.world.at(0, [&stage = stage_] { stage.exposed(Stage::Moment::confirmation); });
 }
 
 }  // namespace rq::sim

@@ -1,6 +1,6 @@
 // An application that publishes reminders over HTTP and cancels them. It also cancels what others have published, once a delivery
 // has shown the id. It runs beside the administrator, so its cancels race moves, rewinds, removals and new Channels.
-// The one with keys publishes far more, and delays and cancels less.
+// The one with keys publishes far more, and delays and cancels less. It also lists blocked keys, and retries their jobs.
 #pragma once
 
 #include <optional>
@@ -38,6 +38,7 @@ class Canceller final : public Actor {
 
   void choose_reminder();
   void choose_cancel();
+  void choose_retry();
   void on_reply(const HttpReply& reply, Now now);
   void on_published(const HttpReply& reply, Now now);
   void on_cancelled(const HttpReply& reply, Now now);

@@ -17,8 +17,7 @@ void Cast::populate() {
   administrator_ = add<Administrator>("admin", http);
   if (swarm.manage_gap_ms > 0) add<Manager>("manager", http);
   if (swarm.cancel_gap_ms > 0) cancellers_.push_back(add<Canceller>("canceller", http, false));
-  // The ledger foresees what `drop_oldest` may drop from the sizes of the bodies alone.
-  if (swarm.has_keys() && swarm.drop_oldest == 0) cancellers_.push_back(add<Canceller>("keyed", http, true));
+  if (swarm.has_keys()) cancellers_.push_back(add<Canceller>("keyed", http, true));
   for (std::int64_t i = 0; i < swarm.producers; ++i)
     producers_.push_back(add<Producer>("producer-" + std::to_string(i), tcp, static_cast<std::uint32_t>(i)));
   if (swarm.ephemeral > 0)

@@ -1,4 +1,4 @@
-// The topics file of a plan, what the ledger is told of it, and the rewinds of the administrator.
+// What follows from the topics file of a plan (topics_file.h), and the rewinds of the administrator.
 #pragma once
 
 #include <boost/json/fwd.hpp>
@@ -14,7 +14,6 @@ inline constexpr const char* kTopicsFile = "topics.toml";
 inline constexpr const char* kUnreadChannel = "unread";
 
 bool limits_a_channel(const Swarm& swarm);
-void declare_topics(Stage& stage, SimDisk& disk);
 
 // Until the unread Channel has a consumer, a Topic that refuses has accepted its limit and one publish at most.
 void check_size_limits(Stage& stage);

@@ -99,6 +99,7 @@ std::string Puller::begin_receipts(const Step& step, Now now) {
   if (step.deed == Deed::finish && stage_.exposed) stage_.exposed(Stage::Moment::batch);
   std::string query = receipts_query(step.receipts, step.listed);
   if (step.ms > 0) query += fmt::format("&{}={}", step.deed == Deed::extend ? "lease" : "defer", step.ms);
+  if (step.pauses_key) query += "&pause_key=true";
   return step.deed == Deed::give_back ? query + "&attempt=false" : query;
 }
 
@@ -181,14 +182,15 @@ void Puller::on_results(const Step& step, const HttpReply& reply, Now now) {
   for (std::size_t i = 0; i < results.size(); ++i) {
     const auto stale = step.stale.find(step.receipts[i]);
     if (stale == step.stale.end()) {
-      on_result(step.deed, step.receipts[i], results[i], now);
+      on_result(step, step.receipts[i], results[i], now);
     } else if (results[i].taken) {
       stage_.ledger.stale_receipt_taken(stale->second, now);
     }
   }
 }
 
-void Puller::on_result(Deed deed, const std::string& receipt, const ReceiptResult& result, Now now) {
+void Puller::on_result(const Step& step, const std::string& receipt, const ReceiptResult& result, Now now) {
+  const Deed deed = step.deed;
   ledger::Ledger& ledger = stage_.ledger;
   const Job job = jobs_.at(receipt);
   const bool was_answered = result.reason == "answered";
@@ -199,6 +201,7 @@ void Puller::on_result(Deed deed, const std::string& receipt, const ReceiptResul
     if (result.taken && !job.extension_lost) ledger.extension_confirmed(job.consumer, asked_at_ + result.lease_ms * kMillisecond);
     return;
   }
+  if (result.taken && step.pauses_key) ledger.key_paused(job.consumer, job.id, asked_at_ + step.ms * kMillisecond, now);
   jobs_.erase(receipt);
   if (spent_.size() == kSpentReceiptsKept) spent_.erase(spent_.begin());
   spent_.push_back(receipt);

@@ -35,6 +35,7 @@ class Puller final : public Actor {
     std::int64_t ms = 0;                              // its `defer`, or the `lease` of an extension; 0: none
     std::map<std::string, std::string_view> stale{};  // the receipts that must be refused, and why
     std::string channel{};                            // if it names another one
+    bool pauses_key = false;
 
     bool waits() const { return deed == Deed::receive || deed == Deed::watch; }
   };
@@ -69,7 +70,7 @@ class Puller final : public Actor {
   void on_received(const HttpReply& reply, Now now);
   void on_results(const Step& step, const HttpReply& reply, Now now);
   void on_failure(Step step, int status, Now now);
-  void on_result(Deed deed, const std::string& receipt, const ReceiptResult& result, Now now);
+  void on_result(const Step& step, const std::string& receipt, const ReceiptResult& result, Now now);
 
   // puller_plans.cc
   void plan_jobs(const std::vector<PulledJob>& jobs, Now now);

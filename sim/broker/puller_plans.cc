@@ -58,6 +58,7 @@ void Puller::plan_requests(Deed deed, const std::vector<std::string>& receipts, 
     const auto end = step.listed ? receipts.end() : next + 1;
     step.receipts.assign(std::exchange(next, end), end);
     if (deed == Deed::requeue || (deed == Deed::give_back && chance(512))) step.ms = up_to(swarm.req_ms);
+    step.pauses_key = swarm.has_keys() && deed != Deed::extend && step.ms > 0 && random_.chance(512);
     if (deed == Deed::extend && swarm.pull_max > 0) step.ms = leases_ms[random_.below(std::size(leases_ms))];
     if (step.listed && step.receipts.size() < 100 && chance(300)) add_stale_receipt(step, step.receipts.front());
     steps_.push_back(std::move(step));

@@ -27,6 +27,13 @@ struct Recovery final : io::Shard {
 struct RecoveredTopic {
   std::map<std::uint64_t, storage::Position> positions;  // by the hash of the body
   std::map<std::string_view, const storage::ChannelImage*> channels;
+  const storage::Cancellations* cancellations = nullptr;
+
+  bool has_cancelled(std::string_view channel, storage::Position position) const {
+    return std::ranges::any_of(*cancellations, [&](const auto& each) {
+      return (each.first.empty() || each.first == channel) && each.second.cancelled.contains(position);
+    });
+  }
 };
 using RecoveredTopics = std::map<std::string, RecoveredTopic>;
 
@@ -34,6 +41,7 @@ RecoveredTopics recovered_topics(const storage::BrokerImage& image, const SimDis
   RecoveredTopics topics;
   for (const storage::TopicImage& topic : image.topics) {
     RecoveredTopic& found = topics[topic.name];
+    found.cancellations = &topic.cancellations;
     for (const storage::ChannelImage& channel : topic.channels) found.channels[channel.name] = &channel;
     const auto read = [&](const storage::SegmentInfo& segment) {
       each_stored_message(disk.content(paths.segment(topic.name, segment.base)),
@@ -52,6 +60,8 @@ std::string broken_promise(const Stage& stage, RecoveredTopics topics, std::stri
     const storage::ChannelImage* channel = topic.channels[promise.channel];
     const bool unfinished = stored != topic.positions.end() && channel != nullptr && stored->second > channel->ack_floor &&
                             !channel->acknowledged.contains(stored->second);
+    if (promise.cancelled && stored != topic.positions.end() && !topic.has_cancelled(promise.channel, stored->second))
+      return fmt::format("forgets a cancellation in {}/{}: \"{}\"", promise.topic, promise.channel, promise.label);
     if (unfinished != promise.finished) continue;
     const RecoveredTopic& letters = topics[fmt::format("{}.{}{}", promise.topic, promise.channel, letter_suffix)];
     if (!promise.finished && letters.positions.contains(promise.body_hash)) continue;
@@ -103,7 +113,8 @@ void Rehearsals::before_call(const MachineDisk::TracedCall& call) {
   if (stage_.swarm.rehearsals == 0 || !stage_.failure.empty()) return;
   if (call.name != "barrier" && call.name != "sync_dir" && call.name != "truncate") return;
   if (std::exchange(event_, stage_.world.events()) == stage_.world.events()) return;  // another file of the same barrier
-  const std::uint64_t answers = stage_.ledger.totals().acknowledged + stage_.ledger.totals().fins_durable;
+  const ledger::Totals& totals = stage_.ledger.totals();
+  const std::uint64_t answers = totals.acknowledged + totals.fins_durable + totals.cancelled;
   const std::uint64_t start = life_.process().served() ? life_.process().boots() : start_;
   const bool each_sync = stage_.swarm.rehearsals > 1 && !stage_.calm;
   if ((answers == answers_ && start == start_ && !each_sync) || !disk_.rotten().empty()) return;

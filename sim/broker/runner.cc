@@ -24,6 +24,7 @@
 #include "sim/broker/rare_paths.h"
 #include "sim/broker/rehearsals.h"
 #include "sim/broker/swarm.h"
+#include "sim/broker/topics_file.h"
 #include "sim/broker/trouble.h"
 #include "sim/broker/watch.h"
 #include "sim/kit/chaos.h"
@@ -39,12 +40,14 @@ constexpr std::int64_t kStopLimit = 60 * kSecond;
 constexpr std::int64_t kLookupLimit = 120 * kSecond;
 constexpr std::int64_t kLeasesLimit = 120 * kSecond;
 constexpr std::uint64_t kIdleTurnsMax = 500;
+constexpr std::int64_t kWallStartNs = WorldOptions{}.wall_start_ns + 60 * kSecond - TopicsFile::kFirstTickNs;
 constexpr std::int64_t kPoll = 100 * kMillisecond;
 
 ledger::Settings ledger_settings(const Swarm& swarm) {
   ledger::Settings settings;
   settings.bootstrap_ns = swarm.bootstrap_s * kSecond;
   settings.transit_ns = settings.settle_ns = swarm.transit_ns();
+  settings.wire_ns = 100 * kMillisecond + 40 * (swarm.net_us + 1'000 * swarm.bulk_ms) * kMicrosecond;
   if (swarm.has_letters()) settings.dead_letter_suffix = swarm.config().queue.dead_letter_suffix;
   settings.unsynced_finishes = swarm.config().queue.unsynced_finishes;
   settings.age_max_ns = swarm.retention_s * kSecond;
@@ -65,7 +68,7 @@ std::uint64_t pieces_decoded_by_workers() {
 class Run {
  public:
   Run(std::uint64_t seed, const RunOptions& options)
-      : world_(seed, WorldOptions{.trace = options.trace, .one_machine = true}),
+      : world_(seed, world_options(options)),
         swarm_(plan(world_, options)),
         ledger_(ledger_settings(swarm_)),
         stage_(world_, swarm_, ledger_),
@@ -74,9 +77,11 @@ class Run {
         disk_(static_cast<MachineDisk&>(world_.make_disk("broker"))),
         client_disk_(world_.make_disk("clients")),
         keep_directories_(options.keep_directories) {
+    stage_.wall_start_ns = kWallStartNs;
     world_.set_chaos(&chaos_);
     for (const std::string_view site : forced_sites(swarm_)) chaos_.force(site);
     life_ = std::make_unique<BrokerLife>(stage_, disk_);
+    topics_file_ = std::make_unique<TopicsFile>(stage_, *life_, disk_);
     policies_ = std::make_unique<Policies>(life_->process(), ledger_, swarm_);
     watch_ = std::make_unique<Watch>(stage_, *life_, *policies_, disk_);
     cast_ = std::make_unique<Cast>(stage_, client_disk_);
@@ -107,6 +112,12 @@ class Run {
   }
 
  private:
+  static WorldOptions world_options(const RunOptions& options) {
+    WorldOptions world{.trace = options.trace, .one_machine = true};
+    world.wall_start_ns = kWallStartNs;
+    return world;
+  }
+
   static Swarm plan(const World& world, const RunOptions& options) {
     if (!options.plain) return Swarm::draw(world.random("swarm"), options.overrides);
     Swarm swarm;
@@ -128,7 +139,7 @@ class Run {
   void safety() {
     trouble_->set_rates();
     if (swarm_.manage_gap_ms > 0) disk_.put(Manager::kTokenFile, stage_.token);
-    declare_topics(stage_, disk_);
+    topics_file_->declare();
     lookups_->start();
     life_->boot();
     cast_->populate();
@@ -137,6 +148,7 @@ class Run {
     trouble_->retunes(*life_);
     trouble_->ambushes(*life_);
     trouble_->every("chain", swarm_.chain_ms, [this](Random&) { chains_->begin(); });
+    trouble_->every("edit", swarm_.edit_ms, [this](Random& draws) { topics_file_->edit(draws); });
     trouble_->clocks(*life_);
     trouble_->policies(*policies_);
     if (swarm_.policy_gap_ms > 0) watch_->look_at_policies();
@@ -300,6 +312,9 @@ class Run {
     stage_.publish = false;
     cast_->poke_all();
     if (!life_->running()) life_->boot();
+    topics_file_->end_schedule();
+    if (!wait([this] { return topics_file_->applied(); }, swarm_.slow(kServeLimit)))
+      return stage_.fail("BT1: liveness: an edit of the topics file is not applied");
     check_size_limits(stage_);
     // A long history holds finished messages back from compaction.
     if (swarm_.journal != 0 && swarm_.keep_s < 60 && !compact()) return;
@@ -404,6 +419,8 @@ class Run {
     count("ambiguous messages", totals.ambiguous);
     count("FINs seen durable", totals.fins_durable);
     count("messages cancelled", totals.cancelled);
+    count("starts with a key", totals.keyed_starts);
+    count("pairs of starts in order", totals.ordered_pairs);
     count("copies audited", totals.audited);
     count("Broker starts", life_->process().boots());
     count("clean stops", ends.clean_exits);
@@ -438,6 +455,7 @@ class Run {
   MachineDisk& disk_;
   SimDisk& client_disk_;
   std::unique_ptr<BrokerLife> life_;
+  std::unique_ptr<TopicsFile> topics_file_;
   std::unique_ptr<Policies> policies_;
   std::unique_ptr<Watch> watch_;
   std::unique_ptr<Cast> cast_;

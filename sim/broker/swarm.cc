@@ -52,6 +52,10 @@ constexpr Swarm::Key kKeys[] = {
     {"max_running", &Swarm::max_running},
     {"keyed", &Swarm::keyed},
     {"key_slots", &Swarm::key_slots},
+    {"key_rate", &Swarm::key_rate},
+    {"ordered", &Swarm::ordered},
+    {"schedule", &Swarm::schedule},
+    {"edit_ms", &Swarm::edit_ms},
     {"rewinds", &Swarm::rewinds},
     {"safety_ms", &Swarm::safety_ms},
     {"topics", &Swarm::topics},
@@ -167,8 +171,28 @@ void draw_declarations(Swarm& s, const PlanDraws& draws) {
   s.rate = draws.one_of("rate", {0, 0, 0, 0, 0, 40, 200, 2'000});
   s.max_running = draws.one_of("max_running", {0, 0, 0, 0, 0, 1, 3, 16});
   s.key_slots = draws.one_of("key_slots", {0, 1, 1, 3});
+  s.key_rate = draws.one_of("key_rate", {0, 0, 0, 2, 10});
+  s.schedule = draws.one_of("schedule", {0, 1, 1});
+  s.edit_ms = draws.maybe("edit_ms", 3, 500, 4'000);
   s.rewinds = draws.maybe("rewinds", 5, 200, 800);
   if (s.rewinds > 0) s.admin_gap_ms = draws.one_of("rewind admin_gap_ms", {300, 1'000, 2'000});
+}
+
+// Each crash pauses keys for a lease, so the leases are short, and crashes leave time for some jobs between them.
+void lean_to_order(Swarm& s, const PlanDraws& draws) {
+  s.key_slots = draws.one_of("ordered key_slots", {1, 1, 1, 1, 0, 3});
+  if (s.key_slots == 0) s.key_rate = draws.one_of("ordered key_rate", {2, 10});
+  s.raise_ms = 0;
+  s.safety_ms = 15'000;
+  if (s.late == 0) s.timeout_ms = draws.one_of("ordered timeout_ms", {1'000, 1'000, 3'000, 5'000});
+  s.think_ms = draws.one_of("ordered think_ms", {1, 50, 50, 400});
+  s.net_us = std::min<std::int64_t>(s.net_us, 5'000);
+  s.ambush /= 16;
+  s.crash_step /= 8;
+  s.cancel_gap_ms = draws.one_of("ordered cancel_gap_ms", {0, 200, 600});
+  s.pullers = draws.one_of("ordered pullers", {0, 1, 2});
+  s.req = draws.one_of("ordered req", {0, 100, 300});
+  s.req_ms = draws.one_of("ordered req_ms", {0, 300, 1'500});
 }
 
 void lean_to_eviction(Swarm& s, const PlanDraws& draws) {
@@ -359,10 +383,16 @@ Swarm Swarm::draw(const Random& random, std::string_view overrides) {
     s.rehearsals = is_rehearsed(s) ? 2 : kind < 2 ? 1 : 0;
     s.evicts = kind >= 27 && s.rot_ms == 0 && s.crowded == 0 ? 1 : 0;
     s.library = kind >= 14 && kind < 17 ? between("library", 1, 2) : 0;
+    s.ordered = kind >= 17 && kind < 22 ? 1 : 0;
     s.bulk_ms = kind == 4 || kind == 5 ? draws.one_of("bulk_ms", {5, 50, 300}) : 0;
   }
   RQ_CHECK(s.apply(overrides, error));
+  if (s.ordered != 0) {
+    s.journal = s.keyed = 1;
+    s.declared = draws.one_of("ordered declared", {1, 1, 2});
+  }
   if (s.declared != 0) draw_declarations(s, draws);
+  if (s.ordered != 0) lean_to_order(s, draws);
   const bool sparse = draws.maybe("sparse", 7, 1, 1) != 0 || s.aimed != 0;  // Compaction has many moments to aim at.
   if (s.journal != 0 && sparse) lean_to_compaction(s, draws);
   if (s.evicts != 0) lean_to_eviction(s, draws);
@@ -413,6 +443,8 @@ broker::Config Swarm::config() const {
   config.security.console_management_enabled = manage_gap_ms > 0;
   if (manage_gap_ms > 0) config.security.console_token_file = Manager::kTokenFile;
   config.queue.max_delivery_attempts = max_attempts > 0 ? positive(max_attempts) : 65'535;
+  config.given_keys = {"queue.max_delivery_attempts"};  // So it counts for jobs with keys too.
+  if (has_keys()) config.queue.message_timeout_ms = positive(timeout_ms);
   config.queue.message_retention_seconds = positive(retention_s);
   config.storage.scrub_interval_seconds = positive(scrub_s);
   config.storage.scrub_bytes_per_second = positive(scrub_rate);

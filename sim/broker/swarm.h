@@ -54,6 +54,10 @@ struct Swarm {
   std::int64_t rate = 0, max_running = 0;  // of the first Channel; deliveries per second
   std::int64_t keyed = 0;  // 1: `journal` means level 4, one producer gives its jobs keys, and some bodies imitate an envelope
   std::int64_t key_slots = 0;  // the first Channel's `max_running_per_key`
+  std::int64_t key_rate = 0;   // and its `rate_per_key`, per second
+  std::int64_t ordered = 0;    // 1: draw() makes a plan in which keys have limits, and meet much of what can happen to a job
+  std::int64_t schedule = 0;   // 1: the first Topic has a tick each minute, if the plan allows it
+  std::int64_t edit_ms = 0;    // mean pause between edits of a limit; 0: never
   // Workload
   std::int64_t safety_ms = 10'000;
   std::int64_t topics = 1, channels = 1, producers = 1, consumers = 1;  // channels per Topic, consumers per Channel
@@ -122,6 +126,8 @@ struct Swarm {
   // Most plans with a journal then get a workload that leaves few live messages in many segments. `overrides` must be valid.
   static Swarm draw(const Random& random, std::string_view overrides = {});
   bool has_keys() const { return journal != 0 && keyed != 0; }
+  // A relaxed mode may lose a tick that was delivered, and store it again.
+  bool has_schedule() const { return schedule != 0 && declared == 1 && clock_step_ms == 0 && ack_mode == 0; }
   std::uint64_t journal_level() const { return keyed != 0 ? 4 : 3; }
   broker::Config config() const;
   bool has_letters() const { return max_attempts > 0 || retention_s > 0; }

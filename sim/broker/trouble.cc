@@ -88,6 +88,7 @@ void Trouble::ambushes(BrokerLife& life) {
   stage_.exposed = [this, &life, draws = streams_.back().get()](Stage::Moment moment) {
     if (stage_.calm || !life.serving() || !draws->chance(rate(stage_.swarm.ambush))) return;
     if (moment == Stage::Moment::batch) return lie_in_wait(life, *draws, life.broker().engine().metrics().appends, 0);
+    if (moment == Stage::Moment::confirmation) return life.crash(true, 100);
     const std::uint64_t how = draws->below(3);
     how == 0 ? life.request_stop() : life.crash(how == 1);
   };

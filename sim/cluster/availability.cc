@@ -185,11 +185,32 @@ bool Availability::lacks_a_home(const Publish& publish, std::uint64_t proxy, Ins
     return faults.troubled(name, from, now) || faults.troubled(Excuses::way(proxy_name(proxy), name), from, now);
   };
   if (publish.shares_connection && !publish.refused && std::ranges::any_of(ever_homes_, is_silent)) return true;
-  const auto home = homes_.find(publish.topic);
-  if (home == homes_.end()) return false;
-  if (!reaches(proxy, home->second, from, now) || faults.troubled(kTopicsFiles, publish.sent_at + -kSecond, now)) return true;
+  if (!homes_.contains(publish.topic)) return false;
+  if (!reaches_home(publish, proxy, now)) return true;
   // Without room for a copy, the proxy cannot take a publish from another Broker to its home.
   return publish.refused && lacks_room_for_copies(load_.since(publish.sent_at, kHeldNs));
+}
+
+bool Availability::reaches_home(const Publish& publish, std::uint64_t proxy, Instant now) const {
+  return reaches(proxy, homes_.find(publish.topic)->second, publish.sent_at + -kSettleNs, now) &&
+         !faults.troubled(kTopicsFiles, publish.sent_at + -kSecond, now);
+}
+
+// Only a publish that was sent after the last refusal is another try.
+void Availability::count_try(const Publish& publish, Instant now) {
+  if (!homes_.contains(publish.topic)) return;
+  Tries& tries = tries_[{publish.producer, std::string(publish.topic)}];
+  const auto is_cut_off = [&](std::uint64_t proxy) {
+    return publish.proxy.value_or(proxy) == proxy &&
+           (!reaches_home(publish, proxy, now) || !demands(proxy, publish.sent_at, now) ||
+            may_exceed_a_budget(proxy, publish.sent_at, now, true));
+  };
+  if (!publish.refused || fenced_topics.contains(publish.topic) || for_any(plan_.proxies, is_cut_off)) return void(tries = {});
+  if (publish.sent_at < tries.refused_at) return;
+  tries = {tries.count + 1, now};
+  if (tries.count > kTriesMax * plan_.proxies)
+    finding_ = fmt::format(R"(V4: {} has been refused {} times in a row by the reachable home of {}, last with "{}")",
+                           publish.producer, tries.count, publish.topic, publish.error);
 }
 
 bool Availability::lacks_room_for_copies(Load::Sum load) const {
@@ -268,6 +289,7 @@ bool Availability::charge(const std::string& victim, const std::vector<Fault*>& 
 
 void Availability::on_result(const Publish& publish, Instant now) {
   const std::int64_t took_ns = now - publish.sent_at;
+  if (finding_.empty()) count_try(publish, now);
   if (!finding_.empty() || (publish.error.empty() && took_ns <= kAnswerNs)) return;
   const auto is_excused = [&](std::uint64_t proxy) {
     return publish.proxy.value_or(proxy) == proxy &&

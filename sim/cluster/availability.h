@@ -7,6 +7,8 @@
 //     publishes that were on their way through that proxy.
 //  V3 (timing) Once a Broker and a discovery that reaches it have been free of faults for as long, its messages arrive by the
 //     consumers' next lookups.
+//  V4 (timing) A proxy without room for a copy refuses a publish that has missed its home, but it learns from that. So a client
+//     that keeps trying gets through within kTriesMax refusals by each proxy.
 //
 // These outages are by design, and the manual's table of faults has them too:
 //  - A proxy uses only the Brokers that a discovery lists, and those that it remembers while none answers.
@@ -41,6 +43,7 @@ class Availability {
   static constexpr std::int64_t kSettleNs = 15 * kSecond, kAnswerNs = 10 * kSecond, kSilenceNs = 15 * kSecond;
   static constexpr std::int64_t kListedNs = 8 * kSecond;  // By then the proxies know of a Broker that has started.
   static constexpr std::int64_t kLargeCommitNs = 13 * kSecond;
+  static constexpr std::int64_t kTriesMax = 3;
   static constexpr std::int64_t kTickNs = 500 * kMillisecond;
 
   Availability(const Plan& plan, const Load& load, Recorder& recorder)
@@ -99,6 +102,8 @@ class Availability {
   bool remembers(std::uint64_t proxy, std::uint64_t broker, Instant from, Instant until) const;
   bool demands(std::uint64_t proxy, Instant sent_at, Instant now) const;
   bool lacks_a_home(const Publish& publish, std::uint64_t proxy, Instant now) const;
+  bool reaches_home(const Publish& publish, std::uint64_t proxy, Instant now) const;
+  void count_try(const Publish& publish, Instant now);
   bool lacks_room_for_copies(Load::Sum load) const;
   bool met_a_limit(const Publish& publish, Instant now) const;
   bool may_exceed_a_budget(std::uint64_t proxy, Instant sent_at, Instant now, bool throttled, Load::Sum more = {}) const;
@@ -114,9 +119,14 @@ class Availability {
   std::set<std::string> client_ids_;
   std::map<std::string, std::uint64_t, std::less<>> homes_;  // by Topic
   std::set<std::uint64_t> ever_homes_;
-  std::map<Pair, Instant> told_at_, vouched_at_;  // the last time, by a proxy or a discovery and a Broker
-  std::map<std::uint64_t, Instant> heard_at_;     // when a proxy could last have had any list
-  std::map<std::uint64_t, Instant> delivered_;    // What a Broker acknowledged before this must have arrived.
+  struct Tries {
+    std::int64_t count = 0;
+    Instant refused_at{};
+  };
+  std::map<std::pair<std::string, std::string>, Tries> tries_;  // by producer and Topic, since its last success
+  std::map<Pair, Instant> told_at_, vouched_at_;                // the last time, by a proxy or a discovery and a Broker
+  std::map<std::uint64_t, Instant> heard_at_;                   // when a proxy could last have had any list
+  std::map<std::uint64_t, Instant> delivered_;                  // What a Broker acknowledged before this must have arrived.
   std::string finding_;
 };
 

@@ -111,6 +111,30 @@ void a_cancel_waits_until_a_purge_is_durable(BrokerScene& s) {
   }
 }
 
+// Each Channel's own record of the job is gone after a rewind, so only the Topic's log of cancellations can keep it from running.
+void a_cancellation_survives_a_power_loss_at_its_reply(BrokerScene& s) {
+  s.config.queue.topics_file = "topics.toml";
+  s.disk.put("topics.toml", "[[topics]]\nname = 't'\nkeep_finished_seconds = 600\nchannels = [{ name = 'c' }]");
+  s.start();
+  for (int round = 0; round < 4; ++round) {
+    s.publish(1);
+    const std::string peeked = s.must("broker", "GET", "/v1/peek?topic=t&channel=c");
+    const std::string id = peeked.substr(peeked.find(R"("id":")") + 6, 16);
+    const std::int64_t usual_ns = std::exchange(s.disk.faults.latency_ns_max, 50 * kMillisecond);
+    s.has(s.must("broker", "POST", "/topic/cancel?topic=t&id=" + id), R"("result":"cancelled")", "the response");
+    s.end(Ending::power_loss);
+    s.disk.faults.latency_ns_max = usual_ns;
+    s.start();
+    const std::string channel = s.coin() ? "c" : fmt::format("new{}", round);
+    s.post("/channel/create?topic=t&channel=" + channel);
+    s.post("/v1/channels/rewind?topic=t&since_ms=0&channel=" + channel);
+    Client& consumer = s.consumer(10, "", channel);
+    s.pass(500);
+    s.equal(std::ssize(consumer.messages()), 0, "cancelled jobs that run");
+    consumer.close();
+  }
+}
+
 // The manual gives a publish 10 s beside a healthy Broker, and 4 s more for each MiB of the commit.
 void a_hang_in_a_large_commit_has_a_deadline(ProxyScene& s) {
   s.start(2);

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <cstdlib>
 #include <map>
 
 #include "core/config/config_keys.h"
@@ -19,6 +20,7 @@ struct Reloadable {
   std::string key;
   std::string with, without;  // its part of the file
   std::function<bool()> applies;
+  std::function<std::string()> redraw{};  // another `with`, whose value `applies` then expects
   bool present = false;
 };
 
@@ -53,6 +55,11 @@ void edit_under_load(BrokerScene& s, Text path, const std::string& head, std::ve
     const bool invalid = !path.empty() && s.draw(0, 5) == 0;
     for (Reloadable& each : keys) {
       if (invalid || s.draw(0, 2) == 0) continue;
+      if (each.redraw) each.with = each.redraw();
+      if (each.redraw && each.present && s.coin()) {
+        s.world.recorder().fault("reload " + each.key + " changed");
+        continue;
+      }
       each.present = !each.present;
       drawn_settings().insert(reload_setting(each.key, each.present));
       s.world.recorder().fault(reload_setting(each.key, each.present));
@@ -80,7 +87,7 @@ std::vector<std::string> reloadable_settings() {
   return names;
 }
 
-// Each key has a Topic of its own.
+// Each key has a Topic of its own. A value is drawn again at each edit, and a probe tells it from its neighbours.
 void the_topics_file_applies_in_both_directions(BrokerScene& s) {
   s.config.queue.topics_file = "topics.toml";
   s.config.queue.http_consumers = true;
@@ -89,88 +96,118 @@ void the_topics_file_applies_in_both_directions(BrokerScene& s) {
     const std::string entry = fmt::format("[[topics]]\nname = '{}'\n", topic);
     return Reloadable{fmt::format("topics.{}", key), entry + std::string(with), entry + std::string(without), std::move(applies)};
   };
+  std::map<std::string, Number> values;
+  const auto drawn = [&](Text key, const std::string& topic, Text with, Text without, std::pair<Number, Number> range,
+                         const std::function<bool(const std::string&, Number)>& applies) {
+    Reloadable each = row(key, topic, "", without, [&values, topic, applies] { return applies(topic, values[topic]); });
+    values[topic] = range.first;
+    each.redraw = [&s, &values, topic, range, entry = each.with, with] {
+      values[topic] = s.one_of({range.first, range.second, s.draw(range.first, range.second)});
+      return entry + fmt::format(fmt::runtime(with), values[topic]);
+    };
+    return each;
+  };
   const auto succeeds = [&](const std::string& target) { return status_of(s, "broker", "POST", target) == 200; };
-  const auto shown = [&](const std::string& topic) { return s.must("broker", "GET", "/stats?format=json&topic=" + topic); };
-  const auto overflows = [&](const std::string& topic) {
+  const auto figure = [&](const std::string& topic, Text name) {
+    const std::string stats = s.must("broker", "GET", "/v1/stats?topic=" + topic), member = fmt::format(R"("{}":)", name);
+    return stats.contains(member) ? number_after(stats, member) : -1;
+  };
+  const auto overflows = [&](const std::string& topic, Number limit) {
     s.post("/channel/create?channel=c&topic=" + topic);
     s.post("/channel/empty?channel=c&topic=" + topic);
     s.pass(1'100);
-    s.publish(5, 300, topic);
-    return !succeeds("/pub?topic=" + topic);
+    s.publish(1, limit / 2, topic);
+    const bool has_room = succeeds("/pub?topic=" + topic);
+    if (has_room) s.publish(1, limit / 2, topic);
+    return has_room && !succeeds("/pub?topic=" + topic);
   };
   const auto new_topic_has_d = [&](Text prefix) {
     const std::string topic = fmt::format("{}{}", prefix, s.now());
     s.publish(1, 20, topic);
     s.pass(kAtOnce);
-    return shown(topic).find(R"("channel_name":"d")") != Text::npos;
+    return s.must("broker", "GET", "/stats?format=json&topic=" + topic).contains(R"("channel_name":"d")");
   };
-  const auto expires = [&] {
-    Client& consumer = s.consumer(0, "", "c", "ttl");
-    s.publish(1, 20, "ttl");
-    s.pass(2'100);
+  const auto expires = [&](const std::string& topic, Number seconds) {
+    Client& consumer = s.consumer(0, "", "c", topic);
+    s.publish(1, 20, topic);
+    s.pass(1'000 * seconds - 500);
+    s.publish(1, 20, topic);
+    s.pass(700);
     consumer.rdy(10);
-    const bool gone = s.finish_all(consumer) == 0;
+    const bool one_is_gone = s.finish_all(consumer) == 1;
     consumer.close();
-    return gone;
+    return one_is_gone;
   };
-  const auto gives_up = [&] {
-    Client& consumer = s.consumer(10, "", "c", "once");
-    s.publish(1, 20, "once");
-    consumer.req(s.take(consumer).at(0).id, 0);
-    const bool gone = s.finish_all(consumer) == 0;
-    consumer.close();
-    return gone;
-  };
-  const auto holds_back = [&](const std::string& topic) {
-    s.post("/channel/empty?channel=c&topic=" + topic);
-    s.publish(3, 20, topic);
+  const auto gives_up = [&](const std::string& topic, Number most) {
     Client& consumer = s.consumer(10, "", "c", topic);
-    const bool held = s.take(consumer).size() < 3;
+    s.publish(1, 20, topic);
+    Number deliveries = 0;
+    for (auto jobs = s.take(consumer); !jobs.empty(); jobs = s.take(consumer))
+      ++deliveries > most ? consumer.fin(jobs[0].id) : consumer.req(jobs[0].id, 0);
     consumer.close();
-    return held;
+    return deliveries == most;
   };
-  const auto holds_back_a_key = [&] {
-    s.post("/channel/empty?channel=c&topic=keyed");
-    s.must("broker", "POST", "/mpub?topic=keyed&key=k", "first\nsecond");
-    Client& consumer = s.consumer(10, "", "c", "keyed");
-    const bool held = s.take(consumer).size() < 2;
+  // How many of 12 jobs with a new key start within that time.
+  const auto starts = [&](const std::string& topic, Number ms) {
+    s.post("/channel/empty?channel=c&topic=" + topic);
+    s.post(fmt::format("/mpub?topic={}&key={}", topic, s.now()), "1\n2\n3\n4\n5\n6\n7\n8\n9\n10\n11\n12");
+    Client& consumer = s.consumer(20, "", "c", topic);
+    s.pass(ms);
+    const auto count = std::ssize(consumer.messages());
     consumer.close();
-    return held;
+    return count;
   };
-  const auto has_a_tick = [&] { return s.must("broker", "GET", "/v1/stats?topic=ticks").find("next_tick") != Text::npos; };
-  const auto takes_a_long_lease = [&] {
-    return status_of(s, "broker", "POST", "/v1/receive?topic=slow&channel=c&wait=0&lease=7200000") == 204;
+  const auto has_slots = [&](const std::string& topic, Number slots) { return starts(topic, 500) == slots; };
+  const auto has_rate = [&](const std::string& topic, Number rate) {
+    return std::abs(starts(topic, 2'050) - (2 * rate + 1)) <= 1;
+  };
+  const auto takes_delay = [&](const std::string& topic, Number seconds) {
+    const std::string target = fmt::format("/pub?topic={}&defer={}", topic, seconds);
+    return succeeds(target + "000") && !succeeds(target + "001");
+  };
+  const auto takes_lease = [&](const std::string& topic, Number seconds) {
+    const std::string target = fmt::format("/v1/receive?topic={}&channel=c&wait=0&lease={}", topic, seconds);
+    return status_of(s, "broker", "POST", target + "000") == 204 && status_of(s, "broker", "POST", target + "001") == 400;
+  };
+  const auto is_away = [&](const std::string& topic, Number home) {
+    Client& client = s.request("broker", "POST", "/pub?topic=" + topic, "job");
+    const HttpReply reply = s.reply_to(client, 10'000).value_or(HttpReply{});
+    client.close();
+    return reply.body.contains(fmt::format("home is Broker {}\"", home));
+  };
+  const auto ticks_at = [&](const std::string& topic, Number minute) {
+    const Number tick_ms = figure(topic, "next_tick_at_ms");
+    return tick_ms > 0 && tick_ms / 60'000 % 60 == minute;
   };
   // A shortened history stays for another hour, so only the report can show this edit in time.
-  const auto keeps = [&] {
-    return number_after(s.must("broker", "GET", "/v1/stats?topic=kept"), R"("keep_finished_seconds":)") == 77;
-  };
+  const auto keeps = [&](const std::string& topic, Number seconds) { return figure(topic, "keep_finished_seconds") == seconds; };
+  constexpr Text kPlain = "channels = [{ name = 'c' }]";
   edit_under_load(
       s, "topics.toml", "",
       {
           {"topics.name", "[[topics]]\nname = 'named*'\nchannels = [{ name = 'd' }]", "",
            [&] { return new_topic_has_d("named"); }},
-          row("max_backlog_bytes", "limited", "max_backlog_bytes = 1000", "", [&] { return overflows("limited"); }),
+          drawn("max_backlog_bytes", "limited", "max_backlog_bytes = {}", "", {1'000, 100'000}, overflows),
           row("overflow", "drops", "max_backlog_bytes = 1000\noverflow = 'drop_oldest'", "max_backlog_bytes = 1000",
-              [&] { return !overflows("drops"); }),
-          row("keep_finished_seconds", "kept", "keep_finished_seconds = 77", "", keeps),
-          row("ttl_seconds", "ttl", "ttl_seconds = 1", "", expires),
-          row("max_defer_seconds", "far", "max_defer_seconds = '30d'", "",
-              [&] { return succeeds("/pub?topic=far&defer=86400000"); }),
-          row("max_lease_seconds", "slow", "max_lease_seconds = '2h'", "", takes_a_long_lease),
+              [&] { return !overflows("drops", 1'000); }),
+          drawn("keep_finished_seconds", "kept", "keep_finished_seconds = {}", "", {1, 31'536'000}, keeps),
+          drawn("ttl_seconds", "ttl", "ttl_seconds = {}", "", {2, 5}, expires),
+          drawn("max_defer_seconds", "far", "max_defer_seconds = {}", "", {3'601, 31'536'000}, takes_delay),
+          drawn("max_lease_seconds", "slow", "max_lease_seconds = {}", "", {901, 604'800}, takes_lease),
           row("channels", "list*", "channels = [{ name = 'd' }]", "", [&] { return new_topic_has_d("list"); }),
-          row("channels.name", "pair*", "channels = [{ name = 'c' }, { name = 'd' }]", "channels = [{ name = 'c' }]",
+          row("channels.name", "pair*", "channels = [{ name = 'c' }, { name = 'd' }]", kPlain,
               [&] { return new_topic_has_d("pair"); }),
-          row("channels.max_deliveries", "once", "channels = [{ name = 'c', max_deliveries = 1 }]", "channels = [{ name = 'c' }]",
-              gives_up),
-          row("channels.rate", "paced", "home = 1\nchannels = [{ name = 'c', rate = '1/s' }]", "channels = [{ name = 'c' }]",
-              [&] { return holds_back("paced"); }),
-          row("channels.max_running", "few", "home = 1\nchannels = [{ name = 'c', max_running = 2 }]",
-              "channels = [{ name = 'c' }]", [&] { return holds_back("few"); }),
-          row("channels.max_running_per_key", "keyed", "home = 1\nchannels = [{ name = 'c', max_running_per_key = 1 }]",
-              "channels = [{ name = 'c' }]", holds_back_a_key),
-          row("home", "away", "home = 2", "", [&] { return !succeeds("/pub?topic=away"); }),
-          row("schedule", "ticks", "home = 1\nschedule = '@yearly'", "", has_a_tick),
+          drawn("channels.max_deliveries", "once", "channels = [{{ name = 'c', max_deliveries = {} }}]", kPlain, {1, 5},
+                gives_up),
+          drawn("channels.rate", "paced", "home = 1\nchannels = [{{ name = 'c', rate = '{}/s' }}]", kPlain, {1, 4}, has_rate),
+          drawn("channels.max_running", "few", "home = 1\nchannels = [{{ name = 'c', max_running = {} }}]", kPlain, {1, 11},
+                has_slots),
+          drawn("channels.max_running_per_key", "keyed", "home = 1\nchannels = [{{ name = 'c', max_running_per_key = {} }}]",
+                kPlain, {1, 11}, has_slots),
+          drawn("channels.rate_per_key", "shops", "home = 1\nchannels = [{{ name = 'c', rate_per_key = '{}/s' }}]", kPlain,
+                {1, 4}, has_rate),
+          drawn("home", "away", "home = {}", "", {2, 65'535}, is_away),
+          drawn("schedule", "ticks", "home = 1\nschedule = '{} 0 1 1 *'", "", {0, 59}, ticks_at),
       });
 }
 
