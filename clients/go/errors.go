@@ -3,6 +3,7 @@ package rustqueue
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 )
 
@@ -47,20 +48,34 @@ func Permanent(err error) error {
 
 // RetryAfter lets a handler choose the delay before the job's next attempt. It counts as a failed attempt, even if err
 // is nil. Like [Permanent], it can be wrapped, but not joined with another error.
-func RetryAfter(delay time.Duration, err error) error {
+func RetryAfter(delay time.Duration, err error, options ...DelayOption) error {
 	if err == nil {
 		err = fmt.Errorf("the handler asked for a retry after %v", delay)
 	}
-	return &retryError{err, delay}
+	return &retryError{err, requeueAfter(delay, options)}
 }
 
 // Snooze lets a handler postpone its job. It's not a failure, so it uses no attempt. Like [Permanent], it can be wrapped,
 // but not joined with another error.
-func Snooze(delay time.Duration) error { return &snoozeError{delay} }
+func Snooze(delay time.Duration, options ...DelayOption) error {
+	return &snoozeError{requeueAfter(delay, options)}
+}
 
-type snoozeError struct{ delay time.Duration }
+// DelayOption is an option of [RetryAfter] and [Snooze].
+type DelayOption struct{ pausesKey bool }
 
-func (e *snoozeError) Error() string { return fmt.Sprint("the handler postponed the job by ", e.delay) }
+// PauseKey makes the other jobs of the job's key wait as long, as after a 429. The Channel needs a limit for each key.
+func PauseKey() DelayOption { return DelayOption{pausesKey: true} }
+
+func requeueAfter(delay time.Duration, options []DelayOption) action {
+	return action{verb: "requeue", delay: delay, pausesKey: delay > 0 && slices.Contains(options, PauseKey())}
+}
+
+type snoozeError struct{ requeue action }
+
+func (e *snoozeError) Error() string {
+	return fmt.Sprint("the handler postponed the job by ", e.requeue.delay)
+}
 
 type permanentError struct{ error }
 
@@ -68,7 +83,7 @@ func (e *permanentError) Unwrap() error { return e.error }
 
 type retryError struct {
 	error
-	delay time.Duration
+	requeue action
 }
 
 func (e *retryError) Unwrap() error { return e.error }

@@ -44,7 +44,8 @@ func newLane(leases *leases, topic string) *lane {
 }
 
 func (l *lane) hold(d delivery) *lease {
-	held := &lease{id: d.job.ID, receipt: d.receipt, length: d.lease, lane: l, renewAt: time.Now().Add(d.lease / 3)}
+	now := time.Now()
+	held := &lease{id: d.job.ID, receipt: d.receipt, length: d.lease, lane: l, renewAt: now.Add(d.lease / 3), endsAt: now.Add(d.lease)}
 	held.retried = d.job.Attempts > 1
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -59,10 +60,15 @@ func (l *lane) hold(d delivery) *lease {
 	return held
 }
 
-// watch arranges for onLost to be called if the lease is lost. It returns false if that has already happened.
+// watch arranges for onLost to be called if the lease is lost. It returns false if the job mustn't start. One whose lease
+// has run out is given back, because another worker may have run it and its successors.
 func (l *lane) watch(held *lease, onLost func()) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	if time.Now().After(held.endsAt) {
+		l.queueOutcome(held, giveBack)
+		return false
+	}
 	held.onLost = onLost
 	return !held.lost
 }
@@ -71,6 +77,10 @@ func (l *lane) watch(held *lease, onLost func()) bool {
 func (l *lane) settle(held *lease, outcome action) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	l.queueOutcome(held, outcome)
+}
+
+func (l *lane) queueOutcome(held *lease, outcome action) {
 	if held.lost {
 		return
 	}
@@ -137,7 +147,7 @@ func (l *lane) renew(due []*lease) []*lease {
 }
 
 func (l *lane) noteExtension(held *lease, sentAt time.Time, remaining time.Duration) {
-	held.renewAt = sentAt.Add(min(held.length/3, remaining))
+	held.renewAt, held.endsAt = sentAt.Add(min(held.length/3, remaining)), sentAt.Add(remaining)
 	if remaining < held.length/10*9 && !held.capped && !held.settled {
 		held.capped = true
 		l.logger.warn("the lease of job %s ends in %v and cannot be extended. %s", held.id, remaining, ttlOrCap)

@@ -17,6 +17,7 @@ type lease struct {
 	lane        *lane
 
 	renewAt  time.Time
+	endsAt   time.Time // unless a renewal arrives
 	capped   bool
 	lost     bool
 	onLost   func()

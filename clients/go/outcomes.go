@@ -56,7 +56,9 @@ func (j judge) outcomes(jobs []Job, err error) (outcomes []outcome) {
 func (j judge) failure(jobs []Job, err error) outcome {
 	mark := markOf(err)
 	if snooze, ok := mark.(*snoozeError); ok && j.overran == 0 {
-		return outcome{action: action{verb: "requeue", delay: snooze.delay, keepsAttempt: true}}
+		a := snooze.requeue
+		a.keepsAttempt = true
+		return outcome{action: a}
 	}
 	text := err.Error()
 	if j.overran > 0 {
@@ -67,7 +69,7 @@ func (j judge) failure(jobs []Job, err error) outcome {
 	_, permanent := mark.(*permanentError)
 	switch {
 	case chosen:
-		a.delay = retry.delay
+		a.delay, a.pausesKey = retry.requeue.delay, retry.requeue.pausesKey
 	case permanent && len(jobs) == 1:
 		a.verb = "reject"
 	default: // In a batch, we can't tell which job is the permanently bad one. Each comes back alone, and then we can.

@@ -74,7 +74,7 @@ func (c *Client) Publish(ctx context.Context, topic string, body []byte, options
 	}
 	call := &pending{topic: topic, request: func() request { return publishRequest(topic, []*Message{job}, all.delay) }}
 	if all.delay <= 0 { // One delay applies to a whole request, so a delayed job goes alone.
-		call.job = job
+		call.job, call.keys = job, keysOf([]*Message{job})
 	}
 	first, err := c.store(ctx, call)
 	if err != nil {
@@ -114,12 +114,18 @@ func (c *Client) PublishMessages(ctx context.Context, topic string, messages []M
 			return ids, err
 		}
 	}
+	keys := keysOf(jobs)
 	for len(jobs) > 0 {
 		var room room
 		for room.jobs < len(jobs) && room.takes(jobs[room.jobs]) {
 		}
 		chunk := jobs[:room.jobs]
-		first, err := c.store(ctx, &pending{topic: topic, request: func() request { return publishRequest(topic, chunk, all.delay) }})
+		call := &pending{topic: topic, request: func() request { return publishRequest(topic, chunk, all.delay) }}
+		if len(ids) == 0 && all.delay <= 0 { // A later publish of these keys mustn't get between the requests.
+			call.keys, call.keepsKeys = keys, true
+			defer c.sender.freeKeys(call)
+		}
+		first, err := c.store(ctx, call)
 		if err != nil {
 			return ids, err
 		}
@@ -129,6 +135,15 @@ func (c *Client) PublishMessages(ctx context.Context, topic string, messages []M
 		jobs = jobs[len(chunk):]
 	}
 	return ids, nil
+}
+
+func keysOf(jobs []*Message) (keys []string) {
+	for _, job := range jobs {
+		if job.Key != "" {
+			keys = append(keys, job.Key)
+		}
+	}
+	return keys
 }
 
 // store returns the ID of the call's first job. The response names the request's first, and the others count up from it.

@@ -22,6 +22,7 @@ type action struct {
 	errorText    string
 	delay        time.Duration
 	keepsAttempt bool
+	pausesKey    bool
 }
 
 var (
@@ -54,10 +55,17 @@ func (r *receipts) send(ctx context.Context, a action, receipts []string, timeou
 	if a.keepsAttempt {
 		query.Set("attempt", "false")
 	}
+	if a.pausesKey {
+		query.Set("pause_key", "true")
+	}
 	setDelay(query, a.delay)
 	reply, err := r.transport.send(ctx, request{path: "/v1/" + a.verb, query: query, body: []byte(a.errorText), timeout: timeout})
 	if err != nil && len(receipts) > firewallLimit && isFirewall(requestError(err)) {
 		r.hasFirewall.Store(true)
+		return r.send(ctx, a, receipts, timeout)
+	}
+	if a.pausesKey && requestError(err).Status == http.StatusBadRequest { // An upgrade hasn't reached this Broker yet.
+		a.pausesKey = false
 		return r.send(ctx, a, receipts, timeout)
 	}
 	if err != nil {

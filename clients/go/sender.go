@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"runtime"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -24,8 +25,9 @@ const (
 
 // sender sends a client's requests and retries them. Publishes that would have to wait anyway share a request.
 //
-// Each Topic has a line for plain jobs, one for jobs with attributes, and one for calls that go alone. A lone caller sends
-// its own request. Others wait in their line, and a goroutine sends as many of them as fit.
+// Each Topic has a line for plain jobs, one for jobs with keys, one for other jobs with attributes, and one for calls that go
+// alone. A lone caller sends its own request. Others wait in their line, and a goroutine sends as many of them as fit. A key
+// is in one open request at most, so its jobs are stored in the order of their calls.
 type sender struct {
 	transport   *transport
 	logger      *logger
@@ -38,10 +40,13 @@ type sender struct {
 
 // pending is one caller's wait for a response. With a job, it's a publish that may share a request instead of making its own.
 type pending struct {
-	topic   string
-	request func() request
-	job     *Message
+	topic     string
+	request   func() request
+	job       *Message
+	keys      []string
+	keepsKeys bool // They stay claimed after its response, until freeKeys.
 
+	hasFlown bool
 	deadline time.Time
 	line     *line
 	place    *list.Element // while it waits in its line
@@ -57,6 +62,7 @@ type pending struct {
 type flight struct {
 	calls   []*pending // Those that are still part of it point back to it.
 	waiting int
+	keys    []string // It frees them when it ends.
 	began   time.Time
 	abort   context.CancelFunc
 }
@@ -67,20 +73,33 @@ type line struct {
 	lineKey
 	waiting      list.List
 	waitingBytes int
-	flights      []*flight // The oldest comes first.
+	flights      []*flight       // The oldest comes first.
+	claimed      map[string]bool // the keys that are on their way
 	timer        *time.Timer
 	gathering    bool
 	err          *Error // that of the latest try
 }
 
-// pause returns how long the next request has to wait, unless another one ends. Two can be open, but the second mustn't be
-// much smaller than the first, because each costs an fsync.
-func (l *line) pause() time.Duration {
+func (l *line) first() *pending { return l.waiting.Front().Value.(*pending) }
+
+func (l *line) holdsBack(call *pending) bool {
+	return slices.ContainsFunc(call.keys, func(key string) bool { return l.claimed[key] })
+}
+
+func (l *line) free(keys []string) {
+	for _, key := range keys {
+		delete(l.claimed, key)
+	}
+}
+
+// pause returns how long a request that begins with this call has to wait, unless another one ends. Two can be open, but the
+// second mustn't be much smaller than the first, because each costs an fsync.
+func (l *line) pause(first *pending) time.Duration {
 	open := len(l.flights)
 	switch {
-	case open >= mostRequests:
+	case open >= mostRequests || l.holdsBack(first):
 		return retryPeriod
-	case open == 0 || l.kind == "alone" || l.waitingBytes >= requestBytes:
+	case open == 0 || first.job == nil || l.waitingBytes >= requestBytes:
 		return 0
 	case len(l.flights[open-1].calls) > l.waiting.Len()+1:
 		return time.Until(l.flights[open-1].began.Add(openPeriod))
@@ -109,12 +128,14 @@ func (l *line) remove(call *pending) {
 func (l *line) take() (calls []*pending) {
 	var room room
 	for l.waiting.Len() > 0 {
-		call := l.waiting.Front().Value.(*pending)
-		if (call.job == nil && len(calls) > 0) || (call.job != nil && !room.takes(call.job)) {
+		call := l.first()
+		if l.holdsBack(call) || (call.job == nil && len(calls) > 0) || (call.job != nil && !room.takes(call.job)) {
 			break
 		}
 		l.remove(call)
-		calls = append(calls, call)
+		if calls = append(calls, call); call.job == nil {
+			break
+		}
 	}
 	return calls
 }
@@ -123,7 +144,13 @@ func (l *line) open(parent context.Context, calls []*pending) (context.Context, 
 	ctx, abort := context.WithCancel(parent)
 	f := &flight{calls: calls, waiting: len(calls), began: time.Now(), abort: abort}
 	for _, call := range calls {
-		call.flight = f
+		call.flight, call.hasFlown = f, true
+		for _, key := range call.keys {
+			l.claimed[key] = true
+		}
+		if !call.keepsKeys {
+			f.keys = append(f.keys, call.keys...)
+		}
 	}
 	l.flights = append(l.flights, f)
 	return ctx, f
@@ -139,9 +166,13 @@ func (s *sender) send(ctx context.Context, call *pending) error {
 	call.deadline, call.done = time.Now().Add(retryPeriod), make(chan struct{})
 	isAlone := s.callers.Add(1) == 1
 	defer s.callers.Add(-1)
+	hasEnded := ctx.Err() != nil
+	if hasEnded {
+		call.keys = nil // It sends nothing, and mustn't free the keys of another request.
+	}
 	s.mu.Lock()
 	l := s.enter(call)
-	if ctx.Err() != nil || (isAlone && l.waiting.Len() == 0 && l.pause() <= 0) {
+	if hasEnded || (isAlone && l.waiting.Len() == 0 && l.pause(call) <= 0) {
 		own, f := l.open(ctx, []*pending{call})
 		s.mu.Unlock()
 		s.fly(own, l, f)
@@ -162,15 +193,27 @@ func (s *sender) send(ctx context.Context, call *pending) error {
 	return s.leave(ctx, call)
 }
 
+func (s *sender) freeKeys(call *pending) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if call.hasFlown && len(call.keys) > 0 {
+		call.line.free(call.keys)
+		s.tend(call.line)
+	}
+}
+
 func (s *sender) enter(call *pending) *line {
 	key := lineKey{call.topic, "attributes"}
-	if call.job == nil {
+	switch {
+	case len(call.keys) > 0:
+		key.kind = "keyed"
+	case call.job == nil:
 		key.kind = "alone"
-	} else if call.job.isPlain() {
+	case call.job.isPlain():
 		key.kind = "plain"
 	}
 	if call.line = s.lines[key]; call.line == nil {
-		call.line = &line{lineKey: key}
+		call.line = &line{lineKey: key, claimed: map[string]bool{}}
 		s.lines[key] = call.line
 	}
 	return call.line
@@ -202,14 +245,14 @@ func (s *sender) tend(l *line) {
 	switch {
 	case l.gathering:
 	case l.waiting.Len() == 0:
-		if len(l.flights) == 0 {
+		if len(l.flights) == 0 && len(l.claimed) == 0 {
 			delete(s.lines, l.lineKey)
 		}
-	case l.pause() <= 0:
+	case l.pause(l.first()) <= 0:
 		l.gathering = true
 		go s.gather(l)
 	case l.timer == nil:
-		l.timer = time.AfterFunc(min(l.pause(), openPeriod), func() {
+		l.timer = time.AfterFunc(min(l.pause(l.first()), openPeriod), func() {
 			s.mu.Lock()
 			defer s.mu.Unlock()
 			if l.timer = nil; l.waiting.Len() > 0 {
@@ -230,8 +273,8 @@ func (s *sender) gather(l *line) {
 		s.mu.Lock()
 	}
 	l.gathering = false
-	if l.waiting.Len() > 0 {
-		ctx, f := l.open(context.Background(), l.take())
+	if calls := l.take(); len(calls) > 0 {
+		ctx, f := l.open(context.Background(), calls)
 		defer s.fly(ctx, l, f)
 	}
 	s.tend(l)
@@ -253,6 +296,7 @@ func (s *sender) fly(ctx context.Context, l *line, f *flight) {
 			break
 		}
 	}
+	l.free(f.keys)
 	s.tend(l)
 }
 
@@ -284,7 +328,7 @@ func (s *sender) try(ctx context.Context, l *line, f *flight, pause time.Duratio
 	if l.err = nil; retries {
 		l.err = failure
 	}
-	for i, call := range calls {
+	for i, call := range slices.Backward(calls) {
 		if call.flight != f || (retries && time.Until(call.deadline) > pause) {
 			continue
 		}
@@ -293,6 +337,7 @@ func (s *sender) try(ctx context.Context, l *line, f *flight, pause time.Duratio
 		if len(calls) > 1 && failure.Status != 0 && !retries { // The refusal may be the fault of one job.
 			call.job = nil
 			s.enter(call).add(call)
+			call.line.waiting.MoveToFront(call.place) // The calls that wait may have the same keys.
 			s.tend(call.line)
 			continue
 		}

@@ -162,9 +162,10 @@ class Client(_BaseClient[Worker]):
 
         A large input takes several requests. If one fails after the first, `PartialPublish` has the IDs so far.
         """
-        with _collecting() as ids:
-            for jobs in _requests.chunks(bodies, key, traceparent):
-                ids += self._sender.wait(_publishing_many(topic, jobs, delay))
+        calls = _publishing_many(topic, _requests.encode_many(bodies, key, traceparent), delay)
+        with _collecting() as ids, self._sender.keeping_keys(calls):
+            for call in calls:
+                ids += self._sender.wait(call)
         return ids
 
     def cancel(self, topic: str, id: str, *, channel: str | None = None) -> CancelResult:
@@ -210,9 +211,10 @@ class AsyncClient(_BaseClient[AsyncWorker]):
         self, topic: str, bodies: Bodies, *, delay: float = 0, key: Key = None, traceparent: Traceparent = None
     ) -> list[str]:
         """See `Client.publish_many`."""
-        with _collecting() as ids:
-            for jobs in _requests.chunks(bodies, key, traceparent):
-                ids += await self._sender.wait_async(_publishing_many(topic, jobs, delay))
+        calls = _publishing_many(topic, _requests.encode_many(bodies, key, traceparent), delay)
+        with _collecting() as ids, self._sender.keeping_keys(calls):
+            for call in calls:
+                ids += await self._sender.wait_async(call)
         return ids
 
     async def cancel(self, topic: str, id: str, *, channel: str | None = None) -> CancelResult:
@@ -234,12 +236,29 @@ def _publishing(topic: str, job: Encoded, delay: float) -> Call[str]:
     """One delay applies to a whole request, so a delayed job goes alone."""
     defer_ms = _requests.delay_ms(delay)
     request = functools.partial(_requests.publish, topic, [job], defer_ms)
-    return Call(topic, request, lambda response: _requests.ids(response, 1)[0], None if defer_ms else job)
+    call = Call(topic, request, lambda response: _requests.ids(response, 1)[0])
+    if (
+        not defer_ms
+    ):  # One delay applies to a whole request, and a delayed job joins its key's order only when it's due.
+        call.job, call.keys = job, _keys_of([job])
+    return call
 
 
-def _publishing_many(topic: str, jobs: list[Encoded], delay: float) -> Call[list[str]]:
-    request = functools.partial(_requests.publish, topic, jobs, _requests.delay_ms(delay))
-    return Call(topic, request, lambda response: _requests.ids(response, len(jobs)))
+def _publishing_many(topic: str, jobs: list[Encoded], delay: float) -> list[Call[list[str]]]:
+    defer_ms = _requests.delay_ms(delay)
+
+    def publishing(chunk: list[Encoded]) -> Call[list[str]]:
+        request = functools.partial(_requests.publish, topic, chunk, defer_ms)
+        return Call(topic, request, functools.partial(_requests.ids, count=len(chunk)))
+
+    calls = [publishing(chunk) for chunk in _requests.chunks(jobs)]
+    if calls and not defer_ms:
+        calls[0].keys = _keys_of(jobs)
+    return calls
+
+
+def _keys_of(jobs: list[Encoded]) -> frozenset[bytes]:
+    return frozenset(key for job in jobs if (key := job.key))
 
 
 def _cancelling(topic: str, id: str, channel: str | None) -> Call[CancelResult]:

@@ -35,23 +35,31 @@ class Permanent(Exception):
 
 
 class RetryAfter(Exception):
-    """Raise this in a handler to choose the delay before the next attempt. It counts as a failed attempt."""
+    """Raise this in a handler to choose the delay before the next attempt. It counts as a failed attempt.
 
-    def __init__(self, seconds: float, reason: str = "") -> None:
+    With `pause_key`, no other job of its key starts during the delay either. The Channel needs a limit for each key.
+    """
+
+    def __init__(self, seconds: float, reason: str = "", *, pause_key: bool = False) -> None:
         super().__init__(seconds, reason)
         self.seconds = checked_delay(seconds)
         self.reason = reason
+        self.pause_key = pause_key
 
     def __str__(self) -> str:
         return self.reason or f"the handler asked for a retry after {self.seconds:g} s"
 
 
 class Snooze(Exception):
-    """Raise this in a handler to postpone the job. It's not a failure, so it uses no attempt."""
+    """Raise this in a handler to postpone the job. It's not a failure, so it uses no attempt.
 
-    def __init__(self, seconds: float) -> None:
+    After a 429, add `pause_key=True`, so that the other jobs of its key wait too. See `RetryAfter`.
+    """
+
+    def __init__(self, seconds: float, *, pause_key: bool = False) -> None:
         super().__init__(seconds)
         self.seconds = checked_delay(seconds)
+        self.pause_key = pause_key
 
 
 def checked_delay(seconds: float) -> float:

@@ -9,7 +9,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 
 from ._errors import Error
-from ._receipts import EXTEND, Action, Receipts, Result
+from ._receipts import EXTEND, GIVE_BACK, Action, Receipts, Result
 from ._receiver import Delivery
 from ._retry import Backoff, Warnings, log
 from ._settings import BATCH_LIMIT
@@ -34,6 +34,7 @@ class Lease:
     seconds: float
     lane: Lane
     renew_at: float
+    ends_at: float  # unless a renewal arrives
     retried: bool  # The job has been delivered before.
     capped: bool = False
     lost: bool = False
@@ -71,8 +72,8 @@ class Leases:
             if key not in self._lanes:
                 self._lanes[key] = Lane(Receipts(self._transport, delivery.topic, self._channel, self._warnings))
             lane = self._lanes[key]
-            renew_at = time.monotonic() + seconds / 3
-            lease = Lease(delivery.id, delivery.receipt, seconds, lane, renew_at, retried=delivery.attempts > 1)
+            now, retried = time.monotonic(), delivery.attempts > 1
+            lease = Lease(delivery.id, delivery.receipt, seconds, lane, now + seconds / 3, now + seconds, retried)
             if older := lane.running.get(delivery.id):
                 self._note_loss(older, Result(ok=False, reason="redelivered"))
             lane.held.add(lease)
@@ -81,6 +82,13 @@ class Leases:
                 lane.renewing = True
                 spawn(self._guard, self._keep_renewing, lane)
         return lease
+
+    def may_start(self, lease: Lease) -> bool:
+        """Gives the job back if its lease has run out, because another worker may have run it and its successors."""
+        if time.monotonic() < lease.ends_at:
+            return not lease.lost
+        self.settle(lease, GIVE_BACK)
+        return False
 
     def settle(self, lease: Lease, outcome: Action) -> None:
         """Queues a job's outcome, and returns at once."""
@@ -222,6 +230,7 @@ def _send(lane: Lane, action: Action, leases: Sequence[Lease]) -> list[Result]:
 
 def _note_extension(lease: Lease, sent_at: float, remaining: float) -> None:
     lease.renew_at = sent_at + min(lease.seconds / 3, remaining)
+    lease.ends_at = sent_at + remaining
     if remaining < 0.9 * lease.seconds and not lease.capped and not lease.outcome:
         lease.capped = True
         log.warning("the lease of job %s ends in %.1f s and cannot be extended. %s", lease.id, remaining, TTL_OR_CAP)

@@ -38,18 +38,22 @@ def after_return(jobs: Sequence[Job], failures: object) -> list[Outcome]:
 def after_error(jobs: Sequence[Job], error: BaseException, timeout: float | None = None) -> list[Outcome]:
     """All the jobs get equal outcomes, so that they share a request. `timeout` is set if the handler has overrun it."""
     if isinstance(error, Snooze) and timeout is None:
-        return [Outcome(Action("requeue", delay_ms=math.ceil(error.seconds * 1000), keeps_attempt=True))] * len(jobs)
+        return [Outcome(_requeue_as_asked(error)._replace(keeps_attempt=True))] * len(jobs)
 
     prefix = "" if timeout is None else f"timed out after {timeout:g} s: "
     text = (prefix + _describe(error))[:ERROR_CHARACTERS]
     if isinstance(error, RetryAfter):
-        action = Action("requeue", text, math.ceil(error.seconds * 1000))
+        action = _requeue_as_asked(error)._replace(error=text)
     elif isinstance(error, Permanent) and len(jobs) == 1:
         action = Action("reject", text)
     else:  # In a batch, we can't tell which job is the permanently bad one. Each comes back alone, and then we can.
         action = Action("requeue", text, _retry_delay_ms(jobs[0].attempts))
     _log(jobs, action, error)
     return [Outcome(action, error)] * len(jobs)
+
+
+def _requeue_as_asked(wish: RetryAfter | Snooze) -> Action:
+    return Action("requeue", delay_ms=math.ceil(wish.seconds * 1000), pauses_key=wish.pause_key and wish.seconds > 0)
 
 
 def _log(jobs: Sequence[Job], action: Action, error: BaseException) -> None:

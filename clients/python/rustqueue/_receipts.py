@@ -20,6 +20,7 @@ class Action(NamedTuple):
     error: str = ""
     delay_ms: int = 0
     keeps_attempt: bool = False
+    pauses_key: bool = False
 
 
 EXTEND = Action("extend")
@@ -50,6 +51,8 @@ class Receipts:
             query["attempt"] = "false"
         if action.delay_ms:
             query["defer"] = str(action.delay_ms)
+        if action.pauses_key:
+            query["pause_key"] = "true"
         request = Request(f"/v1/{action.verb}", query, action.error.encode(errors="replace"))
         try:
             response = self._transport.send(request, timeout)
@@ -57,6 +60,8 @@ class Receipts:
             if error.status in FIREWALL_STATUSES and not error.code.startswith("E_") and len(receipts) > FIREWALL_LIMIT:
                 self._limit = FIREWALL_LIMIT
                 return self.send(action, receipts, timeout)
+            if error.status == 400 and action.pauses_key:  # An upgrade hasn't reached this Broker yet.
+                return self.send(action._replace(pauses_key=False), receipts, timeout)
             raise
         if shortened_ms := response.headers["X-RustQueue-Defer-Shortened"]:
             topic = self._names["topic"]

@@ -76,6 +76,10 @@ class Encoded(NamedTuple):
     def framed_bytes(self) -> int:
         return 4 + len(self.attributes) + len(self.body)
 
+    @property
+    def key(self) -> bytes:
+        return self.attributes[1 : 1 + self.attributes[0]]
+
 
 def encode(body: bytes | str, key: Key, traceparent: Traceparent) -> Encoded:
     if isinstance(body, str):
@@ -113,16 +117,19 @@ def _traceparent(value: object) -> bytes:
     return bytes([len(raw)]) + raw
 
 
-def chunks(bodies: Iterable[bytes | str | Message], key: Key, traceparent: Traceparent) -> Iterator[list[Encoded]]:
-    """Checks all the bodies before it yields the jobs of the first request."""
+def encode_many(bodies: Iterable[bytes | str | Message], key: Key, traceparent: Traceparent) -> list[Encoded]:
     if isinstance(bodies, str | bytes | Mapping):
         raise TypeError("publish_many takes a list of bodies. Use publish or publish_json for a single one")
-    jobs = [
+    return [
         encode(one.body, key if one.key is None else one.key, one.traceparent or traceparent)
         if isinstance(one, Message)
         else encode(one, key, traceparent)
         for one in bodies
     ]
+
+
+def chunks(jobs: list[Encoded]) -> Iterator[list[Encoded]]:
+    """Yields the jobs of each request."""
     start = 0
     while start < len(jobs):
         count = how_many_fit(jobs[index] for index in range(start, len(jobs)))

@@ -1,7 +1,8 @@
 """Sends a client's requests and retries them. Publishes that would have to wait anyway share a request.
 
-Each Topic has a lane for plain jobs, one for jobs with attributes, and one for calls that go alone. A caller that finds
-its lane free sends its own request. The others wait in the lane, and a thread sends as many of them as fit.
+Each Topic has a lane for plain jobs, one for jobs with keys, one for other jobs with attributes, and one for calls that
+go alone. A caller that finds its lane free sends its own request. The others wait in the lane, and a thread sends as
+many of them as fit. A key is in one open request at most, so its jobs are stored in the order of their calls.
 """
 
 import asyncio
@@ -13,7 +14,7 @@ import math
 import os
 import threading
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
@@ -29,7 +30,6 @@ MOST_REQUESTS = 32  # This bounds the memory and the threads of a lane.
 MOST_CONNECTIONS = 256  # Of all lanes together.
 # A new Topic has no Channel until a worker's receive reaches its Broker, so E_UNROUTED is retried for this long.
 UNROUTED_SECONDS = 5.0
-ALONE = "alone"
 
 
 @dataclass(eq=False)
@@ -40,7 +40,10 @@ class Call[T]:
     request: Callable[[], Request]
     decode: Callable[[Response], T]
     job: Encoded | None = None
+    keys: frozenset[bytes] = frozenset()
 
+    keeps_keys: bool = False  # They stay claimed after its response.
+    has_flown: bool = False
     deadline: float = field(init=False)
     lane: Lane = field(init=False)
     flight: Flight | None = None
@@ -61,6 +64,7 @@ class Flight:
 
     calls: dict[Call[Any], None]  # Those who still wait for it.
     began: float
+    keys: set[bytes]  # It frees them when it ends.
     abort: Abort = field(default_factory=Abort)
 
 
@@ -70,17 +74,19 @@ class Lane:
     waiting: collections.OrderedDict[Call[Any], None] = field(default_factory=collections.OrderedDict)
     waiting_bytes: int = 0
     flights: list[Flight] = field(default_factory=list)  # The oldest comes first.
+    claimed: set[bytes] = field(default_factory=set)  # The keys that are on their way.
     standby: threading.Condition | None = None  # A thread waits on this to send the next request.
     error: Error | None = None  # That of the latest try.
 
-    def pause(self) -> float:
-        """For how many seconds the next request has to wait, unless another one ends.
+    def pause(self, first: Call[Any] | None = None) -> float:
+        """For how many seconds the next request has to wait, unless another one ends. It would begin with `first`.
 
         Two can be open, but the second mustn't be much smaller than the first, because each costs an fsync.
         """
-        if len(self.flights) >= MOST_REQUESTS:
+        first = first or next(iter(self.waiting))
+        if len(self.flights) >= MOST_REQUESTS or not self.claimed.isdisjoint(first.keys):
             return math.inf
-        if not self.flights or self.key[1] == ALONE or self.waiting_bytes >= REQUEST_BYTES:
+        if not self.flights or not first.job or self.waiting_bytes >= REQUEST_BYTES:
             return 0
         allowed = 1 if len(self.flights[-1].calls) > len(self.waiting) + 1 else 2
         return self.flights[-allowed].began + OPEN_SECONDS - time.monotonic() if len(self.flights) >= allowed else 0
@@ -94,17 +100,21 @@ class Lane:
         self.waiting_bytes -= call.job.framed_bytes if call.job else 0
 
     def take(self) -> list[Call[Any]]:
-        count = 1 if self.key[1] == ALONE else _requests.how_many_fit(call.job for call in self.waiting if call.job)
+        sharing = itertools.takewhile(lambda call: call.job and self.claimed.isdisjoint(call.keys), self.waiting)
+        count = _requests.how_many_fit(call.job for call in sharing if call.job) or 1
         calls = list(itertools.islice(self.waiting, count))
         for call in calls:
             self.remove(call)
         return calls
 
     def open(self, calls: Sequence[Call[Any]]) -> Flight:
-        flight = Flight(dict.fromkeys(calls), time.monotonic())
+        flight = Flight(dict.fromkeys(calls), time.monotonic(), set())
         self.flights.append(flight)
         for call in calls:
-            call.flight = flight
+            call.flight, call.has_flown = flight, True
+            self.claimed |= call.keys
+            if not call.keeps_keys:
+                flight.keys |= call.keys
         return flight
 
 
@@ -122,7 +132,7 @@ class Sender:
         call.deadline = time.monotonic() + self._timeout
         with self._lock:
             lane = self._enter(call)
-            if lane.waiting or lane.pause() > 0:
+            if lane.waiting or lane.pause(call) > 0:
                 call.signal = threading.Lock()
                 call.signal.acquire()
                 lane.add(call)
@@ -154,9 +164,27 @@ class Sender:
             self._leave(call)
         return _outcome(call)
 
+    @contextlib.contextmanager
+    def keeping_keys(self, calls: Sequence[Call[Any]]) -> Iterator[None]:
+        """No later publish of the first call's keys is sent until the block ends."""
+        first = calls[0] if len(calls) > 1 and calls[0].keys else None
+        if first:
+            first.keeps_keys = True
+        try:
+            yield
+        finally:
+            if first:
+                self._free_keys(first)
+
+    def _free_keys(self, call: Call[Any]) -> None:
+        with self._lock:
+            if call.has_flown:
+                call.lane.claimed -= call.keys
+                self._tend(call.lane)
+
     def _enter(self, call: Call[Any]) -> Lane:
-        kind = ALONE if not call.job else "plain" if call.job.attributes == NO_ATTRIBUTES else "attributes"
-        key = (call.topic, kind)
+        kind = "alone" if not call.job else "plain" if call.job.attributes == NO_ATTRIBUTES else "attributes"
+        key = (call.topic, "keyed" if call.keys else kind)
         call.lane = self._lanes.get(key) or self._lanes.setdefault(key, Lane(key))
         return call.lane
 
@@ -185,7 +213,7 @@ class Sender:
             standby = threading.Condition(self._lock)
             spawn(self._stand_by, lane, standby)
             lane.standby = standby
-        elif not lane.flights:
+        elif not lane.flights and not lane.claimed:
             del self._lanes[lane.key]
 
     def _stand_by(self, lane: Lane, standby: threading.Condition) -> None:
@@ -206,6 +234,7 @@ class Sender:
         finally:
             with self._lock:
                 lane.flights.remove(flight)
+                lane.claimed -= flight.keys
                 self._tend(lane)
 
     def _try(self, lane: Lane, flight: Flight, backoff: Backoff) -> float:
@@ -259,10 +288,12 @@ class Sender:
         return 0
 
     def _send_singly(self, flight: Flight) -> None:
+        """They go before the calls that wait, which may have the same keys."""
         with self._lock:
-            for call in flight.calls:
+            for call in reversed(flight.calls):
                 call.job, call.flight = None, None
                 self._enter(call).add(call)
+                call.lane.waiting.move_to_end(call, last=False)
                 self._tend(call.lane)
             flight.calls.clear()
 

@@ -77,7 +77,7 @@ class Slots:
         """
         with self._changed:
             self._changed.wait_for(self._free)
-            call = self._make_call([(delivery, lease) for delivery, lease in held if not lease.lost])
+            call = self._make_call([(delivery, lease) for delivery, lease in held if self._leases.may_start(lease)])
             if self._interrupted or not call.jobs or not self._gate.enter(alone):
                 self._give_back(call)
                 return

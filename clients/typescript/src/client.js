@@ -65,6 +65,7 @@ class Client {
       () => publish(topic, [job], delayMs),
       (response) => /** @type {string} */ (ids(response, 1)[0]),
       delayMs > 0 ? undefined : job, // One delay applies to a whole request, so a delayed job goes alone.
+      claimOf([job], delayMs),
     );
   }
 
@@ -104,13 +105,18 @@ class Client {
     });
     /** @type {string[]} */
     const stored = [];
+    const claim = claimOf(jobs, delayMs);
+    if (claim) claim.isKept = true; // A later publish mustn't get between its requests.
     try {
       for (const chunk of chunks(jobs, (job) => job.framedBytes)) {
         const request = () => publish(topic, chunk, delayMs);
-        stored.push(...(await this.#sender.send(topic, request, (response) => ids(response, chunk.length))));
+        const decode = (/** @type {import('./transport.js').Response} */ response) => ids(response, chunk.length);
+        stored.push(...(await this.#sender.send(topic, request, decode, undefined, claim?.lane ? undefined : claim)));
       }
     } catch (error) {
       throw stored.length > 0 && error instanceof QueueError ? new PartialPublish(stored, error) : error;
+    } finally {
+      if (claim) this.#sender.free(claim);
     }
     return stored;
   }
@@ -181,6 +187,18 @@ class Client {
 function about(topic, id, options) {
   refuseUnknown(options, ['channel']);
   return options.channel === undefined ? { topic, id } : { topic, id, channel: options.channel };
+}
+
+/**
+ * A delayed job joins its key's order only when it's due, so it claims nothing.
+ *
+ * @param {import('./requests.js').Encoded[]} jobs
+ * @param {number} delayMs
+ * @returns {import('./sender.js').Claim | undefined}
+ */
+function claimOf(jobs, delayMs) {
+  const keys = jobs.map((job) => job.key).filter(Boolean);
+  return keys.length > 0 && delayMs === 0 ? { keys } : undefined;
 }
 
 module.exports = { Client };

@@ -8,7 +8,8 @@ const tls = require('node:tls');
 const { Worker: Thread } = require('node:worker_threads');
 
 const { QueueError } = require('./errors.js');
-const { Condition } = require('./waiting.js');
+const { GIVE_BACK } = require('./outcomes.js');
+const { Condition, sharedNow } = require('./waiting.js');
 
 const HEARTBEAT_MS = 1000;
 
@@ -19,7 +20,11 @@ const HEARTBEAT_MS = 1000;
 /**
  * A job whose lease the thread renews.
  *
- * @typedef {{ delivery: import('./network/receiver.js').Delivery, lost: boolean, onLost?: () => void }} Held
+ * @typedef {object} Held
+ * @property {import('./network/receiver.js').Delivery} delivery
+ * @property {number} endsAt When the lease ends without another renewal, by `sharedNow()`.
+ * @property {boolean} lost
+ * @property {() => void} [onLost]
  */
 
 class Courier {
@@ -83,6 +88,17 @@ class Courier {
   }
 
   /**
+   * Gives the job back if its lease has run out, because another worker may have run it and its successors.
+   *
+   * @param {Held} held
+   */
+  mayStart(held) {
+    if (sharedNow() < held.endsAt) return !held.lost;
+    this.settle(held, GIVE_BACK);
+    return false;
+  }
+
+  /**
    * Queues a job's outcome. Those of one turn of the event loop travel together.
    *
    * @param {Held} held
@@ -127,7 +143,11 @@ class Courier {
   #onReport(report) {
     switch (report.kind) {
       case 'received':
-        this.#received = report.deliveries.map((delivery) => ({ delivery, lost: false }));
+        this.#received = report.deliveries.map((delivery) => ({
+          delivery,
+          endsAt: report.at + delivery.leaseMs,
+          lost: false,
+        }));
         for (const held of this.#received) this.#held.set(held.delivery.receipt, held);
         break;
       case 'refused':
@@ -136,6 +156,9 @@ class Courier {
         break;
       case 'lost':
         this.#onLost(report.receipt);
+        break;
+      case 'extended':
+        this.#onExtended(report);
         break;
       case 'confirmed':
         this.#confirmed = true;
@@ -148,6 +171,12 @@ class Courier {
         break;
     }
     this.#changed.notify();
+  }
+
+  /** @param {{ receipt: string, endsAt: number }} extension */
+  #onExtended({ receipt, endsAt }) {
+    const held = this.#held.get(receipt);
+    if (held) held.endsAt = endsAt;
   }
 
   /** @param {string} receipt */

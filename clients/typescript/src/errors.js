@@ -52,24 +52,32 @@ class Permanent extends Error {
 class RetryAfter extends Error {
   /**
    * @param {number} delayMs
-   * @param {string} [message]
+   * @param {string | { message?: string, pauseKey?: boolean }} [options] A string is the message.
    */
-  constructor(delayMs, message = `the handler asked for a retry after ${delayMs} ms`) {
-    super(message);
+  constructor(delayMs, options = {}) {
+    const { message, pauseKey = false } = typeof options === 'string' ? { message: options } : options;
+    super(message ?? `the handler asked for a retry after ${delayMs} ms`);
     this.name = 'RetryAfter';
     /** The delay before the next attempt. */
     this.delayMs = checkedDelay(delayMs);
+    /** Whether the other jobs of its key wait as long. The Channel needs a limit for each key. */
+    this.pauseKey = pauseKey;
   }
 }
 
 /** Throw this in a handler to postpone the job. It's not a failure, so it uses no attempt. */
 class Snooze extends Error {
-  /** @param {number} delayMs */
-  constructor(delayMs) {
+  /**
+   * @param {number} delayMs
+   * @param {{ pauseKey?: boolean }} [options]
+   */
+  constructor(delayMs, { pauseKey = false } = {}) {
     super(`the handler postponed the job by ${delayMs} ms`);
     this.name = 'Snooze';
     /** The delay before the job comes again. */
     this.delayMs = checkedDelay(delayMs);
+    /** Whether the other jobs of its key wait as long, as after a 429. The Channel needs a limit for each key. */
+    this.pauseKey = pauseKey;
   }
 }
 

@@ -63,7 +63,7 @@ class Judge {
    * @returns {Action[]}
    */
   afterError(jobs, error, timedOut) {
-    if (error instanceof Snooze && !timedOut) return jobs.map(() => ({ ...GIVE_BACK, delayMs: whole(error.delayMs) }));
+    if (error instanceof Snooze && !timedOut) return jobs.map(() => ({ ...GIVE_BACK, ...delayAsAsked(error) }));
 
     const first = /** @type {Job} */ (jobs[0]);
     const prefix = timedOut ? `timed out after ${this.#settings.timeoutMs / 1000} s: ` : '';
@@ -82,8 +82,8 @@ class Judge {
     for (const job of jobs) void this.#report(job, error);
 
     if (rejected) return [{ verb: 'reject', error: text }];
-    const delayMs = whole(error instanceof RetryAfter ? error.delayMs : retryDelayMs(first.attempts));
-    return jobs.map(() => ({ verb: 'requeue', error: text, delayMs }));
+    const delay = error instanceof RetryAfter ? delayAsAsked(error) : { delayMs: whole(retryDelayMs(first.attempts)) };
+    return jobs.map(() => ({ verb: 'requeue', error: text, ...delay }));
   }
 
   /**
@@ -97,6 +97,11 @@ class Judge {
       this.#log.error(`onError failed for job ${job.id}: ${details(failure)}`, job);
     }
   }
+}
+
+/** @param {RetryAfter | Snooze} wish */
+function delayAsAsked({ delayMs, pauseKey }) {
+  return { delayMs: whole(delayMs), pausesKey: pauseKey && delayMs > 0 };
 }
 
 /** @param {number} attempts */

@@ -1,7 +1,8 @@
 // Sends a client's requests and retries them. Publishes that would have to wait anyway share a request.
 //
-// Each Topic has a lane for plain jobs, one for jobs with attributes, and one for calls that go alone. Calls wait in their
-// lane until the current turn of the event loop has made all of its own, or until the lane has room for another request.
+// Each Topic has a lane for plain jobs, one for jobs with keys, one for other jobs with attributes, and one for calls that go
+// alone. Calls wait in their lane until the current turn of the event loop has made all of its own, or until the lane has
+// room for another request. A key is in one open request at most, so its jobs are stored in the order of their calls.
 'use strict';
 
 const { setTimeout: sleep } = require('node:timers/promises');
@@ -23,10 +24,17 @@ const UNROUTED_MS = 5000;
 /** @typedef {import('./transport.js').Response} Response */
 
 /**
+ * The keys of a call. With `isKept`, they stay claimed after its response, until `Sender.free`.
+ *
+ * @typedef {{ keys: string[], isKept?: boolean, lane?: Lane }} Claim
+ */
+
+/**
  * One caller's wait for a response. With a `job`, it's a publish that may share a request instead of making its own.
  *
  * @typedef {object} Call
  * @property {Encoded | undefined} job
+ * @property {Claim | undefined} claim
  * @property {() => Request} request
  * @property {(response: Response) => unknown} decode
  * @property {number} deadline
@@ -38,9 +46,9 @@ const UNROUTED_MS = 5000;
  */
 
 /**
- * A request with all its tries. `calls` has those who still wait for it.
+ * A request with all its tries. `calls` has those who still wait for it, and it frees `keys` when it ends.
  *
- * @typedef {{ calls: Set<Call>, began: number, abort: Abort }} Flight
+ * @typedef {{ calls: Set<Call>, keys: string[], began: number, abort: Abort }} Flight
  */
 
 class Lane {
@@ -49,6 +57,8 @@ class Lane {
   waitingBytes = 0;
   /** @type {Flight[]} The oldest comes first. */
   flights = [];
+  /** @type {Set<string>} The keys that are on their way. */
+  claimed = new Set();
   isDue = false; // It will be tended at the end of this turn.
   /** @type {NodeJS.Timeout | undefined} */
   timer;
@@ -57,7 +67,7 @@ class Lane {
 
   /**
    * @param {string} topic
-   * @param {'plain' | 'attributes' | 'alone'} kind
+   * @param {'plain' | 'keyed' | 'attributes' | 'alone'} kind
    */
   constructor(topic, kind) {
     this.topic = topic;
@@ -69,10 +79,16 @@ class Lane {
    * smaller than the first, because each costs an fsync.
    */
   pauseMs() {
-    if (this.flights.length >= MOST_REQUESTS) return Infinity;
+    const first = /** @type {Call} */ (this.waiting.values().next().value);
+    if (this.flights.length >= MOST_REQUESTS || this.#holdsBack(first)) return Infinity;
     const oldestOpen = this.flights.at((this.flights.at(-1)?.calls.size ?? 0) > this.waiting.size + 1 ? -1 : -2);
-    if (!oldestOpen || this.kind === 'alone' || this.waitingBytes >= REQUEST_BYTES) return 0;
+    if (!oldestOpen || !first.job || this.waitingBytes >= REQUEST_BYTES) return 0;
     return oldestOpen.began + OPEN_MS - performance.now();
+  }
+
+  /** @param {Call} call */
+  #holdsBack(call) {
+    return call.claim?.keys.some((key) => this.claimed.has(key)) ?? false;
   }
 
   /** @param {Call} call */
@@ -88,17 +104,33 @@ class Lane {
   }
 
   open() {
-    const calls = chunks(this.waiting, (call) => call.job?.framedBytes ?? Infinity).next().value ?? [];
+    const bytesOf = (/** @type {Call} */ call) =>
+      call.job && !this.#holdsBack(call) ? call.job.framedBytes : Infinity;
+    const calls = chunks(this.waiting, bytesOf).next().value ?? [];
     // With two halves, this thread can serve the callers of one while the other waits for its fsync.
-    if (this.flights.length === 0 && calls.length === this.waiting.size && calls.length >= WORTH_SPLITTING)
-      calls.length >>= 1;
-    const flight = { calls: new Set(calls), began: performance.now(), abort: new Abort() };
+    const isAll = this.flights.length === 0 && calls.length === this.waiting.size;
+    if (isAll && calls.length >= WORTH_SPLITTING && !(this.kind === 'keyed' && repeatsKey(calls))) calls.length >>= 1;
+    /** @type {Flight} */
+    const flight = { calls: new Set(calls), keys: [], began: performance.now(), abort: new Abort() };
     for (const call of calls) {
       this.remove(call);
       call.flight = flight;
+      if (call.claim) this.#claim(call.claim, flight);
     }
     this.flights.push(flight);
     return flight;
+  }
+
+  /**
+   * @param {Claim} claim
+   * @param {Flight} flight
+   */
+  #claim(claim, flight) {
+    claim.lane = this;
+    for (const key of claim.keys) {
+      this.claimed.add(key);
+      if (!claim.isKept) flight.keys.push(key);
+    }
   }
 }
 
@@ -126,26 +158,35 @@ class Sender {
    * @param {() => Request} request
    * @param {(response: Response) => T} decode
    * @param {Encoded} [job]
+   * @param {Claim} [claim]
    * @returns {Promise<T>}
    */
-  send(topic, request, decode, job) {
+  send(topic, request, decode, job, claim) {
     if (typeof topic !== 'string') throw new TypeError(`the Topic must be a string, not ${topic}`);
     return new Promise((resolve, reject) => {
-      const lane = this.#laneOf(topic, job);
+      const lane = this.#laneOf(topic, job, claim);
       const deadline = performance.now() + this.#timeoutMs;
       const timer = setTimeout(() => this.#timeOut(call), this.#timeoutMs);
       /** @type {Call} */
-      const call = { job, request, decode, deadline, timer, resolve, reject, lane, flight: undefined };
+      const call = { job, claim, request, decode, deadline, timer, resolve, reject, lane, flight: undefined };
       this.#enqueue(call);
     });
+  }
+
+  /** @param {Claim} claim It was kept. */
+  free({ keys, lane }) {
+    if (!lane) return;
+    for (const key of keys) lane.claimed.delete(key);
+    this.#tend(lane);
   }
 
   /**
    * @param {string} topic
    * @param {Encoded | undefined} job
+   * @param {Claim | undefined} claim
    */
-  #laneOf(topic, job) {
-    const kind = !job ? 'alone' : isPlain(job) ? 'plain' : 'attributes';
+  #laneOf(topic, job, claim) {
+    const kind = claim ? 'keyed' : !job ? 'alone' : isPlain(job) ? 'plain' : 'attributes';
     let lane = this.#lanes.get(kind + topic);
     if (!lane) this.#lanes.set(kind + topic, (lane = new Lane(topic, kind)));
     return lane;
@@ -170,7 +211,7 @@ class Sender {
     clearTimeout(lane.timer);
     if (lane.waiting.size > 0) {
       if (pauseMs < Infinity) lane.timer = setTimeout(() => this.#tend(lane), pauseMs);
-    } else if (lane.flights.length === 0 && !lane.isDue) {
+    } else if (lane.flights.length === 0 && lane.claimed.size === 0 && !lane.isDue) {
       this.#lanes.delete(lane.kind + lane.topic);
     }
   }
@@ -207,6 +248,7 @@ class Sender {
       }
     }
     lane.flights.splice(lane.flights.indexOf(flight), 1);
+    for (const key of flight.keys) lane.claimed.delete(key);
     this.#tend(lane);
   }
 
@@ -254,15 +296,21 @@ class Sender {
       return pauseMs;
     }
     if (calls.length > 1 && failure?.status) {
-      // The refusal may be the fault of one job, so each goes alone.
+      // The refusal may be the fault of one job, so each goes alone. The calls that wait may have the same keys.
       flight.calls.clear();
-      const alone = { job: undefined, flight: undefined, lane: this.#laneOf(lane.topic, undefined) };
+      const alone = { job: undefined, flight: undefined, lane: this.#laneOf(lane.topic, undefined, calls[0]?.claim) };
+      alone.lane.waiting = new Set([...calls, ...alone.lane.waiting]);
       for (const call of calls) this.#enqueue(Object.assign(call, alone));
     } else {
       fail(calls, error);
     }
     return 0;
   }
+}
+
+/** @param {Call[]} calls */
+function repeatsKey(calls) {
+  return new Set(calls.map((call) => call.job?.key)).size < calls.length;
 }
 
 /**

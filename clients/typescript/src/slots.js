@@ -86,7 +86,7 @@ class Slots {
    * @param {boolean} [alone]
    */
   start(group, alone = false) {
-    const held = group.filter((one) => !one.lost);
+    const held = group.filter((one) => this.#courier.mayStart(one));
     if (this.#interrupted || held.length === 0 || !gate.enter(alone)) {
       for (const one of held) this.#courier.settle(one, GIVE_BACK);
       return undefined;

@@ -44,4 +44,9 @@ class Condition {
   }
 }
 
-module.exports = { Condition, LONGEST_TIMER_MS, atMost };
+/** Milliseconds on a steady clock that all threads share. */
+function sharedNow() {
+  return Number(process.hrtime.bigint()) / 1e6;
+}
+
+module.exports = { sharedNow, Condition, LONGEST_TIMER_MS, atMost };

@@ -41,16 +41,28 @@ export class QueueError extends Error {
 export class RetryAfter extends Error {
     /**
      * @param {number} delayMs
-     * @param {string} [message]
+     * @param {string | { message?: string, pauseKey?: boolean }} [options] A string is the message.
      */
-    constructor(delayMs: number, message?: string);
+    constructor(delayMs: number, options?: string | {
+        message?: string;
+        pauseKey?: boolean;
+    });
     /** The delay before the next attempt. */
     delayMs: number;
+    /** Whether the other jobs of its key wait as long. The Channel needs a limit for each key. */
+    pauseKey: boolean;
 }
 /** Throw this in a handler to postpone the job. It's not a failure, so it uses no attempt. */
 export class Snooze extends Error {
-    /** @param {number} delayMs */
-    constructor(delayMs: number);
+    /**
+     * @param {number} delayMs
+     * @param {{ pauseKey?: boolean }} [options]
+     */
+    constructor(delayMs: number, { pauseKey }?: {
+        pauseKey?: boolean;
+    });
     /** The delay before the job comes again. */
     delayMs: number;
+    /** Whether the other jobs of its key wait as long, as after a 429. The Channel needs a limit for each key. */
+    pauseKey: boolean;
 }

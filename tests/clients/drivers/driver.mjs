@@ -54,6 +54,8 @@ async function handle(job, batch = 1) {
   if (action === 'mixed') throw new AggregateError([new Permanent('the job is hopeless'), new Error('no database')], 'the commit failed');
   if (action === 'retry') throw new RetryAfter(1000 * argument);
   if (action === 'snooze' && !existsSync('go')) throw new Snooze(1000 * argument);
+  if (action === 'throttled') throw new RetryAfter(1000 * argument, { pauseKey: true });
+  if (action === 'backoff' && !existsSync('go')) throw new Snooze(1000 * argument, { pauseKey: true });
   if (action === 'unprintable') throw Object.defineProperty(new Error(), 'message', { get: () => job.no.text });
   if (action === 'leak') {
     const config = { headers: { Authorization: 'Bearer s3cret' } };

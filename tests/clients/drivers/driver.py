@@ -66,6 +66,10 @@ def conclude(job, action, argument):
         raise rustqueue.RetryAfter(float(argument))
     elif action == "snooze" and not os.path.exists("go"):
         raise rustqueue.Snooze(float(argument))
+    elif action == "throttled":
+        raise rustqueue.RetryAfter(float(argument), pause_key=True)
+    elif action == "backoff" and not os.path.exists("go"):
+        raise rustqueue.Snooze(float(argument), pause_key=True)
     elif action == "unprintable":
         raise Unprintable()
     elif action == "hoard":

@@ -7,7 +7,7 @@ const { setImmediate: nextTurn, setTimeout: sleep } = require('node:timers/promi
 const { QueueError } = require('../errors.js');
 const { Backoff, Warnings } = require('../retry.js');
 const { BATCH_LIMIT } = require('../settings.js');
-const { Condition, atMost } = require('../waiting.js');
+const { Condition, atMost, sharedNow } = require('../waiting.js');
 const { Receipts, equalActions } = require('./receipts.js');
 
 const RENEWAL_TICK_MS = 100;
@@ -47,6 +47,7 @@ class Leases {
   #channel;
   #log;
   #onLost;
+  #onExtended;
   #warnings;
   #changed = new Condition();
   /** @type {Map<string, Lane>} */
@@ -62,12 +63,14 @@ class Leases {
    * @param {string} channel
    * @param {(message: string) => void} log
    * @param {(receipt: string) => void} onLost
+   * @param {(receipt: string, endsAt: number) => void} onExtended The time is that of `sharedNow()`.
    */
-  constructor(transport, channel, log, onLost) {
+  constructor(transport, channel, log, onLost, onExtended) {
     this.#transport = transport;
     this.#channel = channel;
     this.#log = log;
     this.#onLost = onLost;
+    this.#onExtended = onExtended;
     this.#warnings = new Warnings(log);
   }
 
@@ -192,6 +195,7 @@ class Leases {
    */
   #noteExtension(lease, sentAt, remainingMs) {
     lease.renewAt = sentAt + Math.min(lease.lengthMs / 3, remainingMs);
+    this.#onExtended(lease.receipt, sharedNow() - (performance.now() - sentAt) + remainingMs);
     if (remainingMs >= 0.9 * lease.lengthMs || lease.capped || !this.#open.has(lease.receipt)) return;
     lease.capped = true;
     const seconds = (remainingMs / 1000).toFixed(1);

@@ -16,6 +16,7 @@ const FIREWALL_LIMIT = 32; // This many receipts fit into the 2,048 bytes that c
  * @property {string} [error]
  * @property {number} [delayMs]
  * @property {boolean} [keepsAttempt]
+ * @property {boolean} [pausesKey]
  */
 
 /**
@@ -30,7 +31,13 @@ const FIREWALL_LIMIT = 32; // This many receipts fit into the 2,048 bytes that c
  * @param {Action} b
  */
 function equalActions(a, b) {
-  return a.verb === b.verb && a.error === b.error && a.delayMs === b.delayMs && a.keepsAttempt === b.keepsAttempt;
+  return (
+    a.verb === b.verb &&
+    a.error === b.error &&
+    a.delayMs === b.delayMs &&
+    a.keepsAttempt === b.keepsAttempt &&
+    a.pausesKey === b.pausesKey
+  );
 }
 
 /** Sends the receipts of one Topic on one Broker. */
@@ -65,6 +72,9 @@ class Receipts {
     try {
       return await this.#sendAll(action, sent, timeoutMs);
     } catch (error) {
+      // An upgrade hasn't reached this Broker yet.
+      if (action.pausesKey && error instanceof QueueError && error.status === 400)
+        return await this.send({ ...action, pausesKey: false }, sent, timeoutMs);
       const isFirewall =
         error instanceof QueueError && FIREWALL_STATUSES.includes(error.status ?? 0) && !error.code.startsWith('E_');
       if (!isFirewall || sent.length <= FIREWALL_LIMIT) throw error;
@@ -78,11 +88,12 @@ class Receipts {
    * @param {string[]} sent
    * @param {number} timeoutMs
    */
-  async #sendAll({ verb, error = '', delayMs, keepsAttempt }, sent, timeoutMs) {
+  async #sendAll({ verb, error = '', delayMs, keepsAttempt, pausesKey }, sent, timeoutMs) {
     /** @type {import('../transport.js').Query} */
     const query = { ...this.#names, receipts: sent.join() };
     if (keepsAttempt) query.attempt = 'false';
     if (delayMs) query.defer = String(delayMs);
+    if (pausesKey) query.pause_key = 'true';
     const { headers, body } = await this.#transport.send({ path: `/v1/${verb}`, query, body: error }, timeoutMs);
     const shortenedMs = headers['x-rustqueue-defer-shortened'];
     if (shortenedMs) {

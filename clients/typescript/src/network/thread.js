@@ -7,7 +7,7 @@ const { parentPort, workerData } = require('node:worker_threads');
 const { QueueError } = require('../errors.js');
 const { STUCK_MS } = require('../settings.js');
 const { Transport } = require('../transport.js');
-const { LONGEST_TIMER_MS } = require('../waiting.js');
+const { LONGEST_TIMER_MS, sharedNow } = require('../waiting.js');
 const { Leases } = require('./leases.js');
 const { Receiver } = require('./receiver.js');
 
@@ -32,9 +32,10 @@ const OUTCOME_BACKLOG = 1000;
  */
 
 /**
- * @typedef {{ kind: 'received', deliveries: import('./receiver.js').Delivery[] }
+ * @typedef {{ kind: 'received', deliveries: import('./receiver.js').Delivery[], at: number }
  *   | { kind: 'refused', message: string, status: number | undefined, code: string }
  *   | { kind: 'lost', receipt: string }
+ *   | { kind: 'extended', receipt: string, endsAt: number }
  *   | { kind: 'log', message: string }
  *   | { kind: 'confirmed' | 'flushed' }} Report
  */
@@ -47,7 +48,13 @@ const log = (/** @type {string} */ message) => report({ kind: 'log', message });
 const stopping = new AbortController();
 const transport = new Transport(endpoint);
 const receiver = new Receiver(transport, topics, channel, log, stopping.signal);
-const leases = new Leases(transport, channel, log, (receipt) => report({ kind: 'lost', receipt }));
+const leases = new Leases(
+  transport,
+  channel,
+  log,
+  (receipt) => report({ kind: 'lost', receipt }),
+  (receipt, endsAt) => report({ kind: 'extended', receipt, endsAt }),
+);
 const watchdog = setTimeout(onBlockedLoop, Math.min(timeoutMs + STUCK_MS, LONGEST_TIMER_MS));
 
 /**
@@ -59,7 +66,7 @@ async function receive(count, free) {
   try {
     const deliveries = stopping.signal.aborted ? [] : await receiver.receive(count, free);
     for (const delivery of deliveries) leases.hold(delivery);
-    report({ kind: 'received', deliveries });
+    report({ kind: 'received', deliveries, at: sharedNow() });
   } catch (error) {
     if (!(error instanceof QueueError)) throw error;
     report({ kind: 'refused', message: error.message, status: error.status, code: error.code });

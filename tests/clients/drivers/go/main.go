@@ -119,6 +119,12 @@ func handle(ctx context.Context, job *rustqueue.Job, batch int) error {
 		if !exists("go") {
 			return rustqueue.Snooze(duration(seconds))
 		}
+	case "throttled":
+		return rustqueue.RetryAfter(duration(seconds), nil, rustqueue.PauseKey())
+	case "backoff":
+		if !exists("go") {
+			return rustqueue.Snooze(duration(seconds), rustqueue.PauseKey())
+		}
 	case "unprintable":
 		return rustqueue.Permanent((*url.Error)(nil))
 	case "json":
