@@ -305,6 +305,16 @@ TEST_F(Scraped, a_hung_consumer) {
   fires({"MessagesTimeOut q-0", "ChannelBlocked q-0", "DeadLetters q-0"});
 }
 
+TEST_F(Scraped, a_job_that_blocks_its_key) {
+  begin(
+      R"(,"maxBrokers":1,"storageFeatureLevel":4,"topics":[{"name":"t","home":1,"channels":[{"name":"c","maxRunningPerKey":1}]}])");
+  EXPECT_EQ(post("q-0", "/mpub?topic=t&key=acme", "bad\nnext"), 200);
+  const auto consumer = connect("q-0");
+  consumer->send("SUB t c\nRDY 9\n");
+  watch(15);
+  fires({"KeyBlocked q-0", "MessagesTimeOut q-0"});
+}
+
 TEST_F(Scraped, Topics_at_their_limits) {
   begin(R"(,"maxBrokers":1,"topics":[{"name":"t","maxBacklogBytes":"8MiB","overflow":"drop_oldest"},
            {"name":"capped","maxBacklogBytes":"8MiB"}])");

@@ -589,6 +589,14 @@ spec:
       annotations:
         summary: Messages on {{ $labels.pod }} keep timing out
         description: A consumer hangs, keeps dying or needs a longer timeout, and its messages may become dead letters. rustqueuectl doctor names the Channel.
+    - alert: RustQueueKeyBlocked
+      expr: rustqueue_channel_blocked_keys{namespace="prod",service="rustqueue-brokers"} > 0
+      for: 10m
+      labels:
+        severity: warning
+      annotations:
+        summary: A failing job blocks its key in Channel {{ $labels.topic }}/{{ $labels.channel }} on {{ $labels.pod }}
+        description: The later jobs of that key wait until it succeeds or is skipped. rustqueuectl keys blocked shows the job and its error.
     - alert: RustQueueDeadLetters
       expr: increase(rustqueue_dead_letter_messages_total{namespace="prod",service="rustqueue-brokers"}[15m]) > 0
       labels:
@@ -754,7 +762,7 @@ spec:
         severity: warning
       annotations:
         summary: Channel {{ $labels.topic }}/{{ $labels.channel }} on {{ $labels.pod }} uses half of its limit on gaps
-        description: At the limit it delivers no new messages. rustqueuectl doctor says whether delays or requeues are the cause.
+        description: At the limit it delivers no new messages. rustqueuectl doctor says whether delays, requeues or keys are the cause.
     - alert: RustQueueChannelBlocked
       expr: rustqueue_channel_blocked{namespace="prod",service="rustqueue-brokers"} == 1
       for: 5m

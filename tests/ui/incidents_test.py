@@ -183,7 +183,7 @@ def test_of_a_blocked_key(browser, workspace, pictures):
     worker = Consumer(home, "accounts", "billing", lambda id_, _: b"REQ %s %d\n" % (id_, next(delays, 600_000)))
     with opened(browser, world.url, "#overview") as page:
         row = anomaly(page, "key_blocked", "accounts/billing")
-        assert re.search(r"has had 3 attempts, with 7 waiting messages.*peek accounts billing --id \w{16}", row.text_content(), re.S)
+        assert re.search(r"has had 3 attempts, with 7 waiting messages.*keys blocked accounts billing", row.text_content(), re.S)
         page.goto(world.url + "#topics?q=accounts")
         page.get_by_role("row").filter(has_text="at its limit per key").get_by_role("link", name="accounts", exact=True).click()
         panel = page.get_by_role("region", name="Declared by the entry accounts")

@@ -117,6 +117,13 @@
   annotations:
     summary: "Messages on {{ $pod }} keep timing out"
     description: A consumer hangs, keeps dying or needs a longer timeout, and its messages may become dead letters. rustqueuectl doctor names the Channel.
+- alert: RustQueueKeyBlocked
+  expr: rustqueue_channel_blocked_keys{{ $brokers }} > 0
+  for: 10m
+  labels: {severity: warning}
+  annotations:
+    summary: "A failing job blocks its key in Channel {{ $channel }} on {{ $pod }}"
+    description: The later jobs of that key wait until it succeeds or is skipped. rustqueuectl keys blocked shows the job and its error.
 - alert: RustQueueDeadLetters
   expr: increase(rustqueue_dead_letter_messages_total{{ $brokers }}[15m]) > 0
   labels: {severity: warning}
@@ -254,7 +261,7 @@
   labels: {severity: warning}
   annotations:
     summary: "Channel {{ $channel }} on {{ $pod }} uses half of its limit on gaps"
-    description: At the limit it delivers no new messages. rustqueuectl doctor says whether delays or requeues are the cause.
+    description: At the limit it delivers no new messages. rustqueuectl doctor says whether delays, requeues or keys are the cause.
 - alert: RustQueueChannelBlocked
   expr: rustqueue_channel_blocked{{ $brokers }} == 1
   for: 5m

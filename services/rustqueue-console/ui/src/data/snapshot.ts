@@ -66,10 +66,11 @@ export interface Channel extends Counts, Managed {
   rate?: string;
   max_running?: number;
   max_running_per_key?: number;
-  /** Its waiting messages whose key has no free slot. It comes with `max_running_per_key`. */
+  rate_per_key?: string;
+  /** Its messages that wait for their key. It comes with either limit for each key. */
   waiting_for_key?: number;
   /** The limit that keeps its waiting messages back. */
-  limited_by?: "rate" | "max_running" | "max_running_per_key";
+  limited_by?: "rate" | "max_running" | "max_running_per_key" | "rate_per_key";
 }
 
 /** The entry of the topics file that matches a Topic. A limit applies on each Broker, so its use is that of the fullest owner. */

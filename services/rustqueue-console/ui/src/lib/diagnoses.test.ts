@@ -36,7 +36,7 @@ test("HTTP workers that have stopped or may hang get no advice to add more", () 
 
 test("a backlog behind a limit is named once, and gets no advice to add workers", () => {
   const [limited, hung] = [{ code: "backlog_limited" }, { code: "consumers_hung" }];
-  for (const why of ["limited_by_rate", "limited_by_max_running", "limited_by_max_running_per_key"]) {
+  for (const why of ["limited_by_rate", "limited_by_max_running", "limited_by_max_running_per_key", "limited_by_rate_per_key"]) {
     expect(beside(why, [limited, hung])).toEqual({ advised: [limited], others: [hung] });
     expect(adviceOf({ ...growing, detail: "" }, why)).toBe("showsWaiting");
   }

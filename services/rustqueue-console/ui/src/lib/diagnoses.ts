@@ -10,7 +10,7 @@ const SAME: Record<string, readonly string[]> = {
   consumers_hung: ["timing_out", "unanswered", "leases_expire", "leases_held", "worker_silent"],
   consumers_requeue: ["requeuing"],
   channel_blocked: ["ack_window"],
-  backlog_limited: ["limited_by_rate", "limited_by_max_running", "limited_by_max_running_per_key"],
+  backlog_limited: ["limited_by_rate", "limited_by_max_running", "limited_by_max_running_per_key", "limited_by_rate_per_key"],
 };
 
 /** `advised` are those that the live reason has named, so only their advice is left. Those that it contradicts are over. */

@@ -30,6 +30,7 @@ export function Declaration({ topic, declared }: { topic: Topic; declared: Decla
           [say("channelRate"), byChannel((c) => c.rate)],
           [say("maxRunning"), byChannel((c) => most(c.max_running))],
           [say("maxRunningPerKey"), byChannel((c) => most(c.max_running_per_key))],
+          [say("ratePerKey"), byChannel((c) => c.rate_per_key)],
           [say("waitingForKey"), byChannel((c) => (c.waiting_for_key === undefined ? undefined : count(c.waiting_for_key)))],
           [say("sizeLimit"), limited ? say(declared.drop_oldest ? "limitDrops" : "limitRefuses", { bytes: bytes(declared.max_backlog_bytes) }) : say("unlimited")],
           [say("limitUse"), limited ? used : null],

@@ -4,7 +4,7 @@ import { useFormat } from "../../lib/useFormat";
 import { Facts, Panel } from "../../parts/Panel";
 import { useSay } from "../../text/text";
 
-const TAGS = { rate: "limitedByRate", max_running: "limitedByRunning", max_running_per_key: "limitedByKey" } as const;
+const TAGS = { rate: "limitedByRate", max_running: "limitedByRunning", max_running_per_key: "limitedByKey", rate_per_key: "limitedByKeyRate" } as const;
 
 /** Names the limit that keeps a Channel's waiting messages back. */
 export function LimitTag({ channel }: { channel: Channel }) {
@@ -14,10 +14,10 @@ export function LimitTag({ channel }: { channel: Channel }) {
 }
 
 /** The limits that the topics file puts on all of a Channel's workers together. */
-export function Limits({ channel: { rate, max_running, max_running_per_key, waiting_for_key } }: { channel: Channel }) {
+export function Limits({ channel: { rate, max_running, max_running_per_key, rate_per_key, waiting_for_key } }: { channel: Channel }) {
   const say = useSay();
   const { count } = useFormat();
-  if (rate === undefined && max_running === undefined && max_running_per_key === undefined) return null;
+  if ([rate, max_running, max_running_per_key, rate_per_key].every((limit) => limit === undefined)) return null;
   return (
     <Panel title={say("channelLimits")}>
       <Facts
@@ -25,6 +25,7 @@ export function Limits({ channel: { rate, max_running, max_running_per_key, wait
           [say("channelRate"), rate],
           [say("maxRunning"), max_running === undefined ? null : count(max_running)],
           [say("maxRunningPerKey"), max_running_per_key === undefined ? null : count(max_running_per_key)],
+          [say("ratePerKey"), rate_per_key],
           [say("waitingForKey"), waiting_for_key === undefined ? null : count(waiting_for_key)],
         ]}
       />
