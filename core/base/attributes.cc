@@ -25,18 +25,15 @@ bool is_traceparent(std::string_view text) {
          is_trace_id(text.substr(36, 16)) && is_lower_hex(text.substr(53));
 }
 
-std::optional<std::string_view> take_short_text(std::string_view& rest) {
-  if (rest.empty() || static_cast<unsigned char>(rest[0]) >= rest.size()) return std::nullopt;
-  const std::string_view text = rest.substr(1, static_cast<unsigned char>(rest[0]));
-  rest.remove_prefix(1 + text.size());
-  return text;
-}
-
 }  // namespace
 
 std::string_view defect_of_key(std::string_view text) {
   const bool valid = !text.empty() && text.size() <= Attributes::kKeyBytesMax && is_printable(text);
   return valid ? "" : "key must be 1 to 128 bytes of UTF-8 without control characters";
+}
+
+std::string_view defect_of_unique_id(std::string_view text) {
+  return defect_of_key(text).empty() ? "" : "unique_id must be 1 to 128 bytes of UTF-8 without control characters";
 }
 
 std::string_view defect_of(const Attributes& attributes) {
@@ -51,12 +48,21 @@ std::string_view usable_traceparent(std::string_view text) {
   return is_traceparent(known) && (more.empty() || may_go_on) ? known : "";
 }
 
+void put_short_text(std::string& out, std::string_view text) {
+  RQ_CHECK(text.size() <= Attributes::kKeyBytesMax);
+  out += static_cast<char>(text.size());
+  out += text;
+}
+
 void put_attributes(std::string& out, const Attributes& attributes) {
-  for (const std::string_view text : {attributes.key, attributes.traceparent}) {
-    RQ_CHECK(text.size() <= Attributes::kKeyBytesMax);
-    out += static_cast<char>(text.size());
-    out += text;
-  }
+  for (const std::string_view text : {attributes.key, attributes.traceparent}) put_short_text(out, text);
+}
+
+std::optional<std::string_view> take_short_text(std::string_view& rest) {
+  if (rest.empty() || static_cast<unsigned char>(rest[0]) >= rest.size()) return std::nullopt;
+  const std::string_view text = rest.substr(1, static_cast<unsigned char>(rest[0]));
+  rest.remove_prefix(1 + text.size());
+  return text;
 }
 
 std::optional<Attributes> take_attributes(std::string_view& message) {

@@ -1,4 +1,4 @@
-// Append-only vector in chunks: elements never move once a chunk is full, so growth costs no copy of the whole and memory follows
+// A vector in chunks: elements never move once a chunk is full, so growth costs no copy of the whole and memory follows
 // the count closely. The first chunk grows by doubling, so that thousands of nearly empty vectors stay small.
 #pragma once
 
@@ -24,6 +24,11 @@ class ChunkedVector {
     }
     chunks_[chunk].push_back(std::move(value));
     ++size_;
+  }
+  void pop_back() {
+    RQ_VERIFY(size_ > 0);
+    chunks_[--size_ / kChunk].pop_back();
+    if (chunks_.back().empty()) chunks_.pop_back();
   }
   T& operator[](std::size_t i) {
     RQ_VERIFY(i < size_);

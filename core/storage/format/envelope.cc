@@ -1,12 +1,10 @@
 #include "core/storage/format/envelope.h"
 
-#include <openssl/evp.h>
-
 #include <algorithm>
-#include <array>
 #include <string>
 
 #include "core/base/crc32c.h"
+#include "core/base/sha256.h"
 
 namespace rq::storage {
 namespace {
@@ -63,13 +61,9 @@ std::uint32_t leading_envelope_bytes(ConstBuf stored) {
 
 }  // namespace
 
-// Finding the algorithm costs several times as much as the hash, so that happens once.
 KeyHash hash_of_key(std::string_view key) {
   if (key.empty()) return 0;
-  static const EVP_MD* const kSha256 = EVP_MD_fetch(nullptr, "SHA256", nullptr);
-  std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
-  RQ_CHECK(EVP_Digest(key.data(), key.size(), digest.data(), nullptr, kSha256, nullptr) == 1);
-  const KeyHash hash = load64(std::as_bytes(std::span(digest)).data()) >> 8;
+  const KeyHash hash = load64(sha256(key).data()) >> 8;
   return (hash & kLow24Bits) == 0 ? hash | 1 : hash;
 }
 

@@ -13,6 +13,7 @@
 #include "core/storage/format/manifest.h"
 #include "core/storage/format/position_set.h"
 #include "core/storage/format/types.h"
+#include "core/storage/format/unique_table.h"
 
 namespace rq::storage {
 
@@ -73,6 +74,13 @@ struct ChannelImage {
   bool was_packed = false;  // its checkpoint
 };
 
+struct UniqueImage {
+  UniqueTable table{};
+  MessageId through = 0;                     // as in unique_records.h
+  std::vector<UniqueEntry> replaced{};       // stored jobs whose cancellation was interrupted
+  std::optional<std::uint64_t> log_bytes{};  // if there is such a file
+};
+
 struct TopicImage : Manifest {
   std::vector<SegmentInfo> sealed;  // ascending
   ActiveSegment active;
@@ -84,6 +92,7 @@ struct TopicImage : Manifest {
   PositionSet holes;                              // only beside such names, whose Channels must start with them finished
   Cancellations cancellations;                    // of stored messages
   std::optional<std::uint64_t> cancel_log_bytes;  // if there is such a file
+  UniqueImage unique;
 };
 
 struct BrokerImage {

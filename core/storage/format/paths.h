@@ -31,6 +31,7 @@ class DataPaths {
   std::string fences() const { return in_root("management-fences.json"); }
   std::string operations() const { return in_root("management-operations.json"); }
   std::string histories() const { return in_root("histories.json"); }
+  std::string schedules() const { return in_root("schedules.json"); }
   std::string owners() const { return in_root("owners.json"); }
   std::string following_marker() const { return in_root("follows-discovery"); }
   std::string letter_log() const { return in_root("dead-letters"); }

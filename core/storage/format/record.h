@@ -75,7 +75,7 @@ inline constexpr std::uint64_t batch_frame_bytes(std::size_t messages) {
 // The record as pieces to append in order: frame parts and bodies in turn. `frame` is what put_batch_frame() appended.
 void add_batch_pieces(std::vector<ConstBuf>& out, ConstBuf frame, std::span<const Slice> bodies);
 
-// A record without messages or with a given payload (EvictionGap and Noop are read, never written by the Broker).
+// A record without messages or with a given payload (an EvictionGap is read, but never written by the Broker).
 void put_record(std::string& out, RecordHeader header, ConstBuf payload);
 
 // --- reading

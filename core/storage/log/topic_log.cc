@@ -37,14 +37,14 @@ TopicLog::TopicLog(LogShared& shared, std::uint64_t owner, TopicImage& image, vo
   active_ = image.active.info;
   std::size_t message = 0;
   for (const RecordIndex& record : image.active.records) {
-    if (message == image.active.messages.size() || image.active.messages[message].log_index != record.index) {
-      // A record without messages (gap or no-op): it counts in the sidecar's locations only, and keeps timestamps in order.
+    if (message == image.active.messages.size()) {
+      // A record without messages (gap or noop) counts only in the sidecar's locations, and has the times of a neighbour.
       const std::int64_t timestamp = index_.records.empty() ? 0 : index_.records.back().timestamp_ns;
-      add_record(record.offset, 0, timestamp, timestamp / kMillisecond);
+      add_record(record.offset, 0, timestamp, index_.records.empty() ? 0 : index_.available_at_ms(index_.records.size() - 1));
       continue;
     }
     const MessageMeta& first = image.active.messages[message];
-    add_record(record.offset, first.id, first.timestamp_ns, first.available_at_ms);
+    add_record(record.offset, first.log_index == record.index ? first.id : 0, first.timestamp_ns, first.available_at_ms);
     for (; message < image.active.messages.size() && image.active.messages[message].log_index == record.index; ++message) {
       const MessageMeta& meta = image.active.messages[message];
       index_.messages.push_back(Message::of(meta, record.offset));

@@ -73,8 +73,9 @@ class TopicLog final : public MessageLog {
     Position first = 0, last = 0;
     std::uint64_t end_offset = 0;  // durable(log) >= this: the record is durable
   };
-  // One record. The caller has made sure of needs_rotation() == false and of the ids.
-  Appended append(const std::vector<Slice>& bodies, MessageId first_id, std::int64_t delay_ms, Now now);
+  // One record, behind a noop record with the `preface` unless that is empty. The caller has made sure of the ids, and that the
+  // two need no rotation.
+  Appended append(const std::vector<Slice>& bodies, MessageId first_id, std::int64_t delay_ms, Now now, ConstBuf preface = {});
   // Whether bodies appended from here on stay in the tail. Those that nobody comes to before they are dropped would only take
   // memory, and cold memory at that.
   void keep_bodies(bool on) { keeps_bodies_ = on; }
@@ -242,6 +243,8 @@ class TopicLog final : public MessageLog {
   void sum_sealed_bytes();
   std::optional<std::uint64_t> known_rank(const SegmentInfo& segment, Position position) const;
   bool search(const SegmentInfo& segment, Position first, Position last, std::int64_t cutoff_ns);
+  void append_noop(ConstBuf payload, std::int64_t timestamp_ns, std::int64_t available_at_ms, Instant now);
+  void count_record(std::uint64_t bytes, Instant now);
   void write_contiguous(const std::vector<Slice>& bodies, std::uint64_t bytes);
   void write_referenced(const std::vector<Slice>& bodies);
   bool cache_bodies(std::size_t count, std::uint64_t bytes);

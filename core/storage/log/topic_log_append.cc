@@ -37,21 +37,23 @@ bool TopicLog::needs_rotation(std::uint64_t encoded) const {
   if (active_.message_count == 0) return false;  // an empty file, or one without messages, is never rotated away
   if (active_.bytes + encoded > std::min(shared_.max_segment_bytes, kSegmentBytesMax)) return true;
   // The sidecar stays below 512 MiB: no reader takes a larger one.
-  const std::uint64_t records = index_.records.size() + 1;
+  const std::uint64_t records = index_.records.size() + 2;
   const std::uint64_t messages = index_.messages.size() + kBatchMessagesMax;
   return sidecar_bytes(records, messages) > kSidecarBytesMax;
 }
 
-TopicLog::Appended TopicLog::append(const std::vector<Slice>& bodies, MessageId first_id, std::int64_t delay_ms, Now now) {
+TopicLog::Appended TopicLog::append(const std::vector<Slice>& bodies, MessageId first_id, std::int64_t delay_ms, Now now,
+                                    ConstBuf preface) {
   RQ_CHECK(!bodies.empty() && bodies.size() <= kBatchMessagesMax);
   const auto count = static_cast<std::uint32_t>(bodies.size());
   const std::int64_t timestamp = std::max(now.wall.ns, last_timestamp_ns_);
   RQ_SOMETIMES(now.wall.ns < last_timestamp_ns_, "log: the wall clock went back, the timestamp stays");
   last_timestamp_ns_ = timestamp;
-  const std::uint64_t offset = active_.bytes;
-  const std::uint64_t bytes = encoded_bytes(bodies);
   // A delay counts from the timestamp, so that one published without a delay can be told apart.
   const std::int64_t available_at = delay_ms == 0 ? now.wall.ms() : timestamp / kMillisecond + delay_ms;
+  if (!preface.empty()) append_noop(preface, timestamp, available_at, now.mono);
+  const std::uint64_t offset = active_.bytes;
+  const std::uint64_t bytes = encoded_bytes(bodies);
   add_record(offset, first_id, timestamp, available_at);
   const Position first = next_position_;
   const Position last = first + count - 1;
@@ -81,9 +83,6 @@ TopicLog::Appended TopicLog::append(const std::vector<Slice>& bodies, MessageId 
     write_contiguous(bodies, bytes);
   }
 
-  if (active_.record_count == 0) active_.first_index = next_index_;
-  ++active_.record_count;
-  ++next_index_;
   if (active_.message_count == 0) {
     active_.first_position = first;
     active_.first_id = first_id;
@@ -96,11 +95,34 @@ TopicLog::Appended TopicLog::append(const std::vector<Slice>& bodies, MessageId 
   active_.last_timestamp_ns = timestamp;
   active_.min_available_at_ms = std::min(active_.min_available_at_ms, available_at);
   active_.max_available_at_ms = std::max(active_.max_available_at_ms, available_at);
-  active_.bytes += bytes;
   next_position_ = last + 1;
-  marks_.push_back({active_.bytes, last, now.mono});
-  RQ_CHECK(shared_.committer.appended(log_) == active_.bytes);
+  count_record(bytes, now.mono);
   return {first, last, active_.bytes};
+}
+
+// It has the times of its publish in the index, so that a search among the records need not tell them apart.
+void TopicLog::append_noop(ConstBuf payload, std::int64_t timestamp_ns, std::int64_t available_at_ms, Instant now) {
+  add_record(active_.bytes, 0, timestamp_ns, available_at_ms);
+  shared_.frame.clear();
+  put_record(
+      shared_.frame,
+      {.kind = RecordKind::noop, .index = next_index_, .timestamp_ns = timestamp_ns, .flags = flags_of_unsynced(marks_.size())},
+      payload);
+  active_.crc = crc32c(bytes_of(shared_.frame), active_.crc);
+  std::byte* at = nullptr;
+  Slice encoded = shared_.arena.take(static_cast<std::uint32_t>(shared_.frame.size()), at);
+  std::ranges::copy(bytes_of(shared_.frame), at);
+  shared_.committer.append(log_, std::move(encoded));
+  count_record(shared_.frame.size(), now);
+}
+
+// Every record has a mark, because a later one says how many records before it were not durable.
+void TopicLog::count_record(std::uint64_t bytes, Instant now) {
+  if (active_.record_count++ == 0) active_.first_index = next_index_;
+  ++next_index_;
+  active_.bytes += bytes;
+  marks_.push_back({active_.bytes, next_position_ - 1, now});
+  RQ_CHECK(shared_.committer.appended(log_) == active_.bytes);
 }
 
 // Header, items and bodies in one piece of an arena; the tail's bodies are slices of it.

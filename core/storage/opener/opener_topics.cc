@@ -281,9 +281,13 @@ void Opener::Impl::make_tails() {
       if (!clean_) tail.rewrite_from = plan.tail_synced_bytes;
       tails_.push_back(std::move(tail));
     }
-    if (const std::optional<std::uint64_t> bytes = plan.image.cancel_log_bytes; bytes && (plan.cut_cancel_log || !clean_))
-      tails_.push_back({plan.dir + "/channels/" + cancel_log_name(), *bytes, plan.cut_cancel_log,
-                        clean_ ? *bytes : *bytes - std::min(*bytes, kTailBytes)});
+    const auto add_log = [&](const std::string& name, std::optional<std::uint64_t> bytes, bool is_cut) {
+      if (bytes && (is_cut || !clean_))
+        tails_.push_back(
+            {plan.dir + "/channels/" + name, *bytes, is_cut, clean_ ? *bytes : *bytes - std::min(*bytes, kTailBytes)});
+    };
+    add_log(cancel_log_name(), plan.image.cancel_log_bytes, plan.cut_cancel_log);
+    add_log(unique_log_name(), plan.unique_log_bytes, plan.cut_unique_log);
     for (const TopicPlan::ChannelRepair& channel : plan.channels) {
       if (channel.remove || channel.create_wal) continue;
       if (!channel.cut_wal && (channel.wal_bytes == 0 ? !syncs_empty_wals : clean_)) continue;

@@ -13,14 +13,16 @@
 namespace rq::storage {
 namespace {
 
-// The first absent range that has a position above `floor` which is not in `finished`, from that position on.
+// The gap from its first position above `floor` that is not in `finished`.
+std::optional<Range> needed_of(Range gap, Position floor, const PositionSet& finished) {
+  if (gap.last <= floor) return std::nullopt;
+  gap.first = finished.next_clear(std::max(gap.first, floor + 1));
+  return gap.first <= gap.last ? std::optional(gap) : std::nullopt;
+}
+
 std::optional<Range> first_needed(const TopicImage& topic, Position floor, const PositionSet& finished) {
-  floor = std::max(floor, topic.expired_through);
-  for (const Range& gap : topic.absent) {
-    if (gap.last <= floor) continue;
-    const Position first = finished.next_clear(std::max(gap.first, floor + 1));
-    if (first <= gap.last) return Range{first, gap.last};
-  }
+  for (const Range& gap : topic.absent)
+    if (const std::optional<Range> needed = needed_of(gap, std::max(floor, topic.expired_through), finished)) return needed;
   return std::nullopt;
 }
 
@@ -50,6 +52,18 @@ LoneWals wals_without_checkpoint(std::span<const io::DirEntry> entries) {
     (is_new ? stems.being_created : stems.lost).push_back(std::move(stem));
   }
   return stems;
+}
+
+PositionSet missing_positions(const TopicImage& topic) {
+  PositionSet lost;
+  const auto add = [&](Position floor, const PositionSet& finished) {
+    for (const Range& gap : topic.absent)
+      if (const std::optional<Range> needed = needed_of(gap, std::max(floor, topic.expired_through), finished))
+        lost.insert(*needed);
+  };
+  for (const ChannelImage& channel : topic.channels) add(std::max(channel.ack_floor, channel.barrier), channel.acknowledged);
+  if (topic.channels.empty() && topic.unrouted_from) add(std::max<Position>(*topic.unrouted_from, 1) - 1, {});
+  return lost;
 }
 
 std::vector<std::string> missing_messages(const TopicImage& topic) {

@@ -26,6 +26,7 @@ LoneWals wals_without_checkpoint(std::span<const io::DirEntry> entries);
 // One line for each Channel that still needs positions which the log lacks, or one for the Topic if it has no Channel. `topic`
 // has its absent ranges, and its Channels are as they were stored.
 std::vector<std::string> missing_messages(const TopicImage& topic);
+PositionSet missing_positions(const TopicImage& topic);  // all of those
 
 // A segment is named after its first record. While the active one has no record, only its name shows that some are lost before
 // it. Behind a compacted segment the name says nothing, and the manifest's next position shows such a loss.

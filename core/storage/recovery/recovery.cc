@@ -214,6 +214,7 @@ std::optional<Fault> settle_topic(TopicPlan& plan, bool compacts) {
   topic.absent.clear();
   std::ranges::merge(between, std::exchange(plan.holes, {}), std::back_inserter(topic.absent), {}, &Range::first, &Range::first);
   for (const std::string& line : missing_messages(topic)) plan.damage.push_back("segments: " + line);
+  plan.lost = missing_positions(topic);
   if (compacts) topic.lost = lost_ranges(topic, between);
   finish_holes(topic);
   for (ChannelImage& channel : topic.channels) settle_channel(channel, topic.absent);

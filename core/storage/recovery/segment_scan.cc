@@ -83,6 +83,7 @@ void SegmentScan::take(ConstBuf piece) {
       record_crc_ = crc32c(part, record_crc_);
       segment_crc_ = crc32c(part, segment_crc_);
       if (parser_) parser_->feed(part, [this](const BatchItem& item) { on_item(item); });
+      if (header_.kind == RecordKind::noop && visitor_ != nullptr) visitor_->on_noop(part);
       payload_left_ -= part.size();
       piece = piece.subspan(part.size());
       if (payload_left_ == 0) end_record();

@@ -20,6 +20,7 @@ class SegmentVisitor {
  public:
   virtual void on_record(const RecordIndex&) {}
   virtual void on_message(const MessageMeta&) {}
+  virtual void on_noop(ConstBuf /*piece*/) {}  // of its payload, before on_record()
 
  protected:
   ~SegmentVisitor() = default;

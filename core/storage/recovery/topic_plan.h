@@ -25,6 +25,7 @@ struct TopicPlan {
   TopicImage image;  // as it will be after the repairs
 
   std::vector<Range> holes;                 // inside segments, until settle_topic() has taken them
+  PositionSet lost;                         // absent, although somebody still needs them
   std::vector<LogIndex> sidecars;           // of these segments they are to be written
   std::optional<std::uint64_t> cut_active;  // a torn tail starts there
   LogIndex tail_base = 0;                   // the segment that is active on disk now, 0 if there is none
@@ -44,6 +45,10 @@ struct TopicPlan {
   std::vector<ChannelRepair> channels;  // one for every checkpoint, in the order of image.channels but for removed ones
 
   bool cut_cancel_log = false;  // to image.cancel_log_bytes
+
+  std::optional<std::uint64_t> unique_log_bytes;  // of its intact frames, if there is such a file
+  bool cut_unique_log = false;                    // to that length
+  std::string unique_frames;                      // are added to it
 
   std::vector<LogRewrite::Job> copies;  // of unwritten ends that have intact entries, before they are cut
   std::vector<std::string> leftovers;   // temporaries and orphan sidecars to unlink

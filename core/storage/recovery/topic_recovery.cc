@@ -73,6 +73,13 @@ bool TopicRecovery::poll(io::DiskCall call) {
     case State::cancellations:
       if (cancellations_ && !cancellations_->poll(call)) return false;
       if (cancellations_ && take_cancellations()) return true;
+      state_ = State::unique_ids;
+      [[fallthrough]];
+    case State::unique_ids:
+      if (!unique_.poll(call)) return false;
+      if (unique_.fault()) return fail(*unique_.fault());
+      plan_.unique_log_bytes = unique_.good_bytes();
+      plan_.cut_unique_log = unique_.needs_cut();
       if (stems_.empty()) return next_segment(call);
       state_ = State::channel;
       load_.begin(channels_dir_, stems_[0], circumstances_.unclean);
@@ -177,10 +184,13 @@ bool TopicRecovery::take_channel_list() {
       stems_.push_back(entry.name.substr(0, entry.name.size() - kCheckpointSuffix.size()));
     else if (entry.name.find(".salvage") != std::string::npos)
       saved_.insert(channels_dir_ + "/" + entry.name);
-    else if (entry.name.ends_with(".checkpoint.tmp") || entry.name == temporary_of(cancel_log_name()))
+    else if (entry.name.ends_with(".checkpoint.tmp") || entry.name == temporary_of(cancel_log_name()) ||
+             entry.name == temporary_of(unique_log_name()))
       plan_.leftovers.push_back(channels_dir_ + "/" + entry.name);
     else if (entry.name == cancel_log_name())
       cancellations_.emplace().begin(channels_dir_);
+    else if (entry.name == unique_log_name())
+      unique_.begin(channels_dir_, entry.bytes);
   }
   const auto [orphans, being_created] = wals_without_checkpoint(entries_);
   for (const std::string& stem : being_created)
@@ -245,7 +255,11 @@ void TopicRecovery::begin_scan(std::size_t file) {
   candidate_ = SIZE_MAX;
   last_position_ = 0;
   files_[file].holes.clear();
-  if (last) active_ = ActiveSegment();
+  if (last) {
+    active_ = ActiveSegment();
+    first_id_ = 0;
+    unique_.begin_active_segment();
+  }
   state_ = State::scan;
   scan_.begin(segments_dir_ + "/" + segment_file_name(files_[file].base), files_[file].bytes, files_[file].base, last, this);
 }
@@ -413,6 +427,7 @@ bool TopicRecovery::join() {
   fault_ = check_gaps();
   if (!fault_) fault_ = settle_topic(plan_, circumstances_.compacts);
   if (!fault_ && cancellations_) plan_.image.cancellations = cancellations_->take(plan_.image.absent, plan_.image.next_position);
+  if (!fault_) plan_.unique_frames = unique_.take(plan_.image, std::exchange(plan_.lost, {}));
   if (!fault_ && circumstances_.unclean != nullptr && circumstances_.unclean->has_journal) let_manifest_lag(plan_);
   return true;
 }
@@ -448,11 +463,21 @@ void TopicRecovery::drop_residue() {
 }
 
 void TopicRecovery::on_record(const RecordIndex& record) {
-  if (file_at_ + 1 == files_.size()) active_.records.push_back(record);
+  if (file_at_ + 1 < files_.size()) return;
+  active_.records.push_back(record);
+  unique_.on_record(std::exchange(first_id_, 0));
+}
+
+void TopicRecovery::on_noop(ConstBuf piece) {
+  if (file_at_ + 1 == files_.size()) unique_.on_noop(piece);
 }
 
 void TopicRecovery::on_message(const MessageMeta& message) {
-  if (file_at_ + 1 == files_.size()) active_.messages.push_back(message);
+  if (file_at_ + 1 == files_.size()) {
+    active_.messages.push_back(message);
+    if (first_id_ == 0) first_id_ = message.id;
+  }
+  unique_.on_message(message);
   if (const Position before = std::exchange(last_position_, message.position); before != 0 && before + 1 < message.position)
     files_[file_at_].holes.push_back({before + 1, message.position - 1});
   if (cancellations_) cancellations_->on_message(message);

@@ -13,6 +13,7 @@
 #include "core/storage/recovery/channel_load.h"
 #include "core/storage/recovery/sidecar_load.h"
 #include "core/storage/recovery/topic_plan.h"
+#include "core/storage/recovery/unique_load.h"
 #include "core/storage/recovery/unwritten_end.h"
 
 namespace rq::storage {
@@ -42,6 +43,7 @@ class TopicRecovery final : private SegmentVisitor {
     list_segments,
     list_channels,
     cancellations,
+    unique_ids,
     channel,
     sidecar,
     scan,
@@ -87,6 +89,7 @@ class TopicRecovery final : private SegmentVisitor {
 
   void on_record(const RecordIndex& record) override;
   void on_message(const MessageMeta& message) override;
+  void on_noop(ConstBuf piece) override;
 
   State state_ = State::start;
   const Circumstances circumstances_;
@@ -103,6 +106,8 @@ class TopicRecovery final : private SegmentVisitor {
   std::size_t channel_ = 0;
   ChannelLoad load_;
   std::optional<CancelLoad> cancellations_;  // if there is such a file
+  UniqueLoad unique_;
+  MessageId first_id_ = 0;  // of the record that is being scanned
   std::vector<Candidate> candidates_;
   std::size_t candidate_ = SIZE_MAX;
   Position last_position_ = 0;  // in the file that is being read

@@ -6,6 +6,7 @@
 #include "core/storage/format/paths.h"
 #include "core/storage/recovery/cancel_load.h"
 #include "core/storage/recovery/recovery.h"
+#include "core/storage/recovery/unique_load.h"
 
 namespace rq::storage {
 namespace {
@@ -19,7 +20,7 @@ bool needs_repair(const TopicPlan& plan) {
     return channel.remove || channel.create_wal || channel.evict || channel.checkpoint;
   };
   return plan.manifest_changes() || plan.create_active || !plan.sidecars.empty() || !plan.leftovers.empty() ||
-         !plan.missing_dirs.empty() || std::any_of(plan.channels.begin(), plan.channels.end(), changes);
+         !plan.missing_dirs.empty() || !plan.unique_frames.empty() || std::ranges::any_of(plan.channels, changes);
 }
 
 std::vector<RepairLine> repair_lines(const TopicPlan& plan) {
@@ -52,6 +53,9 @@ std::vector<RepairLine> repair_lines(const TopicPlan& plan) {
   }
   if (plan.cut_cancel_log)
     lines.push_back({"channels/" + cancel_log_name(), "truncate to " + std::to_string(plan.image.cancel_log_bytes.value())});
+  if (plan.cut_unique_log)
+    lines.push_back({"channels/" + unique_log_name(), "truncate to " + std::to_string(plan.unique_log_bytes.value())});
+  if (!plan.unique_frames.empty()) lines.push_back({"channels/" + unique_log_name(), "append: the latest changes of unique IDs"});
   for (const std::string& path : plan.leftovers) lines.push_back({below(path), "remove: leftover"});
   return lines;
 }
@@ -181,10 +185,22 @@ void TopicRepair::on_message(const MessageMeta& message) {
 void TopicRepair::add_segments(Script& script) {
   for (const std::string& dir : plan_.missing_dirs) script.make_dir(dir);
   if (!plan_.missing_dirs.empty()) script.sync_dir(plan_.dir);
+  add_unique_frames(script);  // Once the tail is sealed, no start reads its noop records.
   if (!plan_.create_active) return;
   const std::string dir = plan_.dir + "/segments";
   script.write_new(dir + "/" + segment_file_name(plan_.image.active.info.base), {});
   script.sync_dir(dir);
+}
+
+void TopicRepair::add_unique_frames(Script& script) {
+  if (plan_.unique_frames.empty()) return;
+  const std::string path = plan_.dir + "/channels/" + unique_log_name();
+  if (plan_.unique_log_bytes) {
+    script.write_at(path, *plan_.unique_log_bytes, plan_.unique_frames);
+  } else {
+    script.write_new(path, plan_.unique_frames);
+  }
+  script.sync_dir(parent_of(path));
 }
 
 // The old one is of no use, and on a full volume the new one needs its blocks.

@@ -45,6 +45,7 @@ class TopicRepair final : private SegmentVisitor {
   void next();
   void run(void (TopicRepair::*add)(Script&));
   void add_segments(Script& script);
+  void add_unique_frames(Script& script);
   void add_new_sidecar(Script& script);
   void add_sidecar_rename(Script& script);
   const SegmentInfo& segment() const;

@@ -66,7 +66,14 @@ Progress TopicSalvage::poll(io::DiskCall call) {
       [[fallthrough]];
     case State::cancellations:
       if (cancellations_ && !cancellations_->poll(call)) return Progress::wait;
-      if (cancellations_) take_cancellations();
+      if (cancellations_)
+        cut_damaged_log(cancellations_->fault(), "a rewind or a new Channel delivers what was cancelled behind it");
+      state_ = State::unique_ids;
+      [[fallthrough]];
+    case State::unique_ids:
+      if (!unique_.poll(call)) return Progress::wait;
+      cut_damaged_log(std::exchange(unique_, {}).fault(),
+                      "the unique IDs behind it may be forgotten, so a repeat is stored again");
       state_ = State::channel;
       if (!stems_.empty()) load_.begin(dir_ + "/channels", stems_[0]);
       [[fallthrough]];
@@ -144,6 +151,8 @@ void TopicSalvage::take_channels() {
       stems_.push_back(entry.name.substr(0, entry.name.size() - kCheckpointSuffix.size()));
   if (std::ranges::count(entries_, cancel_log_name(), &io::DirEntry::name) > 0)
     cancellations_.emplace().begin(dir_ + "/channels");
+  if (const auto log = std::ranges::find(entries_, unique_log_name(), &io::DirEntry::name); log != entries_.end())
+    unique_.begin(dir_ + "/channels", log->bytes);
   for (const std::string& stem : wals_without_checkpoint(entries_).lost) restore_channel(stem, "missing, written again");
 }
 
@@ -159,16 +168,13 @@ void TopicSalvage::restore_channel(const std::string& stem, const std::string& w
                   name, why, fresh.name));
 }
 
-void TopicSalvage::take_cancellations() {
-  const std::optional<Fault>& fault = cancellations_->fault();
+void TopicSalvage::cut_damaged_log(const std::optional<Fault>& fault, std::string_view effect) {
   if (!fault) return;
   if (!fault->offset || fault->errc != io::Errc::ok) return complaints_.push_back(unreadable(*fault));
   wal_cuts_.push_back({fault->file, *fault->offset});
   copies_.push_back({fault->file, *fault->offset, salvage_name(fault->file, *fault->offset, taken_)});
-  lines_.push_back(fmt::format(
-      "channels/{}: cut at offset {}: {}; a rewind or a new Channel delivers what was cancelled behind it; what was cut "
-      "is in {}",
-      cancel_log_name(), *fault->offset, fault->what, last_part(copies_.back().to)));
+  lines_.push_back(fmt::format("channels/{}: cut at offset {}: {}; {}; what was cut is in {}", last_part(fault->file),
+                               *fault->offset, fault->what, effect, last_part(copies_.back().to)));
 }
 
 void TopicSalvage::take_channel() {

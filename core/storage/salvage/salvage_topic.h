@@ -14,6 +14,7 @@
 #include "core/storage/recovery/channel_load.h"
 #include "core/storage/recovery/segment_scan.h"
 #include "core/storage/recovery/sidecar_load.h"
+#include "core/storage/recovery/unique_load.h"
 #include "core/storage/salvage/salvage_log.h"
 
 namespace rq::storage {
@@ -49,6 +50,7 @@ class TopicSalvage final : private SegmentVisitor {
     manifest,
     list_channels,
     cancellations,
+    unique_ids,
     channel,
     list_segments,
     scan,
@@ -62,7 +64,7 @@ class TopicSalvage final : private SegmentVisitor {
   Progress take_manifest();
   void restore_channel(const std::string& stem, const std::string& why);
   void take_channels();
-  void take_cancellations();
+  void cut_damaged_log(const std::optional<Fault>& fault, std::string_view effect);
   void take_channel();
   void take_segments();
   Progress next_segment(io::DiskCall call);
@@ -85,6 +87,7 @@ class TopicSalvage final : private SegmentVisitor {
   std::size_t channel_ = 0;
   ChannelLoad load_;
   std::optional<CancelLoad> cancellations_;
+  UniqueLoad unique_;
   std::vector<ChannelImage> channels_;
   struct WalCut {
     std::string path;
