@@ -166,7 +166,8 @@ target_compile_definitions(rq_run PRIVATE ASIO_STANDALONE ASIO_NO_DEPRECATED)
 rq_part(stray_variables services/program/stray_variables.cc base)
 rq_part(command_line services/program/command_line.cc stray_variables)
 rq_part(lists services/program/lists.cc base)
-rq_part(toml "services/program/topics_file.cc;services/program/users_file.cc;services/program/toml.cc" declared users)
+rq_part(zones services/program/zones.cc io)
+rq_part(toml "services/program/topics_file.cc;services/program/users_file.cc;services/program/toml.cc" declared users zones)
 # Where a program finds its API server. Only those that ask one are linked with it, and so with a reader of YAML.
 rq_part(kubeconfig "services/program/kube_config.cc;services/program/kube_exec.cc;services/program/kube_file.cc;services/program/kube_proxy.cc"
         kube)
@@ -366,6 +367,8 @@ else()
   rq_link(alert_faults simpods operator ctl)
   target_compile_options(alert_faults PRIVATE -O0)
   target_link_libraries(alert_faults PRIVATE Threads::Threads GTest::gtest GTest::gtest_main)
+  add_executable(schedule_ticks tests/schedules/ticks.cc)  # for tests/schedules/zones_test.py
+  rq_link(schedule_ticks declared zones)
   set_tests_properties(operator sim queue console PROPERTIES COST 100)  # The longest start first.
   if(TARGET test_process AND TARGET rustqueued)
     add_dependencies(test_process rustqueued rustqueue-bench)
@@ -396,7 +399,7 @@ if(RQ_FAULT_INJECTION)
   rq_fuzzers(nsq nsq_commands nsq_identify)
   rq_fuzzers(http http_fields http_request http_response proxy_handshake)
   rq_fuzzers(ws ws_frame)
-  rq_fuzzers(declared schedule)
+  rq_fuzzers(toml schedule)
   rq_fuzzers(kube kube_answer port_forward)
   rq_fuzzers(storage cancel_log checkpoint envelope journal leases letter_records manifest record schedules_file segment_end sidecar
              unique_log wal)

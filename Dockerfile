@@ -25,7 +25,7 @@ FROM debian:bookworm-slim
 # hadolint ignore=DL3008
 RUN apt-get update && apt-get install -y --no-install-recommends \
       ca-certificates curl libboost-json1.81.0 libfmt9 libgcc-s1 libisal2 libre2-9 libsnappy1v5 libssl3 libstdc++6 \
-      libyaml-cpp0.7 zlib1g \
+      libyaml-cpp0.7 tzdata zlib1g \
     && rm -rf /var/lib/apt/lists/*
 RUN mkdir /data && chown 65532:65532 /data && ln -s rustqueued /usr/local/bin/rustqueue-nsqd
 COPY --from=build /src/build/release/bin/rustqueued /src/build/release/bin/rustqueue-discovery /src/build/release/bin/rustqueue-proxy \

@@ -46,6 +46,7 @@ queue::EngineOptions engine_options(const Config& config, const Process& process
   o.max_topics = config.queue.max_topics;
   o.max_ack_gap = config.queue.max_ack_gap == kAckGapUnset ? queue::kNoAckWindow : config.queue.max_ack_gap;
   o.node_gap_bytes = config.limits.node_gap_bytes;
+  o.node_unique_bytes = config.limits.node_unique_bytes;
   o.max_publish_workers = config.queue.max_publish_workers;
   o.publish_worker_idle_seconds = config.queue.publish_worker_idle_seconds;
   o.bootstrap_retention_seconds = config.queue.bootstrap_retention_seconds;

@@ -181,6 +181,7 @@ struct Config {
     std::uint64_t max_channel_consumers = 0;          // 0 = unlimited
     std::uint64_t node_ephemeral_bytes = 67'108'864;  // of all ephemeral Topics
     std::uint64_t node_gap_bytes = 268'435'456;       // what all Channels hold between their finished ranges
+    std::uint64_t node_unique_bytes = 268'435'456;    // the unique IDs and request IDs of all Topics
     std::uint64_t client_handshake_timeout_ms = 5'000;
     std::uint64_t tcp_command_timeout_ms = 30'000;
     std::uint64_t heartbeat_interval_ms = 30'000;

@@ -125,6 +125,7 @@ constexpr ConfigKey kTable[] = {
     RQ_INT(limits.max_channel_consumers, kU64, ""),
     RQ_INT(limits.node_ephemeral_bytes, kU64, ""),
     RQ_INT(limits.node_gap_bytes, kU64, ""),
+    RQ_INT(limits.node_unique_bytes, kU64, ""),
     RQ_INT(limits.client_handshake_timeout_ms, kU64, ""),
     RQ_INT(limits.tcp_command_timeout_ms, kU64, "RUSTQUEUE_TCP_COMMAND_TIMEOUT_MS"),
     RQ_INT(limits.heartbeat_interval_ms, kU64, ""),

@@ -147,6 +147,7 @@ Failure positive_rules(const Config& c) {
       at_least("limits.max_rdy_count", l.max_rdy_count, 1),
       at_least("limits.node_ephemeral_bytes", l.node_ephemeral_bytes, 1),
       at_least("limits.node_gap_bytes", l.node_gap_bytes, 1),
+      at_least("limits.node_unique_bytes", l.node_unique_bytes, 1),
       at_least("shutdown.grace_seconds", c.shutdown.grace_seconds, c.throwaway ? 0 : 1),
       at_least("metrics.max_detailed_series", c.metrics.max_detailed_series, 1),
       at_least("metrics.latency_window_ms", c.metrics.latency_window_ms, 1),

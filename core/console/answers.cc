@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "core/base/attributes.h"
 #include "core/base/hex.h"
 #include "core/base/json_writer.h"
 #include "core/base/text.h"
@@ -83,6 +84,11 @@ Asked read_find(const std::optional<http::Query>& query) {
   const std::string* topic = query ? query->find("topic") : nullptr;
   const std::string* id = query ? query->find("id") : nullptr;
   if (topic != nullptr && !nsq::valid_name(*topic)) return refused(400, "E_BAD_TOPIC", "topic= is the name of a Topic");
+  if (const std::string* unique_id = query ? query->find("unique_id") : nullptr) {
+    if (topic == nullptr || id != nullptr) return refused(400, "E_QUERY", "unique_id= needs topic=, and no id=");
+    if (const std::string_view defect = defect_of_unique_id(*unique_id); !defect.empty()) return refused(400, "E_QUERY", defect);
+    return {.what = What::find, .topic = *topic, .unique_id = *unique_id};
+  }
   if (id == nullptr || !parse_hex16(*id)) return refused(400, "E_QUERY", "id= is 16 lowercase hexadecimal digits");
   return {.what = What::find, .topic = topic != nullptr ? *topic : "", .id = *id};
 }

@@ -21,7 +21,7 @@ struct Asked {
   bool with_stamp = false;         // the form for the web page: Topics once
   std::string stamp{};             // of the Topics that the page has
   std::string topic{}, channel{};  // of clients
-  std::string id{};                // of find, with `topic`
+  std::string id{}, unique_id{};   // of find, with `topic`; it has one of them
   ManageRoute route{};             // of manage
   http::Response refusal{};
 };

@@ -20,6 +20,7 @@ struct StatsAnswer {
   Slice body;         // of /stats?format=json for that Channel
   std::string error;  // instead
   bool lacks_topic = false;
+  Slice refusal{};  // the body of an error
 };
 
 struct ClientsText {

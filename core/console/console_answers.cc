@@ -57,7 +57,8 @@ void Console::on_request(http::ExchangeId id, Now now) {
       waiting_.emplace(id, Waiting{.what = Waiting::For::clients, .gzip = gzip, .tag = {}});
       return;
     case Asked::What::find:
-      if (!inquiries_.find(static_cast<std::uint64_t>(id), asked.topic, asked.id, broker_access().token, source_.site()))
+      if (!inquiries_.find(static_cast<std::uint64_t>(id), {asked.topic, asked.id, asked.unique_id}, broker_access().token,
+                           source_.site()))
         return server_.answer(id, refusal(503, "E_BUSY", "too many ask the Brokers at the moment"));
       waiting_.emplace(id, Waiting{.what = Waiting::For::clients, .gzip = gzip, .tag = {}});
       return;

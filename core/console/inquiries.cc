@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/admin/changes.h"
 #include "core/base/check.h"
 #include "core/console/found.h"
 #include "core/http/query.h"
@@ -39,14 +40,14 @@ bool Inquiries::ask(std::uint64_t id, std::string_view topic, std::string_view c
   return true;
 }
 
-bool Inquiries::find(std::uint64_t id, std::string_view topic, std::string_view message_id, std::string token, const Site& site) {
+bool Inquiries::find(std::uint64_t id, const Sought& message, std::string token, const Site& site) {
   if (open_.size() >= kInquiriesMax) return false;
   Inquiry& inquiry = *open_.emplace_back(std::make_unique<Inquiry>());
   inquiry.id = id;
   inquiry.finds_among = std::max<std::uint64_t>({site.desired_brokers, site.places.size(), 1});  // A Pod may be missing.
   const admin::Request request{
       .tag = id,
-      .target = fmt::format("/v1/find?id={}{}", message_id, topic.empty() ? "" : "&topic=" + http::percent_encode(topic)),
+      .target = admin::target_of("/v1/find", {{"id", message.id}, {"unique_id", message.unique_id}, {"topic", message.topic}}),
       .token = std::move(token),
       .response_bytes_max = kStatsBytesMax,
       .connect_ns = kConnectNs,
@@ -109,7 +110,7 @@ void Inquiries::serve() {
     --inquiry.left;
     answer.error = reply->failure();
     answer.lacks_topic = reply->code() == "TOPIC_NOT_FOUND";
-    if (reply->done()) answer.body = std::move(reply->body);
+    (reply->done() ? answer.body : answer.refusal) = std::move(reply->body);
   }
 }
 

@@ -27,7 +27,10 @@ class Inquiries {
   ~Inquiries();  // at_rest()
 
   bool ask(std::uint64_t id, std::string_view topic, std::string_view channel, const std::vector<Place>& places, Now now);
-  bool find(std::uint64_t id, std::string_view topic, std::string_view message_id, std::string token, const Site& site);
+  struct Sought {
+    std::string_view topic, id, unique_id;
+  };
+  bool find(std::uint64_t id, const Sought& message, std::string token, const Site& site);
   struct Done {
     std::uint64_t id;
     ClientsText text;

@@ -2,7 +2,7 @@
 //
 //  I1 The entry with a Topic's exact name wins, and then the one with the longest prefix. Entries never merge.
 //  I2 No entry matches an ephemeral name, and no prefix matches a dead-letter Topic. That has only its source's size limit.
-//  I3 An entry with a schedule, or with a Channel that has a rate or a limit on running jobs, has a home, except under --dev.
+//  I3 An entry with a schedule, with unique IDs, or with a Channel that has a limit, has a home.
 #pragma once
 
 #include <cstdint>
@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "core/base/rate.h"
+#include "core/declared/schedule.h"
 
 namespace rq::declared {
 
@@ -35,15 +36,20 @@ struct Entry {
   std::uint64_t max_backlog_bytes = 0;  // 0 means no limit.
   Overflow overflow = Overflow::refuse;
   std::uint64_t keep_finished_seconds = 0;
-  std::optional<std::uint64_t> ttl_seconds{};  // 0 declares RELIABLE, and without a value nothing is declared.
-  std::vector<Channel> channels{};             // sorted by name
-  std::uint64_t max_defer_seconds = 0;         // of a publish; 0 leaves it to the Broker.
-  std::uint64_t max_lease_seconds = 0;         // of an HTTP worker; likewise
-  std::uint64_t home = 0;                      // a node ID; 0 means any Broker. Under --dev it is always 0.
-  std::string schedule{};                      // as written; empty without one
+  std::optional<std::uint64_t> ttl_seconds{};     // 0 declares RELIABLE, and without a value nothing is declared.
+  std::vector<Channel> channels{};                // sorted by name
+  std::uint64_t max_defer_seconds = 0;            // of a publish; 0 leaves it to the Broker.
+  std::uint64_t max_lease_seconds = 0;            // of an HTTP worker; likewise
+  std::uint64_t home = 0;                         // a node ID; 0 means any Broker. Under --dev it is always 0.
+  std::string schedule{};                         // as written; empty without one
+  std::optional<Schedule> ticks{};                // what it says
+  std::optional<std::uint64_t> unique_seconds{};  // Without a value, the Topic takes no unique IDs.
+  bool on_dev_broker = false;                     // That is every Topic's home.
   bool operator==(const Entry&) const = default;
 
   bool exact() const { return !name.ends_with('*'); }
+  const io::Zone* time_zone() const { return ticks ? ticks->zone() : nullptr; }
+  bool has_home() const { return home != 0 || on_dev_broker; }
   bool at_home_on(std::uint64_t node_id) const { return home == 0 || home == node_id; }
   const Channel* channel(std::string_view channel_name) const;
 };

@@ -56,6 +56,7 @@ Defect defect_of_name(std::string_view name, bool may_be_prefix) {
 Defect defect_without_home(const Entry& entry) {
   constexpr std::string_view kFix = "needs a home for the Topic, such as home = 1, or each Broker would apply it separately";
   if (!entry.schedule.empty()) return fmt::format("its schedule {}", kFix);
+  if (entry.unique_seconds) return fmt::format("a window for unique IDs {}", kFix);
   for (const Channel& channel : entry.channels)
     if (channel.has_limit()) return fmt::format("the limit of Channel \"{}\" {}", channel.name, kFix);
   return std::nullopt;
@@ -146,8 +147,9 @@ class EntryReader {
   Defect finish_entry(const std::string& place, Entry& entry) {
     if (entry.overflow != Overflow::refuse && entry.max_backlog_bytes == 0)
       warn(place + ": overflow has no effect without a size limit");
+    entry.on_dev_broker = reading_.dev;
     if (reading_.dev) entry.home = 0;
-    const Defect defect = reading_.dev || entry.home != 0 ? std::nullopt : defect_without_home(entry);
+    const Defect defect = entry.has_home() ? std::nullopt : defect_without_home(entry);
     return defect ? Defect(fmt::format("{}: home is missing: {}", place, *defect)) : std::nullopt;
   }
 
@@ -159,13 +161,14 @@ class EntryReader {
     return std::nullopt;
   }
 
-  static Defect read_schedule(const Value& value, const std::string& place, Entry& entry) {
+  Defect read_schedule(const Value& value, const std::string& place, Entry& entry) const {
     if (!value.is_string() || value.get_string().empty())
       return fmt::format(R"({}: expected a cron expression such as "*/5 * * * *", found {})", place, shown_value(value));
     if (!entry.exact()) return place + ": only an exact name can have a schedule";
     entry.schedule = std::string_view(value.get_string());
-    if (const auto parsed = Schedule::parse(entry.schedule); !parsed)
-      return fmt::format("{}: {} is invalid: {}", place, shown_value(value), parsed.error());
+    const auto parsed = Schedule::parse(entry.schedule, reading_.zones);
+    if (!parsed) return fmt::format("{}: {} is invalid: {}", place, shown_value(value), parsed.error());
+    entry.ticks = *parsed;
     return std::nullopt;
   }
 

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <charconv>
 #include <chrono>
+#include <cstdlib>
 #include <optional>
 #include <span>
 #include <utility>
@@ -12,11 +13,12 @@
 
 #include "core/base/check.h"
 #include "core/base/text.h"
+#include "core/base/utc.h"
 
 namespace rq::declared {
 namespace {
 
-constexpr std::int64_t kDayMinutes = 24 * 60;
+constexpr std::int64_t kDayMinutes = 24 * 60, kDaySeconds = kDayMinutes * 60;
 constexpr std::int64_t kGapDaysMax = 8 * 366;  // from 29 February 2096 to the next one, in 2104
 constexpr unsigned kLateSunday = 7;
 
@@ -106,23 +108,53 @@ std::expected<CronValues, std::string> cron_values(const CronField& field, std::
   return values;
 }
 
-// TZ=Europe/Berlin or CRON_TZ=UTC anywhere, and Europe/Berlin or UTC as a word too many.
-bool names_time_zone(std::span<const std::string_view> words) {
-  const auto assigns = [](std::string_view word) { return lower(word).find("tz=") != std::string::npos; };
-  if (std::ranges::any_of(words, assigns)) return true;
-  if (words.size() != (words.front().starts_with('@') ? 2 : std::size(kCronFields) + 1)) return false;
-  const char initial = lower(words.back().front());
-  return initial >= 'a' && initial <= 'z' && !cron_values(kCronFields[4], words.back());
-}
+using Words = std::vector<std::string_view>;
 
-std::expected<std::vector<std::string_view>, std::string> cron_words(std::string_view text) {
+std::expected<Words, std::string> words_of(std::string_view text) {
   if (text.size() > Schedule::kTextBytesMax) return std::unexpected(fmt::format("it is over {} bytes", Schedule::kTextBytesMax));
   if (!std::ranges::all_of(text, [](char c) { return c == '\t' || (c >= ' ' && c <= '~'); }))
     return std::unexpected<std::string>("it must be one line of ASCII text");
-  std::vector<std::string_view> words = split_at(text, " \t");
+  Words words = split_at(text, " \t");
   std::erase(words, std::string_view());
-  if (!words.empty() && names_time_zone(words))
-    return std::unexpected<std::string>("schedules are always in UTC, so remove the time zone");
+  return words;
+}
+
+// It takes the zone's name off the words. The result is null without one.
+std::expected<const io::Zone*, std::string> take_zone(Words& words, const io::Zones* zones) {
+  if (std::ranges::any_of(words, [](std::string_view word) { return lower(word).contains("tz="); }))
+    return std::unexpected<std::string>("the time zone comes last, as in \"30 2 * * * Europe/Berlin\"");
+  if (words.empty() || words.size() != (words.front().starts_with('@') ? 2 : std::size(kCronFields) + 1)) return nullptr;
+  const std::string_view name = words.back();
+  const char initial = lower(name.front());
+  if (initial == '+' || initial == '-')
+    return std::unexpected<std::string>("an offset knows no daylight saving, so name a time zone such as Europe/Berlin");
+  if (initial < 'a' || initial > 'z' || cron_values(kCronFields[4], name)) return nullptr;  // a sixth field
+  const io::Zone* zone = zones != nullptr ? zones->find(name) : nullptr;
+  if (zone == nullptr)
+    return std::unexpected(
+        fmt::format("the time zone \"{}\" is unknown; name one such as Europe/Berlin, or update the package tzdata", name));
+  words.pop_back();
+  return zone;
+}
+
+// The latest local time that the clocks have shown so far. It stands still while they repeat themselves.
+std::int64_t furthest_local(const io::Zone& zone, std::int64_t time) {
+  io::Zone::Period period = zone.period_at(time);
+  std::int64_t furthest = time + period.offset;
+  while (period.begin > time - 2 * kDaySeconds) {
+    period = zone.period_at(period.begin - 1);
+    furthest = std::max(furthest, period.end - 1 + period.offset);
+  }
+  return furthest;
+}
+
+std::int64_t first_reached(const io::Zone& zone, std::int64_t local) {
+  io::Zone::Period period = zone.period_at(local - kDaySeconds);
+  while (local - period.offset >= period.end) period = zone.period_at(period.end);
+  return std::max(period.begin, local - period.offset);
+}
+
+std::expected<Words, std::string> five_fields(Words words) {
   if (!words.empty() && words.front().starts_with('@')) {
     for (const auto& [shorthand, fields] : kShorthands)
       if (words.size() == 1 && equal_ignoring_case(words.front(), shorthand)) return split_at(fields, " ");
@@ -135,8 +167,12 @@ std::expected<std::vector<std::string_view>, std::string> cron_words(std::string
 
 }  // namespace
 
-std::expected<Schedule, std::string> Schedule::parse(std::string_view text) {
-  const auto words = cron_words(text);
+std::expected<Schedule, std::string> Schedule::parse(std::string_view text, const io::Zones* zones) {
+  auto all_words = words_of(text);
+  if (!all_words) return std::unexpected(all_words.error());
+  const auto zone = take_zone(*all_words, zones);
+  if (!zone) return std::unexpected(zone.error());
+  const auto words = five_fields(std::move(*all_words));
   if (!words) return std::unexpected(words.error());
   CronValues fields[std::size(kCronFields)];
   for (std::size_t i = 0; i < std::size(fields); ++i) {
@@ -151,6 +187,7 @@ std::expected<Schedule, std::string> Schedule::parse(std::string_view text) {
   schedule.days_ = days.bits;
   schedule.months_ = months.bits;
   schedule.weekdays_ = weekdays.bits;
+  schedule.zone_ = *zone;
   schedule.either_day_ = !days.unrestricted && !weekdays.unrestricted;
   if (!schedule.has_a_date()) return std::unexpected<std::string>("it never fires, because none of its months has such a day");
   return schedule;
@@ -187,7 +224,43 @@ std::int64_t Schedule::search(std::int64_t minute, int direction) const {
   }
 }
 
-std::int64_t Schedule::next(std::int64_t after) const { return search(floor_divide(after, 60) + 1, 1); }
-std::int64_t Schedule::latest(std::int64_t until) const { return search(floor_divide(until, 60), -1); }
+std::int64_t Schedule::next_local(std::int64_t after) const { return search(floor_divide(after, 60) + 1, 1); }
+std::int64_t Schedule::latest_local(std::int64_t until) const { return search(floor_divide(until, 60), -1); }
+
+bool Schedule::follows_real_time() const { return hours_ == (std::uint64_t{1} << 24) - 1; }
+
+std::int64_t Schedule::next(std::int64_t after) const {
+  if (zone_ == nullptr) return next_local(after);
+  if (!follows_real_time()) return first_reached(*zone_, next_local(furthest_local(*zone_, after)));  // I3
+  for (;;) {
+    const io::Zone::Period period = zone_->period_at(after + 1);
+    const std::int64_t tick = next_local(after + period.offset) - period.offset;
+    if (tick < period.end) return tick;
+    after = period.end - 1;
+  }
+}
+
+std::int64_t Schedule::latest(std::int64_t until) const {
+  if (zone_ == nullptr) return latest_local(until);
+  if (!follows_real_time()) return first_reached(*zone_, latest_local(furthest_local(*zone_, until)));
+  for (;;) {
+    const io::Zone::Period period = zone_->period_at(until);
+    const std::int64_t tick = latest_local(until + period.offset) - period.offset;
+    if (tick >= period.begin) return tick;
+    until = period.begin - 1;
+  }
+}
+
+// Where the clocks jump to midnight, a skipped time gets the offset from before the jump.
+std::string Schedule::text_of(std::int64_t tick) const {
+  if (zone_ == nullptr) return rfc3339_seconds(tick);
+  std::int64_t offset = zone_->period_at(tick).offset;
+  if (floor_divide(latest_local(tick + offset), kDaySeconds) != floor_divide(tick + offset, kDaySeconds))
+    offset = zone_->period_at(tick - 1).offset;
+  std::string text = rfc3339_seconds(tick + offset);
+  text.pop_back();
+  const std::int64_t minutes = std::abs(offset) / 60;
+  return fmt::format("{}{}{:02}:{:02}", text, offset < 0 ? '-' : '+', minutes / 60, minutes % 60);
+}
 
 }  // namespace rq::declared

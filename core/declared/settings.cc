@@ -41,10 +41,14 @@ constexpr Setting<Entry> kEntrySettings[] = {
     numeric_setting<Entry, &Entry::home>(
         "home", "home", Kind::node,
         "The node ID of the only Broker that accepts the Topic's publishes, such as 1. Publishes wait while that Broker is away. "
-        "A schedule and a Channel's limits need it."),
+        "A schedule, unique IDs and a Channel's limits need it."),
+    numeric_setting<Entry, &Entry::unique_seconds>(
+        "unique_seconds", "uniqueSeconds", Kind::duration,
+        "Lets publishes name their jobs with unique IDs. An ID is taken until its job is finished, and for at least this long "
+        "after the publish, such as 0 or 24h. The Topic needs a home."),
     {"schedule", "schedule", Kind::schedule,
-     "A cron expression in UTC, such as @daily or 30 2 * * MON-FRI. The home publishes one message for each tick, with the "
-     "tick's time as its body. A prefix cannot have it."},
+     "A cron expression such as @daily or 30 2 * * MON-FRI, in UTC unless a time zone such as Europe/Berlin follows it. The home "
+     "publishes one message for each tick, with the tick's time as its body. A prefix cannot have it."},
     {"channels", "channels", Kind::channels, "The Channels that every Broker creates with the Topic."},
 };
 

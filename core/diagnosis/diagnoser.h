@@ -58,6 +58,7 @@ class Diagnoser {
   bool refuses_subscription(std::string_view topic, std::string_view channel) const;
   void judge_names(std::span<const ProxyReport> proxies, std::vector<Finding>& out) const;
   std::optional<Finding> judge_declared(const BrokerReport& broker) const;
+  std::optional<Finding> judge_unique_ids(const BrokerReport& broker) const;
   std::optional<Finding> judge_evictions(const BrokerReport& broker) const;
   void judge_homes(std::vector<Finding>& out) const;
   void judge_strays(const Topic& topic);

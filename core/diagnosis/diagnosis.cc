@@ -28,6 +28,7 @@ constexpr std::string_view kWarningsByHarm[] = {"history_shortened",
                                                 "disk_filling",
                                                 "topic_filling",
                                                 "gaps_filling",
+                                                "unique_ids_filling",
                                                 "users_file_invalid",
                                                 "users_file_differs",
                                                 "topics_file_invalid",
@@ -93,8 +94,8 @@ std::vector<Finding> Diagnoser::run(std::span<const ProxyReport> proxies) {
     for (std::optional<Finding> finding :
          {judge_return(broker), judge_stall(broker), judge_speed(broker), judge_loop(broker), judge_timestamps(broker),
           judge_fences(broker), judge_broker(broker), judge_disk(broker), judge_extension(broker), judge_evictions(broker),
-          judge_declared(broker), judge_level(broker), judge_topics_file(broker), judge_admission(broker),
-          judge_users_file(broker)})
+          judge_declared(broker), judge_unique_ids(broker), judge_level(broker), judge_topics_file(broker),
+          judge_admission(broker), judge_users_file(broker)})
       if (finding) out.push_back(std::move(*finding));
   judge_homes(out);
   judge_requests(out);

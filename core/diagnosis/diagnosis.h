@@ -42,12 +42,13 @@ struct Options {
 
 inline constexpr std::string_view kCritical = "critical", kWarning = "warning";  // An outage or a loss is critical.
 // The codes that can be critical. scripts/alerts demands an alert of the chart for each.
-inline constexpr std::string_view kCriticalCodes[] = {
-    "admits_nobody",         "broker_fences_stale",  "broker_frozen",       "broker_not_ready",
-    "broker_returned_empty", "broker_unreachable",   "certificate_expired", "certificate_lacks_name",
-    "discovery_unreachable", "disk_pressure",        "home_unavailable",    "messages_evicted",
-    "proxy_unreachable",     "proxy_without_broker", "publishes_refused",   "storage_stalled",
-    "storage_unhealthy",     "topic_dropping",       "topic_full",          "topics_not_created"};
+inline constexpr std::string_view kCriticalCodes[] = {"admits_nobody",       "broker_fences_stale",    "broker_frozen",
+                                                      "broker_not_ready",    "broker_returned_empty",  "broker_unreachable",
+                                                      "certificate_expired", "certificate_lacks_name", "discovery_unreachable",
+                                                      "disk_pressure",       "home_unavailable",       "messages_evicted",
+                                                      "proxy_unreachable",   "proxy_without_broker",   "publishes_refused",
+                                                      "storage_stalled",     "storage_unhealthy",      "topic_dropping",
+                                                      "topic_full",          "topics_not_created",     "unique_ids_filling"};
 
 struct Finding {
   std::string_view severity, code;  // docs/reference/alerts.md lists the codes

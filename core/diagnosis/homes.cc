@@ -66,6 +66,22 @@ void Diagnoser::judge_homes(std::vector<Finding>& out) const {
                         "brokers"));
 }
 
+std::optional<Finding> Diagnoser::judge_unique_ids(const BrokerReport& broker) const {
+  constexpr std::uint64_t kRequestIdsEndPercent = 50;
+  const std::uint64_t percent = broker.health != nullptr ? broker.health->unique_percent : 0;
+  if (percent < kRequestIdsEndPercent) return std::nullopt;
+  const Text effect = percent >= 100 ? say("it refuses new ones", "它会拒绝新的唯一 ID")
+                                     : say("a library's retry can store a job without one twice",
+                                           "客户端库重试时，没有唯一 ID 的任务可能被存入两次");
+  return about(
+      broker, percent >= 100 ? kCritical : kWarning, "unique_ids_filling",
+      say("its unique IDs take {}% of their memory, so {}; let the workers catch up, shorten unique_seconds, or raise "
+          "limits.node_unique_bytes",
+          "其唯一 ID 已占用内存预算的 {}%，因此{}；请让消费者赶上进度、缩短 unique_seconds，或提高 limits.node_unique_bytes",
+          percent, effect),
+      fmt::format("topics --broker {}", broker.name));
+}
+
 void Diagnoser::judge_strays(const Topic& topic) {
   if (!topic.declared || topic.declared->home == 0) return;
   std::vector<std::string_view> owners;

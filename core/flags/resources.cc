@@ -31,6 +31,7 @@ broker::ConfigFile fitted_keys(const broker::Config& config, const Resources& re
   lower("limits.node_delivery_inflight_messages", limits.node_delivery_inflight_messages, shares.delivery_messages);
   lower("limits.node_ephemeral_bytes", limits.node_ephemeral_bytes, memory / 4);
   lower("limits.node_gap_bytes", limits.node_gap_bytes, memory / 4);
+  lower("limits.node_unique_bytes", limits.node_unique_bytes, memory / 4);
 
   // A power of two, so that the journal is not written anew whenever the free space has changed a little.
   const std::uint64_t space = std::max(resources.space_bytes.value_or(UINT64_MAX), kSpaceBytesMin);

@@ -10,8 +10,9 @@ namespace rq::nsq {
 namespace {
 
 // In the order of Subcode.
-constexpr std::string_view kSubcodeNames[] = {"",        "topic_full",         "too_many_delays", "fenced",
-                                              "opening", "no_room_for_copies", "not_home",        "pulling_off"};
+constexpr std::string_view kSubcodeNames[] = {"",         "topic_full",  "too_many_delays",
+                                              "fenced",   "opening",     "no_room_for_copies",
+                                              "not_home", "pulling_off", "too_many_unique_ids"};
 
 }  // namespace
 

@@ -24,13 +24,14 @@ inline bool is_rejection(std::string_view error) {
 // What an error's code leaves open, and another program needs to know.
 enum class Subcode : std::uint8_t {
   none,
-  topic_full,          // of E_THROTTLED. The Topic is at its size limit on this Broker, which still accepts every other Topic.
-  too_many_delays,     // Likewise, but the Broker refuses only the delayed publishes of this Topic.
-  fenced,              // of E_PUB_FAILED and its like. The publish is not stored, but every other Broker would refuse it too.
-  opening,             // of an HTTP 503 E_STORAGE that precedes every write
-  no_room_for_copies,  // of E_THROTTLED, for a move or a redrive of dead letters
-  not_home,            // of E_THROTTLED. Only the Topic's home takes its publishes, and its node ID comes with the subcode.
-  pulling_off,         // of the HTTP 403 for a worker's request
+  topic_full,           // of E_THROTTLED. The Topic is at its size limit on this Broker, which still accepts every other Topic.
+  too_many_delays,      // Likewise, but the Broker refuses only the delayed publishes of this Topic.
+  fenced,               // of E_PUB_FAILED and its like. The publish is not stored, but every other Broker would refuse it too.
+  opening,              // of an HTTP 503 E_STORAGE that precedes every write
+  no_room_for_copies,   // of E_THROTTLED, for a move or a redrive of dead letters
+  not_home,             // of E_THROTTLED. Only the Topic's home takes its publishes, and its node ID comes with the subcode.
+  pulling_off,          // of the HTTP 403 for a worker's request
+  too_many_unique_ids,  // of E_THROTTLED. The Broker refuses only publishes with new unique IDs.
 };
 std::string_view name_of(Subcode subcode);     // empty for none
 Subcode subcode_named(std::string_view name);  // none for an unknown one

@@ -17,12 +17,13 @@ constexpr std::int64_t kSecretNs = 200 * kMillisecond;  // until a Secret is kno
 }  // namespace
 
 Controller::Controller(io::Host& host, kube::Client& client, Cache& cache, TokenSource& tokens, users::FileParser users_parser,
-                       std::string queue)
+                       const io::Zones* zones, std::string queue)
     : host_(host),
       client_(client),
       cache_(cache),
       token_source_(tokens),
       users_parser_(users_parser),
+      zones_(zones),
       interview_(host),
       queue_(std::move(queue)) {}
 
@@ -225,6 +226,7 @@ Observation Controller::look(Now now) {
   out.new_tokens = new_tokens_;
   out.fresh = fresh_;
   out.users_parser = users_parser_;
+  out.zones = zones_;
   out.refusal = absent_brokers_.refusal.value_or("");
   out.proxy_refusal = absent_proxies_.refusal.value_or("");
   out.admitted = &admitted_;

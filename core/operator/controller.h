@@ -30,7 +30,7 @@ class Controller {
   static constexpr std::int64_t kMissingNs = 10 * kSecond;  // a Pod that is replaced is there again by then
 
   Controller(io::Host& host, kube::Client& client, Cache& cache, TokenSource& tokens, users::FileParser users_parser,
-             std::string queue);
+             const io::Zones* zones, std::string queue);
 
   void wake(Now now);  // something changed: the next pass comes soon
   // --- the turn
@@ -106,6 +106,7 @@ class Controller {
   Cache& cache_;
   TokenSource& token_source_;
   const users::FileParser users_parser_;
+  const io::Zones* const zones_;
   Interview interview_;
   const std::string queue_;
 

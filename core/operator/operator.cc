@@ -102,7 +102,7 @@ void Operator::look_after_queues(Now now) {
   for (const auto& [name, object] : cache_.queues()) {
     auto& controller = controllers_[name];
     if (controller == nullptr)
-      controller = std::make_unique<Controller>(host_, client_, cache_, tokens_, options_.users_parser, name);
+      controller = std::make_unique<Controller>(host_, client_, cache_, tokens_, options_.users_parser, options_.zones, name);
   }
   // What a person changed, or a Pod that became ready, is worth a pass before its time.
   if (queue_changes_ == cache_.queue_changes() && pod_changes_ == cache_.pod_changes()) return;

@@ -22,6 +22,7 @@ struct Options {
   std::string token_seed;         // from the kernel's random numbers
   bool whole_cluster = true;      // it may read what is outside of its namespace
   users::FileParser users_parser = nullptr;
+  const io::Zones* zones = nullptr;
 };
 
 class Operator final : public io::Program {

@@ -11,6 +11,7 @@
 #include "core/base/host_port.h"
 #include "core/base/json_writer.h"
 #include "core/base/text.h"
+#include "core/proxy/unique_id_rules.h"
 
 namespace rq::proxy {
 namespace {
@@ -214,6 +215,8 @@ void Forwarder::forward(Exchange& exchange, Now now) {
   if (exchange.route == HttpRoute::only_broker || (exchange.route != HttpRoute::publish && !exchange.safe))
     exchange.caller = server_.peer(exchange.id);
   if (server_.request(exchange.id).has_body()) exchange.body = server_.body(exchange.id);
+  if ((exchange.route == HttpRoute::cancel || exchange.route == HttpRoute::find) && has_unique_id(exchange.target))
+    return forward_by_unique_id(exchange, now);
   if (exchange.route == HttpRoute::cancel) return forward_cancel(exchange, now);
   if (exchange.route == HttpRoute::find) return forward_find(exchange, now);
   if (is_pull(exchange.route)) return forward_pull(exchange, now);
@@ -252,7 +255,7 @@ void Forwarder::forward_cancel(Exchange& exchange, Now now) {
     exchange.results.push_back({join_host_port(part.broker.address, part.broker.http_port)});
     start_attempt(exchange, part.broker, true, now);
   }
-  conclude_fan_out(exchange);
+  conclude_fan_out(exchange, now);
 }
 
 // --- its response

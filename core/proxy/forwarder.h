@@ -95,7 +95,7 @@ class Forwarder {
     http::ExchangeId id = http::ExchangeId::none;
     HttpRoute route = HttpRoute::own;
     http::Target target;
-    std::string topic;   // of a publish
+    std::string topic;   // of a publish, or of a request by unique ID
     std::string caller;  // of an administrative request or a denied publish, for the log
     int status = 0;      // of the response
     bool safe = false;
@@ -116,6 +116,7 @@ class Forwarder {
     std::size_t listed_receipts = 0;        // of a request with `receipts`
     bool at_lost_broker = false;            // of a receipt: the address may be another Broker's by now
     std::unique_ptr<CancelPlan> cancel;
+    bool by_unique_id = false, asked_all = false;  // of a cancel or a lookup (unique_id_rules.h)
     std::uint64_t results_charge = 0;
   };
   struct Attempt {
@@ -152,6 +153,9 @@ class Forwarder {
   static http::Response home_is_away(std::uint64_t home);
   void wait_for_home(Exchange& exchange, std::uint64_t home);
   void dispatch_home_queues(Instant began_before, Now now);
+  void forward_by_unique_id(Exchange& exchange, Now now);
+  void ask_by_unique_id(Exchange& exchange, const wire::Producer& broker, Now now);
+  void advance_by_unique_id(Exchange& exchange, Now now);
 
   // forwarder_attempts.cc
   std::uint64_t home_of(const Exchange& exchange) {
@@ -174,7 +178,7 @@ class Forwarder {
                     Now now);
   void on_failure(Exchange& exchange, std::size_t number, const http::CallFailure& failure, Now now);
   void on_failed_handshake(Exchange& exchange, std::size_t number, const http::CallFailure& failure, Now now);
-  void conclude_fan_out(Exchange& exchange);
+  void conclude_fan_out(Exchange& exchange, Now now);
 
   io::Host& host_;
   const Inventory& inventory_;

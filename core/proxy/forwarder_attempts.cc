@@ -26,7 +26,9 @@ bool is_draining(const http::Response& response) {
 Setback setback_of(const Rejection& rejection, int status) {
   if (rejection.home != 0) return Setback::not_home;
   if (rejection.subcode == nsq::Subcode::topic_full) return Setback::topic_full;
-  if (rejection.subcode == nsq::Subcode::too_many_delays) return Setback::too_many_delays;
+  // Either limit spares the Broker's other publishes.
+  if (rejection.subcode == nsq::Subcode::too_many_delays || rejection.subcode == nsq::Subcode::too_many_unique_ids)
+    return Setback::too_many_delays;
   return status == 503 ? Setback::unavailable : Setback::refused;
 }
 
@@ -165,7 +167,8 @@ void Forwarder::start_attempt(Exchange& exchange, const wire::Producer& broker, 
   call.repeatable = exchange.safe;
   call.limits.connect_ns = last ? kLastConnectNs : kConnectNs;
   call.limits.all_ns = exchange.route == HttpRoute::publish ? slowness::kLongestCommitNs : kRequestNs;
-  if (has_one_broker(exchange.route)) call.limits.all_ns = kReceiptNs;
+  const bool is_one_of_many = exchange.asked_all && broker.node_id != balancer_.homes().of(exchange.topic);
+  if (has_one_broker(exchange.route) || is_one_of_many) call.limits.all_ns = kReceiptNs;
   if (exchange.tls) broker_tls_.secure(call, broker);
   const http::CallId id = client_.start(std::move(call), now);
   attempts_.emplace(id, Attempt{exchange.id, exchange.tried.size(), {}, 0});
@@ -257,12 +260,13 @@ void Forwarder::on_response(Exchange& exchange, std::size_t number, http::Respon
   const wire::Producer& broker = exchange.tried[number];
   if (exchange.tls) broker_tls_.on_response(join_host_port(broker.address, broker.http_port));
   if (!exchange.results.empty()) {
-    if (!exchange.cancel) response.body.resize(std::min<std::size_t>(response.body.size(), kSmallAnswerBytes));
+    if (!exchange.cancel && !exchange.by_unique_id)
+      response.body.resize(std::min<std::size_t>(response.body.size(), kSmallAnswerBytes));
     response.body.shrink_to_fit();
     exchange.results_charge += response.body.size();
     gathered_bytes_ += response.body.size();
     exchange.results[number].response = std::move(response);
-    return conclude_fan_out(exchange);
+    return conclude_fan_out(exchange, now);
   }
   if (exchange.route == HttpRoute::receipt) return on_receipt_response(exchange, std::move(response));
   if (exchange.route == HttpRoute::find) return on_find_response(exchange, std::move(response));
@@ -315,7 +319,7 @@ void Forwarder::on_failure(Exchange& exchange, std::size_t number, const http::C
   if (!exchange.results.empty()) {
     exchange.results[number].failure = failure.reason;
     exchange.results[number].in_doubt = arrived;
-    return conclude_fan_out(exchange);
+    return conclude_fan_out(exchange, now);
   }
   exchange.setbacks.add(arrived && !exchange.safe ? Setback::unanswered : Setback::unreachable);
   if (!may_try(exchange, true, now.mono)) return;
@@ -339,7 +343,7 @@ void Forwarder::on_failed_handshake(Exchange& exchange, std::size_t number, cons
   if (failure.reason == http::kTimedOut) balancer_.suspect(broker);
   if (!exchange.results.empty()) {
     exchange.results[number].failure = failure.reason;
-    return conclude_fan_out(exchange);
+    return conclude_fan_out(exchange, now);
   }
   if (has_one_broker(exchange.route)) return respond(exchange, pull::unavailable(cause));
   if (broker_tls_.fails_everywhere(now.mono)) exchange.setbacks.add(Setback::refused);
@@ -347,7 +351,8 @@ void Forwarder::on_failed_handshake(Exchange& exchange, std::size_t number, cons
   dispatch_or_wait(exchange, now);
 }
 
-void Forwarder::conclude_fan_out(Exchange& exchange) {
+void Forwarder::conclude_fan_out(Exchange& exchange, Now now) {
+  if (exchange.by_unique_id) return advance_by_unique_id(exchange, now);
   if (!exchange.calls.empty()) return;
   respond(exchange,
           exchange.cancel ? merge_cancel(std::move(*exchange.cancel), exchange.results) : merge_results(exchange.results));

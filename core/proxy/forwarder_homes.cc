@@ -1,10 +1,14 @@
-// Publishes to a Topic that has a home: where they go, and how they wait for it without holding up other Topics.
+// Requests for a Topic that has a home: where they go, and how publishes wait for it without holding up other Topics.
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <utility>
 
+#include "core/base/host_port.h"
 #include "core/base/probe.h"
 #include "core/proxy/forwarder.h"
+#include "core/proxy/node_ids.h"
+#include "core/proxy/unique_id_rules.h"
 
 namespace rq::proxy {
 
@@ -46,6 +50,35 @@ void Forwarder::dispatch_home_queues(Instant began_before, Now now) {
     }
   }
   std::erase_if(home_queues_, [](const auto& entry) { return entry.second.empty(); });
+}
+
+// --- a cancel or a lookup by unique ID
+
+void Forwarder::forward_by_unique_id(Exchange& exchange, Now now) {
+  if (auto refusal = refusal_of_shared_node_id(inventory_)) return respond(exchange, std::move(*refusal));
+  exchange.by_unique_id = true;
+  exchange.topic = topic_of(exchange.target);
+  if (const wire::Producer* home = broker_of(balancer_.homes().of(exchange.topic), inventory_))
+    ask_by_unique_id(exchange, *home, now);
+  advance_by_unique_id(exchange, now);
+}
+
+void Forwarder::ask_by_unique_id(Exchange& exchange, const wire::Producer& broker, Now now) {
+  const bool was_asked = std::ranges::contains(exchange.tried, broker.node_id, &wire::Producer::node_id);
+  if (was_asked || balancer_.leases(Port::http).of(broker) >= kAttemptsPerBrokerMax) return;
+  exchange.results.push_back({join_host_port(broker.address, broker.http_port)});
+  start_attempt(exchange, broker, true, now);
+}
+
+void Forwarder::advance_by_unique_id(Exchange& exchange, Now now) {
+  if (!server_.alive(exchange.id)) return end(exchange);
+  const UniqueIdResults asked{exchange.tried, exchange.results};
+  if (const std::uint64_t home = asked.home(); home != 0 && home != balancer_.homes().of(exchange.topic))
+    balancer_.homes().note(exchange.topic, home, now.mono);
+  if (const http::Response* response = asked.decisive()) return respond(exchange, *response);
+  if (exchange.calls.empty() && !std::exchange(exchange.asked_all, true))
+    for (const wire::Producer& broker : inventory_.known()) ask_by_unique_id(exchange, broker, now);
+  if (exchange.calls.empty()) respond(exchange, UniqueIdResults{exchange.tried, exchange.results}.merged());
 }
 
 }  // namespace rq::proxy

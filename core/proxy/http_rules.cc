@@ -54,7 +54,8 @@ std::string find_long_line(std::string_view text, std::uint64_t bytes_max) {
 }
 
 // A count, then the size and the bytes of each message. Its attributes don't count, and their form begins with four more bytes.
-std::string find_long_entry(ConstBuf body, std::uint64_t bytes_max, bool has_attributes) {
+std::string find_long_entry(ConstBuf body, std::uint64_t bytes_max, std::string_view form) {
+  const bool has_attributes = form == "attributes" || form == "unique";
   if (has_attributes) body = body.subspan(std::min<std::size_t>(body.size(), 4));
   if (body.size() < 4) return {};
   const std::uint32_t count = load32(body.data());
@@ -62,6 +63,7 @@ std::string find_long_entry(ConstBuf body, std::uint64_t bytes_max, bool has_att
     const std::uint64_t size = load32(body.data() + at);
     std::string_view rest = text_of(body.subspan(at + 4));
     if (has_attributes) take_attributes(rest);
+    if (form == "unique") take_short_text(rest);
     const std::uint64_t attribute_bytes = body.size() - (at + 4) - rest.size();
     if (size > bytes_max + attribute_bytes)
       return fmt::format("message {} of {} ({} bytes)", number, count, size - attribute_bytes);
@@ -150,7 +152,7 @@ std::string find_long_message(const http::Target& target, ConstBuf body, std::ui
   const auto query = http::Query::parse(target.query);
   const std::string* binary = query ? query->find("binary") : nullptr;
   const bool lines = binary == nullptr || *binary == "0" || *binary == "false";
-  return lines ? find_long_line(text_of(body), bytes_max) : find_long_entry(body, bytes_max, *binary == "attributes");
+  return lines ? find_long_line(text_of(body), bytes_max) : find_long_entry(body, bytes_max, *binary);
 }
 
 std::string topic_of(const http::Target& target) {

@@ -102,7 +102,7 @@ bool Engine::is_changing(std::string_view topic, std::string_view channel) const
 }
 
 Outcome Engine::publish(std::string_view topic, std::vector<Slice> bodies, std::int64_t defer_ms, WaiterId waiter, Now now,
-                        Source source, std::span<const Attributes> attributes) {
+                        Source source, std::span<const Attributes> attributes, PublishNames names) {
   Impl& impl = *impl_;
   if (!impl.shared.serving()) return impl.shared.check_open();
   if (!nsq::valid_name(topic)) return {Code::bad_topic_name, {}};
@@ -122,9 +122,8 @@ Outcome Engine::publish(std::string_view topic, std::vector<Slice> bodies, std::
   if (defer_ms < 0 || (defer_ms > 0 && defer_ms > defer_ms_max(topic))) return {Code::batch_too_large, "delay out of range"};
   Topic* found = impl.topics.find(topic);
   const declared::Entry* entry = found != nullptr ? found->declared.entry() : impl.shared.entry_of(topic);
-  if (source == Source::client && entry != nullptr && !entry->at_home_on(impl.options.node_id))
-    return {Code::not_home, "topic's home is Broker " + std::to_string(entry->home), Limit::none,
-            static_cast<std::uint16_t>(entry->home)};
+  if (!names.ids.empty() && (entry == nullptr || !entry->unique_seconds)) return lacks_unique_seconds(topic);
+  if (source == Source::client && entry != nullptr && !entry->at_home_on(impl.options.node_id)) return away_from_home(*entry);
   if (found == nullptr) {
     if (Outcome allowed = impl.topics.check_creation(topic, true); !allowed.ok()) return allowed;
   } else {
@@ -136,7 +135,10 @@ Outcome Engine::publish(std::string_view topic, std::vector<Slice> bodies, std::
   if (found == nullptr) found = &impl.topics.create(std::string(topic));
   if (commits) found->publisher.use_worker(now.mono);
   if (envelopes > 0) storage::add_envelopes(bodies, attributes);
-  found->publisher.add({waiter, std::move(bodies), defer_ms, encoded, now.mono});
+  Publish request{waiter, std::move(bodies), defer_ms, encoded, now.mono};
+  if (entry != nullptr && entry->has_home() && (names.request || !names.ids.empty()))
+    request.naming = std::make_unique<Naming>(std::move(names));
+  found->publisher.add(std::move(request));
   return {};
 }
 

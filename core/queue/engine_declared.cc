@@ -26,6 +26,14 @@ WallTime Engine::last_timestamp(std::string_view topic) const {
   return {found != nullptr && found->disk() != nullptr ? found->disk()->last_timestamp_ns() : 0};
 }
 
+const std::optional<storage::SavedSchedules>& Engine::saved_schedules() const { return impl_->schedules.saved(); }
+void Engine::save_schedules(storage::SavedSchedules schedules) { impl_->schedules.save(std::move(schedules)); }
+
+std::uint64_t Engine::home_of(std::string_view topic) const {
+  const declared::Entry* entry = impl_->shared.entry_of(topic);
+  return entry == nullptr ? 0 : entry->on_dev_broker ? impl_->options.node_id : entry->home;
+}
+
 bool Engine::is_a_home() const {
   return std::ranges::count(impl_->shared.declarations.entries(), impl_->options.node_id, &declared::Entry::home) > 0;
 }

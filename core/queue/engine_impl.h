@@ -21,6 +21,7 @@
 #include "core/queue/jobs/owners_file.h"
 #include "core/queue/jobs/peeks.h"
 #include "core/queue/jobs/saved_leases.h"
+#include "core/queue/jobs/schedule_file.h"
 #include "core/queue/jobs/scrub.h"
 #include "core/queue/jobs/snapshots.h"
 #include "core/queue/jobs/transfers.h"
@@ -49,6 +50,7 @@ struct Engine::Impl {
   Finds finds{shared, topics, letter_log};
   DeadLetters dead_letters{shared, topics, letter_log};
   HistoryFile histories{shared, topics};
+  ScheduleFile schedules{shared};
   FollowingMarker following{shared};
   OwnersFile owners_file{shared, topics};
   SavedLeases leases{shared, topics};
@@ -61,9 +63,9 @@ struct Engine::Impl {
   Management management{shared, topics, statistics};
   Administration administration{shared, topics};
   // Only Engine::advance names them again, since their order in a turn matters.
-  const std::array<Job*, 19> jobs{&origins,        &errors,    &cancels,    &finds,       &histories, &sweep,      &dead_letters,
-                                  &peeks,          &transfers, &compaction, &scrub,       &summaries, &statistics, &management,
-                                  &administration, &leases,    &following,  &owners_file, &letter_log};
+  const std::array<Job*, 20> jobs{&origins,        &errors,    &cancels,    &finds,       &histories,  &sweep,      &dead_letters,
+                                  &peeks,          &transfers, &compaction, &scrub,       &summaries,  &statistics, &management,
+                                  &administration, &leases,    &following,  &owners_file, &letter_log, &schedules};
 
   // --- calls
   bool well_formed(std::string_view topic, const Operation& operation);  // Otherwise it has been refused.

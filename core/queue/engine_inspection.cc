@@ -41,6 +41,11 @@ void Engine::peek(PeekRequest request, WaiterId waiter) {
   impl_->peeks.request(std::move(request), waiter);
 }
 
+std::expected<MessageId, Outcome> Engine::job_named(std::string_view topic, const storage::UniqueHash& unique_id) const {
+  if (Outcome refused = impl_->check_call(topic, std::nullopt); !refused.ok()) return std::unexpected(std::move(refused));
+  return queue::job_named(impl_->shared, topic, impl_->topics.live(topic), unique_id);
+}
+
 void Engine::find(std::string topic, MessageId id, WaiterId waiter) {
   const bool searches_all = topic.empty() && impl_->shared.serving();
   if (Outcome refused = searches_all ? Outcome{} : impl_->check_call(topic, std::nullopt); !refused.ok())

@@ -83,6 +83,7 @@ void Engine::advance(Now now) {
   if (impl.shared.state == EngineState::opening) impl.settle_opening(now);
   impl.serve_waiting(now);
   impl.histories.advance(now);
+  impl.schedules.advance(now);
   impl.following.advance(now);
   impl.owners_file.advance(now);
   impl.peeks.advance(now);
@@ -138,7 +139,8 @@ void Engine::set_frozen(bool frozen) {
 
 bool Engine::ready_for_a_copy() const {
   return impl_->shared.committer.journal_empty() && impl_->compaction.idle() && impl_->dead_letters.idle() &&
-         impl_->letter_log.idle() && impl_->origins.idle() && impl_->errors.idle();
+         impl_->letter_log.idle() && impl_->origins.idle() && impl_->errors.idle() &&
+         std::ranges::none_of(impl_->topics, [](const auto& entry) { return entry.second->unique_log.rewriting(); });
 }
 
 void Engine::set_volume_room(VolumeRoom room) { impl_->shared.copies.on_reading(room); }
@@ -176,7 +178,7 @@ void Engine::Impl::discard(Now now) {
 // What expired while nobody looked goes before anybody can see it.
 void Engine::Impl::settle_opening(Now now) {
   if (!dead_letters.replayed() || !histories.loaded() || !letter_log.loaded() || shared.fault) return;
-  if (!following.loaded() || !owners_file.loaded()) return;
+  if (!following.loaded() || !owners_file.loaded() || !schedules.loaded()) return;
   std::erase_if(unsettled, [&](TopicId id) {
     Topic* topic = topics.find(id);
     if (topic == nullptr) return true;
@@ -193,6 +195,7 @@ void Engine::Impl::settle_opening(Now now) {
   scrub.schedule(collection.next_at());
   other_owners.open(now);
   owners_file.restore(now);
+  for (const auto& [name, topic] : topics) topic->unique.forget_all_free(now);  // Only now are all its Channels known.
   shared.state = EngineState::open;
   shared.reserve.set_patient(true);
 }
@@ -221,8 +224,9 @@ void Engine::Impl::recovered() {
   for (const auto& [name, topic] : topics) topic->limit.adopt();  // A dead-letter Topic may have come before its source.
   sweep.restart();
   histories.load();
+  schedules.load();
   following.load();
-  owners_file.load();
+  if (options.follows_owners || options.may_follow_pollers) owners_file.load();
   origins.load();
   errors.load();
   letter_log.load(image.without_manifest);
@@ -250,7 +254,7 @@ void Engine::Impl::take_advances(Now now) {
     Topic* topic = topics.find(TopicId{advance.owner});
     if (topic == nullptr) continue;
     topic->prefetch();
-    if (advance.role == storage::Committer::Role::wal) topic->mark();  // its log of cancellations
+    if (advance.role == storage::Committer::Role::wal) topic->mark();  // its log of cancellations or of unique IDs
     if (topic->disk() != nullptr && topic->disk()->active_log() == advance.log) answered += topic->publisher.on_advance(now);
   }
   advances.clear();

@@ -18,7 +18,7 @@ struct Capabilities {
   std::string version;
   std::int64_t format = 0, least_reader = 0, most_reader = 0, most_writer = 0;
   std::int64_t message_bytes = 32 << 20, batch_bytes = 64 << 20;  // the limits of binaries that do not report them
-  bool live_feed = false, kodo_gateway = false, users_file = false;
+  bool live_feed = false, kodo_gateway = false, users_file = false, time_zones = false;
 };
 std::optional<Capabilities> read_capabilities(std::string_view json);  // the output of `rustqueued --capabilities-output`
 
@@ -130,6 +130,7 @@ struct Health {
   std::string topics_doubt{};                                // That file is missing, or has a key without effect.
   std::uint64_t declared_over_limit = 0, declared_lost = 0;  // Topics not created: at queue.max_topics, or for a lost manifest
   std::vector<Home> homes{};                                 // sorted by node ID
+  std::uint64_t unique_percent = 0;                          // of limits.node_unique_bytes, rounded to the nearest
   std::uint64_t evicted_messages = 0;
   std::optional<std::uint64_t> evicted_at_ms{};
   Volume volume{};

@@ -9,9 +9,10 @@
 namespace rq::wire {
 
 // Those that some route takes, and then the usual guesses.
-inline constexpr auto kNarrowingArguments = std::to_array<std::string_view>(
-    {"channel",    "id",    "limit", "from",   "state", "scope", "via",      "tail",  "if_tail",    "channels", "ids",
-     "message_id", "count", "to",    "before", "after", "since", "since_ms", "until", "older_than", "filter",   "dry_run"});
+inline constexpr auto kNarrowingArguments =
+    std::to_array<std::string_view>({"channel", "id",       "limit", "from",       "state",  "scope",   "via",      "tail",
+                                     "if_tail", "channels", "ids",   "message_id", "count",  "to",      "before",   "after",
+                                     "since",   "since_ms", "until", "older_than", "filter", "dry_run", "unique_id"});
 
 inline std::string narrowing_refusal(std::string_view argument) {
   return "this request does not take the argument " + std::string(argument) + ", so nothing was changed";

@@ -80,6 +80,11 @@ constexpr Field<DeclaredFigures> kDeclaredFiguresFields[] = {
     field<&DeclaredFigures::schedule>("schedule", kIfSet),
     field<&DeclaredFigures::next_tick_at_ms>("next_tick_at_ms", kIfSet),
     field<&DeclaredFigures::last_timestamp_ms>("last_timestamp_ms", kIfSet),
+    field<&DeclaredFigures::time_zone>("time_zone", kIfSet),
+    field<&DeclaredFigures::unique_seconds>("unique_seconds", kIfSet),
+    field<&DeclaredFigures::unique_bytes>("unique_bytes", kIfSet),
+    field<&DeclaredFigures::duplicate_messages>("duplicate_messages", kIfSet),
+    field<&DeclaredFigures::replaced_messages>("replaced_messages", kIfSet),
 };
 Fields<DeclaredFigures> fields_of(const DeclaredFigures&) { return kDeclaredFiguresFields; }
 
@@ -216,6 +221,7 @@ constexpr Field<Capabilities> kCapabilitiesFields[] = {
     field<&Capabilities::live_feed>("websocket_ttl_live_v1"),
     field<&Capabilities::kodo_gateway>("kodo_gateway_v1"),
     field<&Capabilities::users_file>("users_file_v1", kIfSet),
+    field<&Capabilities::time_zones>("time_zones_v1", kIfSet),
 };
 Fields<Capabilities> fields_of(const Capabilities&) { return kCapabilitiesFields; }
 
@@ -366,6 +372,7 @@ constexpr Field<Health> kHealthFields[] = {
     field<&Health::topics_error>("topics_error", kIfSet),
     field<&Health::declared_over_limit>("declared_over_limit", kIfSet),
     field<&Health::declared_lost>("declared_lost", kIfSet),
+    field<&Health::unique_percent>("unique_percent", kIfSet),
     field<&Health::homes>("homes", kIfSet),
     field<&Health::evicted_at_ms>("evicted_at_ms", kIfSet),
     part_fields<&Health::vitals>(),

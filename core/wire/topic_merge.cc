@@ -78,7 +78,14 @@ void add_declared(MergedTopic& to, const DeclaredFigures& from, const Part& part
   add_up(to.declared->dropped_messages, other.dropped_messages);
   add_earliest(to.declared->rewindable_since_ms, other.rewindable_since_ms);
   if (to.declared->home == 0) to.declared->home = other.home;
-  if (to.declared->schedule.empty()) to.declared->schedule = other.schedule;
+  if (to.declared->schedule.empty()) {
+    to.declared->schedule = other.schedule;
+    to.declared->time_zone = other.time_zone;
+  }
+  if (!to.declared->unique_seconds) to.declared->unique_seconds = other.unique_seconds;
+  add_up(to.declared->unique_bytes, other.unique_bytes);
+  add_up(to.declared->duplicate_messages, other.duplicate_messages);
+  add_up(to.declared->replaced_messages, other.replaced_messages);
   add_earliest(to.declared->next_tick_at_ms, other.next_tick_at_ms);
   to.declared->last_timestamp_ms = std::max(to.declared->last_timestamp_ms, other.last_timestamp_ms);
 }

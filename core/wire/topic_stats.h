@@ -121,6 +121,10 @@ struct DeclaredFigures {
   // Only the home of a scheduled Topic has these wall times: its first tick that is not stored yet, which lies in the past while
   // it is overdue, and the timestamp of its newest message, even if that has been removed.
   std::optional<std::uint64_t> next_tick_at_ms{}, last_timestamp_ms{};
+  std::string time_zone{};  // of the schedule; empty for UTC
+  std::optional<std::uint64_t> unique_seconds{};
+  std::uint64_t unique_bytes = 0;                               // of memory, for its unique IDs and request IDs
+  std::uint64_t duplicate_messages = 0, replaced_messages = 0;  // since the start
 
   bool exact() const { return !entry.ends_with('*'); }  // Only then is the Topic itself a declared name.
 };

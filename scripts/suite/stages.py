@@ -85,7 +85,7 @@ SUITE = (
     Stage("migration", Load.WAITS, pytest("tests/migration -m 'not gate'"), prepare="build dev rustqueued", needs="go"),
     Stage("kill", Load.WAITS, pytest(f"tests/kill --seed {seeds.KILL}"), prepare="build dev rustqueued rustqueued-crash"),
     Stage("schedules", Load.WAITS, pytest_with("tests/schedules -m 'not gate'", "tests/schedules/requirements.txt"),
-          prepare="build dev rustqueued"),
+          prepare="build dev rustqueued schedule_ticks"),
     Stage("observe", Load.WAITS, ("scripts/observe",), needs="browser prometheus"),
     Stage("scaling", Load.WAITS, pytest_with("tests/observe/scaling_test.py", "tests/openapi/requirements.txt"),
           prepare="build dev rustqueued rustqueue-discovery rustqueuectl", needs="prometheus"),

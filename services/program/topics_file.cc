@@ -6,6 +6,7 @@
 
 #include "core/base/text_file.h"
 #include "services/program/toml.h"
+#include "services/program/zones.h"
 
 namespace rq::service {
 namespace {
@@ -83,8 +84,10 @@ declared::Parsed parse_topics_text(std::string_view text, const declared::Readin
   }
 }
 
-declared::Parsed parse_topics_file(std::string_view text) { return parse_topics_text(text, {}); }
-declared::Parsed parse_dev_topics_file(std::string_view text) { return parse_topics_text(text, {.dev = true}); }
+declared::Parsed parse_topics_file(std::string_view text) { return parse_topics_text(text, {.zones = &real_zones()}); }
+declared::Parsed parse_dev_topics_file(std::string_view text) {
+  return parse_topics_text(text, {.dev = true, .zones = &real_zones()});
+}
 
 declared::Parsed parse_pod_topics_file(std::string_view text) {
   declared::Parsed parsed = parse_topics_file(text);

@@ -3,6 +3,7 @@
 
 #include "core/base/text.h"
 #include "services/program/users_file.h"
+#include "services/program/zones.h"
 #include "services/rustqueue-operator/command_line.h"
 
 namespace rq::service {
@@ -14,7 +15,8 @@ op::Options operator_options(const OperatorLine& line, kube::Config api) {
           .identity = line.identity,
           .token_seed = {},
           .whole_cluster = line.cluster_read,
-          .users_parser = &parse_users_file};
+          .users_parser = &parse_users_file,
+          .zones = &real_zones()};
 }
 
 }  // namespace rq::service

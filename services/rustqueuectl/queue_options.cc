@@ -198,7 +198,12 @@ std::string take_queue_options(const CtlWords& words, bool terminal, ctl::Comman
   if (command.action == Action::drain_begin && lower(words.switched) == "disable") command.action = Action::drain_end;
   if (command.action == Action::drain_end && command.freeze) return "--freeze applies only to enable";
   if (command.action == Action::configure && words.ttl.empty() && !words.reliable) return "--ttl or --reliable is required";
-  if (command.action == Action::find && command.id.empty() && command.contains.empty()) return "--id or --contains is required";
+  const bool names_one = !command.id.empty() || !command.unique_id.empty();
+  if (command.action == Action::find && !names_one && command.contains.empty())
+    return "--id, --unique-id or --contains is required";
+  if (command.action == Action::cancel && !names_one && words.ids.empty()) return "--id or --unique-id is required";
+  if (command.action == Action::publish && names_one && words.message.empty() && !command.whole)
+    return "--unique-id names one message, so give a MESSAGE or --whole";
   if (command.action == Action::consume) {
     if (std::string wrong = take_worker_options(words, command); !wrong.empty()) return wrong;
   }
@@ -234,11 +239,11 @@ std::string take_queue_options(const CtlWords& words, bool terminal, ctl::Comman
   const bool tails = ctl::subscribes(command.action);
   command.limit = values.number(tails ? "--count" : "--limit", words.limit, 1)
                       .value_or(tails || words.all || command.action == Action::letters_redrive ? UINT64_MAX : 20);
-  const bool brief = command.format == ctl::Format::table && !command.raw && command.id.empty();
+  const bool brief = command.format == ctl::Format::table && !command.raw && !names_one;
   const std::uint64_t brief_bytes = command.action == Action::letters_list ? 60 : 200;  // Further columns follow a letter's.
   command.body_bytes = std::min(values.number("--body-bytes", words.body_bytes, 0).value_or(brief ? brief_bytes : UINT64_MAX),
                                 ctl::kMessageBytesMax);
-  const bool one_as_json = command.format == ctl::Format::json && !command.id.empty();
+  const bool one_as_json = command.format == ctl::Format::json && names_one;
   if (command.action == Action::find && !words.body && !command.raw && !one_as_json) command.body_bytes = 0;
 
   for (const std::string_view item : items_of(words.up_to)) {

@@ -31,6 +31,12 @@ class QueueUsage {
     add_filter(clients);
   }
 
+  CLI::Option* add_unique_id(CLI::App* command, const char* about) {
+    return value(command, "--unique-id", command_.unique_id, about, "TEXT")->check([](const std::string& text) {
+      return std::string(defect_of_unique_id(text));
+    });
+  }
+
   void add_messages() {
     CLI::App* pub = on_topic(&app_, "pub", Action::publish, "Publish a message, or each line of standard input",
                              "pub orders '{\"id\": 7}'\npub orders < lines.txt\npub images --whole < photo.jpg");
@@ -45,6 +51,8 @@ class QueueUsage {
     pub->add_option("--traceparent", command_.traceparent, "W3C trace context of every message; an invalid one is dropped")
         ->type_name("TEXT")
         ->join(',');
+    CLI::Option* unique_id = add_unique_id(pub, "Name the job, so that a repeat is not stored");
+    pub->add_flag("--replace", command_.replace, "Cancel the job that has this unique ID, and store this one")->needs(unique_id);
     repeat_file_flag(pub, "--publish-token-file");
 
     CLI::App* tail = on_topic(&app_, "tail", Action::tail, "Print a Topic's new messages without taking them from its Channels",
@@ -65,20 +73,25 @@ class QueueUsage {
     CLI::App* find = on_topic(&app_, "find", Action::find, "Show what each Channel has done with a message",
                               "find orders --id 0001000000000038 --body\nfind orders --contains order-1234 --since 2h");
     CLI::Option* id = value(find, "--id", command_.id, "ID of the message, or of its dead letter", "ID");
+    CLI::Option* unique_id = add_unique_id(find, "Unique ID that the job was published with")->excludes(id);
     value(find, "--contains", command_.contains, "Read the stored messages and dead letters, and look for this text", "TEXT")
-        ->excludes(id);
-    value(find, "--since", words_.since, "Read only those since then (default: oldest)", "2h|TIME|oldest")->excludes(id);
-    value(find, "--limit", words_.limit, "Stop after this many matches (default: 20)", "N")->excludes(id);
+        ->excludes(id, unique_id);
+    value(find, "--since", words_.since, "Read only those since then (default: oldest)", "2h|TIME|oldest")
+        ->excludes(id, unique_id);
+    value(find, "--limit", words_.limit, "Stop after this many matches (default: 20)", "N")->excludes(id, unique_id);
     find->add_flag("--body", words_.body, "Show each message's whole body, even if it is finished");
     add_raw(find);
   }
 
   void add_cancel() {
     CLI::App* cancel = on_topic(&app_, "cancel", Action::cancel, "Cancel messages by ID, so that they are not delivered",
-                                "cancel reminders --id 0001000000000038\ncancel reminders mail --id - < ids.txt");
+                                "cancel reminders --id 0001000000000038\ncancel reminders --unique-id reminder-7\n"
+                                "cancel reminders mail --id - < ids.txt");
     value(cancel, "CHANNEL", command_.channel, "Name of the Channel (default: all)", "");
-    add_ids(cancel, "ID of a message, as pub -o json or peek shows it")->required();
+    CLI::Option* ids = add_ids(cancel, "ID of a message, as pub -o json or peek shows it");
     add_wait(cancel);
+    add_unique_id(cancel, "Unique ID of a job; without a CHANNEL, it is free afterwards")
+        ->excludes(ids, cancel->get_option("--wait"));
   }
 
   void add_consume() {

@@ -456,6 +456,15 @@ TEST_F(Scraped, a_scale_down_waits_for_a_long_delay) {
   fires({"Stalled"});
 }
 
+TEST_F(Scraped, unique_IDs_at_their_limit) {
+  begin(R"(,"maxBrokers":1,"brokerConfig":{"limits.node_unique_bytes":"64"},"topics":[{"name":"t","home":1,"uniqueSeconds":0}])");
+  EXPECT_EQ(post("q-0", "/pub?topic=t&unique_id=a", "m"), 200);
+  watch(1);
+  EXPECT_EQ(post("q-0", "/pub?topic=t&unique_id=b", "m"), 429);
+  watch(3);
+  fires({"UniqueIdsFilling q-0"});
+}
+
 TEST_F(Scraped, a_failed_rollout) {
   begin(R"(,"rollout":{"timeoutSeconds":60},"protectiveEvictionEnabled":false)");
   change(R"({"minFreeBytes":2199023255552})");

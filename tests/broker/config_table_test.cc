@@ -135,6 +135,7 @@ constexpr Row kRows[] = {
     {"limits.max_channel_consumers", "0", ""},
     {"limits.node_ephemeral_bytes", "67108864", ""},
     {"limits.node_gap_bytes", "268435456", ""},
+    {"limits.node_unique_bytes", "268435456", ""},
     {"node.hostname", "", ""},
     {"network.https_address", "", ""},
     {"security.tls.required_for_http", "false", ""},

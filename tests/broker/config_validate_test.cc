@@ -159,6 +159,7 @@ const std::vector<Case>& cases() {
        {{"limits.max_http_connections", 0}}},
       {"limits.max_rdy_count must be at least 1, is 0", {{"limits.max_rdy_count", 1}}, {{"limits.max_rdy_count", 0}}},
       {"limits.node_gap_bytes must be at least 1, is 0", {{"limits.node_gap_bytes", 1}}, {{"limits.node_gap_bytes", 0}}},
+      {"limits.node_unique_bytes must be at least 1, is 0", {{"limits.node_unique_bytes", 1}}, {{"limits.node_unique_bytes", 0}}},
       {"limits.node_ephemeral_bytes must be at least 1, is 0",
        {{"limits.node_ephemeral_bytes", 1}},
        {{"limits.node_ephemeral_bytes", 0}}},

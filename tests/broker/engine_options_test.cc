@@ -52,6 +52,7 @@ const OptionRow kOptionRows[] = {
     {"queue.dead_letter_suffix", [](const EngineOptions& o) { return o.dead_letters.suffix; }},
     {"queue.ephemeral_queue_messages", number<&EngineOptions::ephemeral_queue_messages>},
     {"limits.node_gap_bytes", number<&EngineOptions::node_gap_bytes>},
+    {"limits.node_unique_bytes", number<&EngineOptions::node_unique_bytes>},
     {"limits.node_ephemeral_bytes", number<&EngineOptions::node_ephemeral_bytes>},
     {"limits.max_channel_consumers", number<&EngineOptions::max_channel_consumers>},
     {"limits.node_delivery_inflight_messages", number<&EngineOptions::node_delivery_inflight_messages>},

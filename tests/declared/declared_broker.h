@@ -95,12 +95,12 @@ class DeclaredBroker {
   std::int64_t wall_ms() { return h.process().host()->clock.wall().ms(); }
 
   // Sends a request, and cuts the power after so many steps of the disk. False if the disk has taken fewer within a second.
-  bool lose_power_in(const std::string& target, int steps) {
+  bool lose_power_in(const std::string& target, int steps, std::string_view content = "") {
     bool lost = false;
     h.disk().on_step = [&] { lost = lost || --steps == 0; };
     Client& client = h.client();
     client.connect(h.http_address(), "");
-    client.send(http_request("POST", target, "", {}));
+    client.send(http_request("POST", target, content, {}));
     h.run_until([&] { return lost; }, 1'000);
     h.disk().on_step = nullptr;
     h.power_loss();

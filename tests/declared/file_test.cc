@@ -167,7 +167,8 @@ RC_GTEST_PROP(TopicsText, WhatIsWrittenIsReadAgain, (const std::map<std::uint8_t
       entry.channels.push_back({"c" + std::to_string(i), number & 64 ? std::optional<std::uint64_t>(i) : std::nullopt});
     if (!(number & 128)) continue;
     entry.home = 1 + number % kHomeMax;
-    if (number & 256 && entry.exact()) entry.schedule = "*/5 * * * *";
+    if (number & 256 && entry.exact()) entry.ticks = Schedule::parse(entry.schedule = "*/5 * * * *").value();
+    if (number & 4'096) entry.unique_seconds = number % 3;
     for (Channel& channel : entry.channels) {
       if (number & 512) channel.rate = {1 + number % Rate::kRunsMax, number & 1'024 ? kSecond : 3'600 * kSecond};
       if (number & 2'048) channel.max_running = 1 + number % kRunningMax;

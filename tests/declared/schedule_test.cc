@@ -2,9 +2,11 @@
 #include "core/declared/schedule.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "core/base/utc.h"
 #include "services/program/topics_file.h"
+#include "services/program/zones.h"
 #include "tests/declared/declared_broker.h"
 
 namespace rq::sim {
@@ -54,13 +56,41 @@ TEST(Schedule, HasSeveralSpellings) {
   for (const auto& [one, other] : same) EXPECT_TRUE(Schedule::parse(one).value() == Schedule::parse(other).value()) << one;
 }
 
+std::string local_ticks(std::string_view text, std::string_view after, int count) {
+  const Schedule schedule = Schedule::parse(text, &service::real_zones()).value();
+  std::vector<std::string> ticks;
+  for (std::int64_t tick = parse_rfc3339(after).value(); count > 0; --count) {
+    tick = schedule.next(tick);
+    EXPECT_EQ(schedule.latest(tick + 59), tick);
+    ticks.push_back(schedule.text_of(tick).substr(5));
+  }
+  return fmt::format("{}", fmt::join(ticks, " "));
+}
+
+TEST(Schedule, ASkippedTimeFiresAtTheJumpAndARepeatedOneOnce) {
+  EXPECT_EQ(local_ticks("30 2 * * * Europe/Berlin", "2027-03-27T12:00:00Z", 2), "03-28T03:00:00+02:00 03-29T02:30:00+02:00");
+  EXPECT_EQ(local_ticks("30 2 * * * europe/berlin", "2027-10-30T12:00:00Z", 2), "10-31T02:30:00+02:00 11-01T02:30:00+01:00");
+  EXPECT_EQ(local_ticks("30 * * * * Europe/Berlin", "2027-10-31T00:00:00Z", 2), "10-31T02:30:00+02:00 10-31T02:30:00+01:00");
+  EXPECT_EQ(local_ticks("@daily Asia/Kathmandu", "2027-01-01T00:00:00Z", 1), "01-02T00:00:00+05:45");
+}
+
+TEST(Schedule, ATickThatIsSkippedBeforeMidnightKeepsItsDay) {
+  EXPECT_EQ(local_ticks("30 23 * * * America/Nuuk", "2027-03-27T12:00:00Z", 2), "03-27T23:00:00-02:00 03-28T23:30:00-01:00");
+}
+
+TEST(Schedule, WithoutZoneDataOneWithAZoneIsRefused) {
+  EXPECT_TRUE(Schedule::parse("@daily Europe/Berlin").error().contains("is unknown"));
+  EXPECT_NE(Schedule::parse("@daily Europe/Berlin", &service::real_zones()), Schedule::parse("@daily"));
+}
+
 TEST(Schedule, ABadOneMakesTheFileInvalidAndSaysWhatToFix) {
   const std::pair<std::string, const char*> cases[] = {
       {" ", "it needs five fields (minute, hour, day of the month, month, day of the week), not 0"},
       {"0 0 3 * * mon", "not 6; there is none for seconds or years"},
-      {"CRON_TZ=Europe/Berlin 0 3 * * *", "always in UTC"},
-      {"0 3 * * * Europe/Berlin", "always in UTC"},
-      {"@daily UTC", "always in UTC"},
+      {"CRON_TZ=Europe/Berlin 0 3 * * *", "the time zone comes last"},
+      {"0 3 * * * Europe/Bärlin", "one line of ASCII text"},
+      {"0 3 * * * Europe/Bonn", R"(the time zone "Europe/Bonn" is unknown)"},
+      {"@daily +01:00", "an offset knows no daylight saving"},
       {"@every 5m", "the shorthands are @hourly"},
       {"@reboot", "the shorthands are @hourly"},
       {"60 * * * *", R"(the minute must be 0 to 59, not "60")"},
@@ -100,7 +130,7 @@ TEST(Scheduler, PublishesEachTickWithItsTimeAsTheBodyDespiteABacklog) {
   EXPECT_EQ(b.logged("ticks_skipped"), 0u);
 }
 
-TEST(Scheduler, AfterAnOutageOnlyTheLatestTickIsPublishedAndAnEmptyTopicCountsFromNow) {
+TEST(Scheduler, AfterAnOutageOnlyTheLatestTickIsPublishedAlsoIfItIsTheFirst) {
   DeclaredBroker b(scheduled_entry("* * * * *") + scheduled_entry("@hourly", "", "empty"));
   move_clock(b, 1);
   ASSERT_TRUE(b.h.stop());
@@ -108,7 +138,40 @@ TEST(Scheduler, AfterAnOutageOnlyTheLatestTickIsPublishedAndAnEmptyTopicCountsFr
   ASSERT_TRUE(b.h.start());
   EXPECT_EQ(drain(b.h, "t", "c"), (Bodies{"2027-01-15T08:01:00Z", "2027-01-15T09:31:00Z"}));
   EXPECT_EQ(b.logged("ticks_skipped topic=t first_skipped=2027-01-15T08:02:00Z published=2027-01-15T09:31:00Z"), 1u);
-  EXPECT_EQ(drain(b.h, "empty", "c"), Bodies{});
+  EXPECT_EQ(drain(b.h, "empty", "c"), Bodies{"2027-01-15T09:00:00Z"});
+}
+
+TEST(Scheduler, AScheduleThatIsMovedToAPastTimeDoesNotFireAtTheNextStart) {
+  for (const bool while_down : {false, true}) {
+    DeclaredBroker b(scheduled_entry("1 8 * * *"));
+    move_clock(b, 5);
+    while_down ? b.put(scheduled_entry("2 8 * * *")) : b.rewrite(scheduled_entry("2 8 * * *"));
+    for (int start = 0; start < 2; ++start) ASSERT_TRUE(b.h.restart());
+    EXPECT_EQ(drain(b.h, "t", "c"), Bodies{"2027-01-15T08:01:00Z"});
+  }
+}
+
+TEST(Scheduler, AScheduleWhoseHomeWasAwayOwesNothingForThatTime) {
+  DeclaredBroker b(scheduled_entry("5 8 * * *"));
+  b.rewrite("[[topics]]\nname = 't'\nhome = 2\nschedule = '5 8 * * *'");
+  ASSERT_TRUE(b.h.stop());
+  move_clock(b, 10);
+  b.put(scheduled_entry("5 8 * * *"));
+  ASSERT_TRUE(b.h.start());
+  EXPECT_EQ(drain(b.h, "t", "c"), Bodies{});
+}
+
+TEST(Scheduler, WithoutItsFileOnlyATopicWithMessagesMakesUpATick) {
+  for (const bool damaged : {false, true}) {
+    DeclaredBroker b(scheduled_entry("@hourly") + scheduled_entry("@hourly", "", "empty"));
+    ASSERT_EQ(b.h.publish("t", "old"), "OK");
+    ASSERT_TRUE(b.h.stop());
+    damaged ? b.h.disk().put("data/schedules.json", "{") : void(b.h.disk().remove("data/schedules.json"));
+    move_clock(b, 90);
+    ASSERT_TRUE(b.h.start()) << b.h.last_exit_reason();
+    EXPECT_EQ(drain(b.h, "t", "c"), (Bodies{"old", "2027-01-15T09:00:00Z"}));
+    EXPECT_EQ(drain(b.h, "empty", "c"), Bodies{});
+  }
 }
 
 TEST(Scheduler, AChangedScheduleCountsFromNowAndARemovedOneEnds) {

@@ -12,6 +12,7 @@
 #include "core/operator/cache.h"
 #include "core/operator/pass/reconcile.h"
 #include "services/program/users_file.h"
+#include "services/program/zones.h"
 #include "tests/operator/plain_spec.h"
 
 namespace rq::op {
@@ -156,6 +157,7 @@ class Scene {
     history.recall(out.brokers, out.answers, Instant{wall.ns});
     for (const auto& [resource, name] : children_of("q")) out.looked_up.insert({resource.plural, name});
     out.users_parser = &service::parse_users_file;
+    out.zones = &service::real_zones();
     out.new_tokens = new_tokens;
     out.definitions = &definitions;
     for (const Json& pod : discoveries) out.discoveries.push_back(&pod);

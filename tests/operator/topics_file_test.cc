@@ -45,6 +45,23 @@ channels = [{ name = "audit" }, { name = "billing", max_deliveries = 0 }]
 )");
 }
 
+TEST(DeclaredInSpec, ATimeZoneWaitsForBrokersThatReadItAndThenBlocksOlderOnes) {
+  Scene scene(R"({"topics":[{"name":"invoices","home":1,"uniqueSeconds":"1h","schedule":"30 2 * * * Europe/Berlin"}]})");
+  const std::string old = scene.ability;
+  scene.settle();
+  EXPECT_TRUE(topics_text(scene).contains("unique_seconds = 3600") && !topics_text(scene).contains("schedule"));
+  EXPECT_TRUE(boost::json::serialize(scene.queue).contains("schedules with a time zone wait"));
+  scene.ability = R"({"time_zones_v1":true,)" + old.substr(1);
+  scene.set("image", "rq:2");
+  scene.settle();
+  EXPECT_TRUE(topics_text(scene).contains("Europe/Berlin")) << topics_text(scene);
+  scene.ability = old;
+  scene.set("image", "rq:1");
+  scene.settle();
+  EXPECT_EQ(scene.phase(), "PreflightBlocked");
+  EXPECT_TRUE(scene.message().contains("it knows no time zones") && topics_text(scene).contains("Europe/Berlin"));
+}
+
 TEST(DeclaredInSpec, WithoutTheLastEntryTheFileSaysSo) {
   Scene scene(kOrdersSpec);
   scene.settle();

@@ -51,7 +51,8 @@ TEST_F(Process, B_01_CapabilitiesAreWrittenWhateverTheConfigurationSays) {
   Program program({"--capabilities-output", scratch.path("out")}, {{"RUSTQUEUE_CONFIG", broken}});
   EXPECT_EQ(program.wait(), 0) << program.err();
   const boost::json::object object = boost::json::parse(read_text(scratch.path("out"))).as_object();
-  EXPECT_EQ(object.size(), 10u);
+  EXPECT_EQ(object.size(), 11u);
+  EXPECT_TRUE(object.at("time_zones_v1").as_bool());
   EXPECT_TRUE(object.at("binary_version").is_string());
   EXPECT_EQ(object.at("data_format").as_int64(), 7);
   EXPECT_EQ(object.at("minimum_reader_feature_level").as_int64(), 1);

@@ -7,6 +7,7 @@
 #include "core/base/crc32c.h"
 #include "core/base/hex.h"
 #include "core/base/json_writer.h"
+#include "core/base/probe.h"
 #include "core/broker/clients/live_handshake.h"
 #include "core/broker/http/http_admin.h"
 #include "core/broker/http/http_api.h"
@@ -18,6 +19,7 @@
 #include "core/config/values.h"
 #include "core/wire/narrowing.h"
 #include "core/wire/tables.h"
+#include "core/wire/unique_ids.h"
 #include "core/ws/handshake.h"
 
 namespace rq::broker {
@@ -141,6 +143,12 @@ void HttpApi::note_removal(const Waiter& waiter, const queue::Outcome& outcome) 
 // --- publishing
 
 void HttpApi::act_publish(Exchange& exchange) {
+  // After a hang, the caller may have given up and sent the publish elsewhere. Other clients close their half and still listen.
+  if (never_half_closes(server_.request(exchange.id)) && server_.client_left(exchange.id)) {
+    RQ_SOMETIMES(true, "http: a close is queued behind its publish");
+    server_.cut(exchange.id);
+    return end(exchange);
+  }
   const Config& config = env_.config;
   const PublishLimits limits{config.queue.max_message_bytes, config.limits.max_body_bytes, config.queue.max_defer_ms,
                              &env_.engine};
@@ -150,7 +158,12 @@ void HttpApi::act_publish(Exchange& exchange) {
       routed.route == Route::pub ? parse_pub(routed.target.query, body, limits) : parse_mpub(routed.target.query, body, limits);
   if (parsed.refusal) return respond(exchange, std::move(*parsed.refusal));
   PublishRequest& request = parsed.request;
-  if (request.bodies.empty()) return respond(exchange, published_response(routed.target.query, 0, 0));
+  if (const std::string* request_id = server_.request(exchange.id).headers.find(wire::kRequestIdHeader)) {
+    if (std::optional<http::Response> refusal = refuse_request_id(*request_id)) return respond(exchange, std::move(*refusal));
+    if (env_.engine.home_of(request.topic) == config.node.id)
+      request.names.request = hash_of_request(*request_id, routed.target.query, body.bytes());
+  }
+  if (request.bodies.empty()) return respond(exchange, published_response(routed.target.query, {}, 0));
   if (!env_.gates.accepting()) return respond(exchange, http::error_response(503, "E_DRAINING"));
   if (refuse_after_fault(exchange)) return;
   // A trace context never costs a job, so it gives way to the feature level and to the size limit of a batch.
@@ -166,11 +179,12 @@ void HttpApi::act_publish(Exchange& exchange) {
   }
   Waiter waiter;
   waiter.messages = request.bodies.size();
+  waiter.lists_ids = request.lists_ids;
   waiter.dropped_trace_contexts = request.dropped_traceparents();
   for (const Slice& message : request.bodies) waiter.bytes += message.size();
   const queue::WaiterId id = wait(exchange, std::move(waiter));
   const queue::Outcome outcome = env_.engine.publish(request.topic, std::move(request.bodies), request.defer_ms, id, now_,
-                                                     queue::Engine::Source::client, attributes);
+                                                     queue::Engine::Source::client, attributes, std::move(request.names));
   if (outcome.ok()) return;
   take_waiter(id, outcome);  // refused at once: no event follows
   exchange.cause = cause_of(outcome.code);
@@ -193,15 +207,16 @@ bool HttpApi::admit_envelopes(Exchange& exchange, const PublishRequest& request)
 void HttpApi::on_done(const queue::PublishDone& done) {
   const Waiter waiter = take_waiter(done.waiter, done.outcome);
   if (done.outcome.ok()) {
-    env_.counters.publish_messages += waiter.messages;
-    env_.counters.publish_bytes += waiter.bytes;
+    env_.counters.publish_messages += waiter.messages - done.unstored_messages;
+    env_.counters.publish_bytes += waiter.bytes - done.unstored_bytes;
     env_.counters.dropped_trace_contexts += waiter.dropped_trace_contexts;
   }
   Exchange* exchange = find_alive(waiter.exchange);
   if (exchange == nullptr) return;
   exchange->cause = cause_of(done.outcome.code);
   if (!done.outcome.ok()) return refuse(*exchange, done.outcome);
-  respond(*exchange, published_response(exchange->routed->target.query, done.first_id, waiter.messages));
+  respond(*exchange, waiter.lists_ids ? listed_ids_response(done, waiter.messages)
+                                      : published_response(exchange->routed->target.query, done, waiter.messages));
 }
 
 // --- administration

@@ -16,6 +16,7 @@
 #include "core/nsq/rejections.h"
 #include "core/pull/response.h"
 #include "core/storage/format/types.h"
+#include "core/wire/unique_ids.h"
 
 namespace rq::broker {
 namespace {
@@ -313,6 +314,7 @@ void HttpApi::respond(Exchange& exchange, http::Response response, std::string_v
   if (exchange.audit) env_.audit.record(*exchange.audit, response.status, now_.mono);
   log_refusal(env_.host, key);
   note_response(exchange, response, key);
+  if (exchange.home != 0) response.headers.add(wire::kHomeHeader, std::to_string(exchange.home));
   allow_origin(exchange, response);
   server_.answer(exchange.id, std::move(response));
   end(exchange);

@@ -128,6 +128,7 @@ class HttpApi {
     bool is_watch = false;
     std::string user;
     bool held_again = false;
+    std::uint64_t home = 0;  // for wire::kHomeHeader
   };
   // What a request deletes; without a Channel it is the Topic.
   struct RemovedName {
@@ -139,6 +140,7 @@ class HttpApi {
     std::uint64_t charge = 0;  // of the node's budget
     std::uint64_t messages = 0, bytes = 0, dropped_trace_contexts = 0;
     std::unique_ptr<RemovedName> removes;    // the lookups hear of it once it is done
+    bool lists_ids = false;                  // of a publish
     bool bodies = false, whole_log = false;  // of a peek
     std::unique_ptr<AuditLog::Entry> audit;
   };

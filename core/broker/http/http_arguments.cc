@@ -6,6 +6,7 @@
 #include <initializer_list>
 #include <utility>
 
+#include "core/base/attributes.h"
 #include "core/base/hex.h"
 #include "core/base/text.h"
 #include "core/nsq/names.h"
@@ -53,6 +54,14 @@ class Arguments {
     auto list = text != nullptr && !text->empty() ? wire::parse_ids(*text) : std::unexpected(std::string(missing));
     if (!list) refuse("E_BAD_ARGUMENT", list.error());
     return std::move(list).value_or(std::vector<storage::MessageId>());
+  }
+
+  storage::UniqueHash unique_id() {
+    const std::string* text = query_.find("unique_id");
+    if (text == nullptr) return {};
+    if (const std::string_view defect = defect_of_unique_id(*text); !defect.empty()) refuse("E_BAD_ARGUMENT", defect);
+    if (query_.find("id") != nullptr) refuse("E_BAD_ARGUMENT", "give either id or unique_id");
+    return storage::UniqueHash::of(*text);
   }
 
   std::optional<wire::Tail> tail() {
@@ -119,11 +128,12 @@ std::expected<FindArguments, http::Response> parse_find(std::string_view query) 
   std::string channel = arguments.optional_channel("channel");
   // Naming a Channel can stand in for a token, which must not open the other Topics.
   const auto given = http::Query::parse(query);
-  const bool searches_all = given && given->find("topic") == nullptr && given->find("channel") == nullptr;
+  const storage::UniqueHash unique_id = arguments.unique_id();
+  const bool searches_all = !unique_id && given && given->find("topic") == nullptr && given->find("channel") == nullptr;
   std::string topic = searches_all ? "" : arguments.topic();
   const std::optional<storage::MessageId> id = arguments.id("id");
-  if (!id) arguments.refuse("E_BAD_ARGUMENT", "id must name the message to find");
-  return arguments.result(FindArguments{std::move(topic), std::move(channel), id.value_or(0)});
+  if (!id && !unique_id) arguments.refuse("E_BAD_ARGUMENT", "id must name the message to find");
+  return arguments.result(FindArguments{std::move(topic), std::move(channel), id.value_or(0), unique_id});
 }
 
 std::expected<FindArguments, http::Response> parse_key_retry(std::string_view query) {
@@ -225,7 +235,8 @@ std::expected<queue::CancelRequest, http::Response> parse_cancel(std::string_vie
   queue::CancelRequest request;
   request.topic = arguments.topic();
   request.channel = arguments.optional_channel("channel");
-  request.ids = arguments.ids("id must name the message to cancel");
+  request.unique_id = arguments.unique_id();
+  if (!request.unique_id) request.ids = arguments.ids("id must name the message to cancel");
   return arguments.result(std::move(request));
 }
 

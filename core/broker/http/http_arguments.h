@@ -23,6 +23,7 @@ struct PolicyRequest {
 struct FindArguments {
   std::string topic, channel;  // Without a Channel, it asks about all of them.
   storage::MessageId id = 0;
+  storage::UniqueHash unique_id = {};  // instead of the id
 };
 
 struct RewindArguments {

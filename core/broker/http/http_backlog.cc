@@ -28,6 +28,12 @@ void narrow_to(const std::string& channel, wire::Whereabouts& message) {
 void HttpApi::act_find(Exchange& exchange) {
   auto request = parse_find(exchange.routed->target.query);
   if (!request) return respond(exchange, std::move(request.error()));
+  if (request->unique_id) {
+    exchange.home = env_.engine.home_of(request->topic);
+    const std::expected<storage::MessageId, queue::Outcome> job = env_.engine.job_named(request->topic, request->unique_id);
+    if (!job) return refuse(exchange, job.error());
+    request->id = *job;
+  }
   env_.engine.find(std::move(request->topic), request->id, wait(exchange));
 }
 
@@ -135,6 +141,7 @@ void HttpApi::act_cancel(Exchange& exchange) {
   if (auto refusal = refuse_arguments_in_body(text_of(body.bytes()))) return respond(exchange, std::move(*refusal));
   auto request = parse_cancel(exchange.routed->target.query);
   if (!request) return respond(exchange, std::move(request.error()));
+  if (request->unique_id) exchange.home = env_.engine.home_of(request->topic);
   if (server_.output_bytes() > kOutputBytesMax) return respond(exchange, peeks_unread());
   env_.engine.cancel_messages(std::move(*request), wait(exchange));
 }
@@ -143,7 +150,11 @@ void HttpApi::on_done(queue::CancelDone& done) {
   wire::Cancellation answer{.node_id = env_.config.node.id, .results = std::move(done.results)};
   const bool none_known = done.outcome.ok() && answer.all(wire::CancelResult::kUnknown);
   const queue::Outcome outcome = none_known ? queue::Outcome{queue::Code::message_not_found, {}} : done.outcome;
-  if (const auto& audit = waiters_.at(waiter_number(done.waiter)).audit) audit->cancelled = done.cancelled;
+  if (const auto& audit = waiters_.at(waiter_number(done.waiter)).audit) {
+    audit->cancelled = done.cancelled;
+    if (audit->ids.empty() && !answer.results.empty())
+      audit->ids = " id=" + answer.results.front().id;  // No log has a unique ID.
+  }
   Exchange* exchange = find_alive(take_waiter(done.waiter, outcome).exchange);
   if (exchange == nullptr) return;
   if (!done.outcome.ok()) return refuse(*exchange, done.outcome);

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "core/base/bytes.h"
+#include "core/base/crc32c.h"
 #include "core/base/hex.h"
 #include "core/base/json_writer.h"
 #include "core/base/text.h"
@@ -15,6 +16,7 @@
 #include "core/storage/format/envelope.h"
 #include "core/storage/format/format_files.h"
 #include "core/storage/format/types.h"
+#include "core/wire/unique_ids.h"
 
 namespace rq::broker {
 namespace {
@@ -58,6 +60,24 @@ bool is_misspelt_delay(std::string_view key) {
   return key != "defer" && (equal_ignoring_case(start, "defer") || equal_ignoring_case(start, "delay"));
 }
 
+// Likewise, a job must not be stored twice because its unique ID was ignored.
+std::string_view read_naming(std::string_view key, std::string_view value, queue::PublishNames& names) {
+  if (key == "unique_id") {
+    names.ids.push_back(storage::UniqueHash::of(value));
+    return names.ids.size() > 1 ? "unique_id may be given only once" : defect_of_unique_id(value);
+  }
+  if (equal_ignoring_case(key.substr(0, 6), "unique")) return "the parameter for a unique ID is unique_id";
+  if (key != "replace") return equal_ignoring_case(key, "replace") ? "the parameter is replace, in lower case" : "";
+  names.replaces = value == "true" || value == "1";
+  return names.replaces || value == "false" || value == "0" ? "" : "replace must be true or false";
+}
+
+PublishParse check_replace(PublishParse parsed) {
+  const queue::PublishNames& names = parsed.request.names;
+  if (parsed.refusal || !names.replaces || names.ids.size() == 1) return parsed;
+  return publish_refused(400, "E_BAD_ARGUMENT", names.ids.empty() ? "replace needs a unique_id" : "replace takes only one job");
+}
+
 // What /pub and /mpub share.
 PublishParse read_parameters(const TopicParse& topic, const PublishLimits& limits) {
   if (topic.refusal) return {topic.refusal, {}};
@@ -74,11 +94,15 @@ PublishParse read_parameters(const TopicParse& topic, const PublishLimits& limit
       request.traceparent = is_doubled ? "" : usable_traceparent(value);
       request.lost_traceparent = request.traceparent.empty();
     }
+    if (const std::string_view defect = read_naming(key, value, request.names); !defect.empty())
+      return publish_refused(400, "E_BAD_ARGUMENT", defect);
     if (is_misspelt_delay(key))
       return publish_refused(400, "E_BAD_ARGUMENT", "the parameter for a delay is defer, in milliseconds");
     if (key == "ids" && value != "true" && value != "1" && value != "false" && value != "0")
       return publish_refused(400, "E_BAD_ARGUMENT", "ids must be true or false");
   }
+  if (!request.names.ids.empty() && topic.query.find("id") != nullptr)
+    return publish_refused(400, "E_BAD_ARGUMENT", "the Broker chooses the message id, so give only unique_id");
   if (const std::string* defer = topic.query.find("defer")) {
     const std::uint64_t most =
         limits.engine != nullptr ? static_cast<std::uint64_t>(limits.engine->defer_ms_max(request.topic)) : limits.defer_ms_max;
@@ -149,11 +173,13 @@ PublishParse split_binary(PublishRequest request, const Slice& body, const Publi
   return {std::nullopt, std::move(request)};
 }
 
-// Four zero bytes, and then the binary form, in which each message begins with its attributes.
+// Four zero bytes, and then the binary form, in which each message begins with its attributes, and perhaps its unique ID.
 PublishParse split_with_attributes(PublishRequest request, const Slice& body, PublishLimits limits) {
-  if (!request.key.empty()) return publish_refused(400, "E_BAD_ARGUMENT", "with binary=attributes, the key belongs in the body");
+  const bool has_ids = request.lists_ids;
+  const std::string_view form = has_ids ? "with binary=unique" : "with binary=attributes";
+  if (!request.key.empty()) return publish_refused(400, "E_BAD_ARGUMENT", fmt::format("{}, the key belongs in the body", form));
   if (body.size() < 4 || load32(body.data()) != 0)
-    return publish_refused(400, "E_BAD_BODY", "with binary=attributes, the body begins with four zero bytes");
+    return publish_refused(400, "E_BAD_BODY", fmt::format("{}, the body begins with four zero bytes", form));
   request.drop_traceparents();  // Only those in the body count.
   const std::uint64_t message_bytes_max = std::exchange(limits.message_bytes_max, UINT32_MAX);
   PublishParse parsed = split_binary(std::move(request), body.sub(4, body.size() - 4), limits);
@@ -163,6 +189,14 @@ PublishParse split_with_attributes(PublishRequest request, const Slice& body, Pu
     std::string_view text = text_of(message.bytes());
     const std::optional<Attributes> given = take_attributes(text);
     if (!given) return publish_refused(413, "BAD_MESSAGE", message_name(i, count) + " ends inside its key or its traceparent");
+    const std::optional<std::string_view> unique_id = has_ids ? take_short_text(text) : "";
+    if (!unique_id) return publish_refused(413, "BAD_MESSAGE", message_name(i, count) + " ends inside its unique ID");
+    if (!unique_id->empty()) {
+      if (const std::string_view defect = defect_of_unique_id(*unique_id); !defect.empty())
+        return publish_refused(400, "E_BAD_ARGUMENT", fmt::format("{}: {}", message_name(i, count), defect));
+      parsed.request.names.ids.resize(count);
+      parsed.request.names.ids[i] = storage::UniqueHash::of(*unique_id);
+    }
     if (auto refusal = refuse_size(i, count, text.size(), message_bytes_max)) return {std::move(refusal), {}};
     const Attributes& kept = parsed.request.own.emplace_back(given->key, usable_traceparent(given->traceparent));
     if (const std::string_view defect = defect_of(kept); !defect.empty())
@@ -204,10 +238,38 @@ PublishParse parse_pub(std::string_view query, const Slice& body, const PublishL
   if (body.empty()) return publish_refused(400, "MSG_EMPTY");
   PublishParse parsed = read_parameters(parse_topic(query), limits);
   if (!parsed.refusal) parsed.request.bodies.push_back(body);
-  return parsed;
+  return check_replace(std::move(parsed));
 }
 
-http::Response published_response(std::string_view query, std::uint64_t first_id, std::uint64_t count) {
+std::optional<http::Response> refuse_request_id(std::string_view request_id) {
+  constexpr std::size_t kBytesMin = 16, kBytesMax = 64;
+  const auto fits = [](char c) { return (c >= '0' && c <= '9') || (lower(c) >= 'a' && lower(c) <= 'z') || c == '-' || c == '_'; };
+  if (request_id.size() >= kBytesMin && request_id.size() <= kBytesMax && std::ranges::all_of(request_id, fits))
+    return std::nullopt;
+  return http::error_response(
+      400, "E_BAD_ARGUMENT",
+      fmt::format("{} must be {} to {} of A-Z a-z 0-9 _ -, such as a random UUID", wire::kRequestIdHeader, kBytesMin, kBytesMax));
+}
+
+// No unique ID has a line break, so none has the same hash.
+storage::UniqueHash hash_of_request(std::string_view request_id, std::string_view query, ConstBuf body) {
+  return storage::UniqueHash::of(fmt::format("{}\n{}\n{} {}", request_id, query, body.size(), crc32c(body)));
+}
+
+http::Response listed_ids_response(const queue::PublishDone& done, std::uint64_t count) {
+  std::string body;
+  JsonWriter json(body);
+  json.begin_object().key("count").value(count).key("ids").begin_array();
+  for (std::uint64_t i = 0; i < count; ++i) json.value(hex16(done.jobs.empty() ? done.first_id + i : done.jobs[i].id));
+  json.end_array().key("duplicates").begin_array();
+  for (std::uint64_t i = 0; i < done.jobs.size(); ++i)
+    if (done.jobs[i].duplicate) json.value(i);
+  json.end_array().end_object();
+  return http::json_response(std::move(body));
+}
+
+http::Response published_response(std::string_view query, const queue::PublishDone& done, std::uint64_t count) {
+  const auto [first_id, is_duplicate] = done.jobs.empty() ? queue::NamedJob{done.first_id} : done.jobs.front();
   // Most publishes have no such parameter, and are spared a second parse.
   const auto parsed = query.find("ids=") == std::string_view::npos ? std::nullopt : std::optional(parse_topic(query).query);
   const std::string* ids = parsed ? parsed->find("ids") : nullptr;
@@ -217,10 +279,12 @@ http::Response published_response(std::string_view query, std::uint64_t first_id
     JsonWriter json(body);
     json.begin_object().key("count").value(count);
     if (count > 0) json.key("first_id").value(hex16(first_id)).key("last_id").value(hex16(first_id + count - 1));
+    if (!done.jobs.empty()) json.key("duplicate").value(is_duplicate);
     json.end_object();
     response = http::json_response(std::move(body));
   }
   if (count > 0) response.headers.add("X-RustQueue-Message-Id", hex16(first_id));
+  if (is_duplicate) response.headers.add(wire::kDuplicateHeader, "true");
   return response;
 }
 
@@ -232,9 +296,14 @@ PublishParse parse_mpub(std::string_view query, const Slice& body, const Publish
   if (parsed.refusal) return parsed;
   PublishRequest& request = parsed.request;
   const std::string* binary = topic.query.find("binary");
-  if (binary != nullptr && *binary == "attributes") return split_with_attributes(std::move(request), body, limits);
+  if (!request.names.ids.empty())
+    return publish_refused(400, "E_BAD_ARGUMENT", "each message of a batch needs its own unique ID, so use binary=unique");
+  request.lists_ids = binary != nullptr && *binary == "unique";
+  if (request.lists_ids || (binary != nullptr && *binary == "attributes"))
+    return check_replace(split_with_attributes(std::move(request), body, limits));
   const bool text_mode = binary == nullptr || *binary == "0" || *binary == "false";
-  return text_mode ? split_lines(std::move(request), body, limits) : split_binary(std::move(request), body, limits);
+  return check_replace(text_mode ? split_lines(std::move(request), body, limits)
+                                 : split_binary(std::move(request), body, limits));
 }
 
 HttpRefusal message_too_big(std::string_view subject, std::uint64_t bytes_max, std::string_view code) {
@@ -298,6 +367,8 @@ http::Response outcome_response(const queue::Outcome& outcome) {
       return http::error_response(409, "E_WOULD_OVERFLOW", outcome.detail);
     case Code::declared:
       return http::error_response(409, "E_DECLARED", outcome.detail);
+    case Code::no_unique_ids:
+      return http::error_response(409, wire::kNoUniqueIds, outcome.detail);
     case Code::bad_tail:
       return http::error_response(409, "E_BAD_TAIL", outcome.detail);
     case Code::via_required:

@@ -30,6 +30,8 @@ struct PublishRequest {
   std::vector<Attributes> own{};     // or else of each, as parts of the request's body
   bool lost_traceparent = false;     // The parameter was dropped.
   std::uint64_t lost_own = 0;        // So many of `own` have lost theirs.
+  queue::PublishNames names{};
+  bool lists_ids = false;  // with binary=unique
 
   std::vector<Attributes> attributes() const;  // none, one for all bodies, or one for each
   std::uint64_t stored_bytes() const;          // of the bodies and their envelopes
@@ -46,8 +48,13 @@ PublishParse parse_mpub(std::string_view query, const Slice& body, const Publish
 // The Topic of a batch is looked at before its body is read.
 std::optional<http::Response> mpub_topic_refusal(std::string_view query);
 
+std::optional<http::Response> refuse_request_id(std::string_view request_id);
+// It covers the content too, so a caller that reuses a request ID loses no job.
+storage::UniqueHash hash_of_request(std::string_view request_id, std::string_view query, ConstBuf body);
+
 // "OK", or with ids=true a JSON object, for clients that cannot read the header with the first id.
-http::Response published_response(std::string_view query, std::uint64_t first_id, std::uint64_t count);
+http::Response published_response(std::string_view query, const queue::PublishDone& done, std::uint64_t count);
+http::Response listed_ids_response(const queue::PublishDone& done, std::uint64_t count);
 HttpRefusal level_too_low(std::uint32_t level, bool in_pod);  // for a key
 // `subject` says what is too large, such as "the message" or "line 3 (2000 bytes)".
 HttpRefusal message_too_big(std::string_view subject, std::uint64_t bytes_max, std::string_view code = "MSG_TOO_BIG");

@@ -37,7 +37,7 @@ constexpr Entry kRoutes[] = {
     {"/topic/empty", "POST", Route::topic_empty},
     {"/topic/pause", "POST", Route::topic_pause},
     {"/topic/unpause", "POST", Route::topic_unpause},
-    {"/topic/cancel", "POST", Route::topic_cancel, "topic, channel, id"},
+    {"/topic/cancel", "POST", Route::topic_cancel, "topic, channel, id, unique_id"},
     {"/channel/create", "POST", Route::channel_create},
     {"/channel/delete", "POST", Route::channel_delete},
     {"/channel/empty", "POST", Route::channel_empty},
@@ -55,7 +55,7 @@ constexpr Entry kRoutes[] = {
     {"/v1/drain", "GET", Route::drain_get, ""},
     {"/v1/drain", "POST", Route::drain_post, ""},
     {"/v1/manage/fences/sync", "POST", Route::fences_sync},
-    {"/v1/find", "GET", Route::find, "topic, channel, id"},
+    {"/v1/find", "GET", Route::find, "topic, channel, id, unique_id"},
     {"/v1/peek", "GET", Route::peek, "topic, channel, scope, state, id, since_ms, from, limit, body_bytes"},
     {"/v1/dead-letters", "GET", Route::dead_letters, "topic, channel, via, state, id, since_ms, from, limit, body_bytes"},
     {"/v1/dead-letters/redrive", "POST", Route::letters_redrive, "topic, channel, via, tail, limit"},
@@ -270,6 +270,9 @@ std::optional<pull::Verb> pull_verb(Route route) {
 }
 bool is_from_proxy(const http::Request& request) {
   return request.header("Via").find("rustqueue-proxy") != std::string_view::npos;
+}
+bool never_half_closes(const http::Request& request) {
+  return is_from_proxy(request) || request.header("User-Agent").starts_with("rustqueue-");
 }
 bool takes_body(Route route) { return is_publish(route) || is_json(route) || route == Route::config_put || pull_verb(route); }
 bool serves_while_opening(Route route) { return route == Route::ping || route == Route::health; }

@@ -106,6 +106,7 @@ bool is_json(Route route);         // takes a JSON body, if only an empty one
 bool is_management(Route route);   // exists only with security.console_management_enabled
 std::optional<pull::Verb> pull_verb(Route route);
 bool is_from_proxy(const http::Request& request);
+bool never_half_closes(const http::Request& request);  // It comes from the proxy or from one of our libraries.
 TokenClass token_class(Route route);
 // The administration action of a /topic/... or /channel/... route.
 std::optional<queue::Admin> admin_action(Route route);

@@ -25,7 +25,8 @@ wire::Capabilities binary_capabilities() {
           .batch_bytes = kBatchBytesCeiling,
           .live_feed = true,
           .kodo_gateway = true,
-          .users_file = true};
+          .users_file = true,
+          .time_zones = true};
 }
 
 wire::BrokerCapabilities capabilities_of(const storage::BrokerImage& identity) {

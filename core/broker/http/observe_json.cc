@@ -164,6 +164,7 @@ wire::Health health_of(const NodeView& node, WallTime now) {
                       .declared_over_limit = metrics.declared_over_limit,
                       .declared_lost = metrics.declared_lost,
                       .homes = metrics.homes,
+                      .unique_percent = (metrics.unique_bytes * 200 / node.config.limits.node_unique_bytes + 1) / 2,
                       .volume = volume_of(node),
                       .tail = hex16(engine.tail()),
                       .start_id = hex16(engine.start_id()),

@@ -19,6 +19,8 @@ std::string_view key_of(queue::Limit limit, const Gates& gates) {
       return "limits.max_rdy_count";
     case Limit::backlog:
       return "max_backlog_bytes";
+    case Limit::unique_ids:
+      return "limits.node_unique_bytes";
     case Limit::disk_pressure:
       return gates.disk_key;
     case Limit::none:
@@ -36,6 +38,7 @@ nsq::Subcode subcode_of(const queue::Outcome& outcome) {
   if (outcome.code == queue::Code::not_home) return Subcode::not_home;
   if (outcome.limit == Limit::backlog) return Subcode::topic_full;
   if (outcome.limit == Limit::delays) return Subcode::too_many_delays;
+  if (outcome.limit == Limit::unique_ids) return Subcode::too_many_unique_ids;
   const bool lacks_room = outcome.limit == Limit::disk_pressure || outcome.limit == Limit::room_for_copies;
   return lacks_room ? Subcode::no_room_for_copies : Subcode::none;
 }

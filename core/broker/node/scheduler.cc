@@ -11,8 +11,7 @@
 namespace rq::broker {
 namespace {
 
-constexpr std::uint64_t kTickBytes = std::string_view("2027-01-05T03:00:00Z").size();
-constexpr std::uint64_t kTickCharge = publish_charge(kTickBytes, 1);
+constexpr std::uint64_t kTickCharge = publish_charge(std::string_view("2027-01-05T03:00:00+01:00").size(), 1);
 
 std::int64_t unix_seconds(WallTime time) { return time.ns / kSecond; }
 
@@ -24,7 +23,7 @@ std::string_view tick_refusal_reason(const queue::Outcome& outcome) {
     case queue::Code::manifest_lost:
       return queue::kManifestLost;
     case queue::Code::message_too_large:
-      return "queue.max_message_bytes is less than the 20 bytes of a tick";
+      return "queue.max_message_bytes is less than the size of a tick";
     case queue::Code::topic_tombstoned:
       return "the Topic was deleted, and its name is still fenced";
     case queue::Code::management_unavailable:
@@ -53,27 +52,48 @@ void Scheduler::adopt(Now now, bool resumes) {
   refused_.clear();
   retry_at_ = Instant::never();
   for (const declared::Entry& entry : engine_.declarations().entries()) {
-    if (entry.schedule.empty() || !entry.at_home_on(node_id_)) continue;
-    const auto schedule = declared::Schedule::parse(entry.schedule);
-    RQ_CHECK(schedule.has_value());  // The file's reader has parsed it.
+    const std::optional<declared::Schedule>& schedule = entry.ticks;
+    if (!schedule || !entry.at_home_on(node_id_)) continue;
+    if (schedule->zone() != nullptr && !std::exchange(logged_zones_, true))
+      log_.log(io::Level::info, "time_zones_loaded", fmt::format("version={}", schedule->zone()->version()));
     const std::int64_t stored_through = unix_seconds(engine_.last_timestamp(entry.name));
-    const std::int64_t from = resumes && stored_through > 0 ? stored_through : std::max(stored_through, clock_seconds_);
+    const std::int64_t since = resumes ? counts_since(entry, stored_through) : clock_seconds_;
+    const std::int64_t from = std::max(stored_through, since);
     const auto old = before.find(entry.name);
     const bool unchanged = old != before.end() && old->second.schedule == *schedule;
-    const Scheduled scheduled = unchanged ? old->second : Scheduled{*schedule, stored_through, schedule->next(from)};
+    Scheduled scheduled = unchanged ? old->second : Scheduled{*schedule, stored_through, schedule->next(from)};
+    scheduled.saved = {entry.schedule, unchanged ? old->second.saved.since_seconds : since};
     topics_.emplace(entry.name, scheduled);
     if (scheduled.publish == 0) by_time_.emplace(scheduled.next, entry.name);
   }
+  save();
+}
+
+// Without the file, as after an upgrade from 0.17.0, a Topic that has had a message is taken to have had this schedule too.
+std::int64_t Scheduler::counts_since(const declared::Entry& entry, std::int64_t stored_through) const {  // I5
+  const std::optional<storage::SavedSchedules>& saved = engine_.saved_schedules();
+  if (!saved) return stored_through > 0 ? std::min(stored_through, clock_seconds_) : clock_seconds_;
+  const auto known = saved->find(entry.name);
+  const bool is_same = known != saved->end() && known->second.schedule == entry.schedule;
+  return is_same ? std::clamp<std::int64_t>(known->second.since_seconds, 0, clock_seconds_) : clock_seconds_;
+}
+
+void Scheduler::save() {
+  storage::SavedSchedules schedules;
+  for (const auto& [name, scheduled] : topics_) schedules.emplace_hint(schedules.end(), name, scheduled.saved);
+  engine_.save_schedules(std::move(schedules));
 }
 
 // A schedule that began to count while the clock was ahead would otherwise wait for that time, though it has stored nothing.
 void Scheduler::follow_clock_back(std::int64_t now_seconds) {
   if (std::exchange(clock_seconds_, now_seconds) <= now_seconds) return;
   for (auto& [name, scheduled] : topics_) {
+    scheduled.saved.since_seconds = std::min(scheduled.saved.since_seconds, now_seconds);
     if (by_time_.erase({scheduled.next, name}) == 0) continue;
     scheduled.next = std::min(scheduled.next, scheduled.schedule.next(std::max(scheduled.stored_through, now_seconds)));
     by_time_.emplace(scheduled.next, name);
   }
+  save();
 }
 
 bool Scheduler::may_publish() const {
@@ -98,7 +118,7 @@ void Scheduler::publish(const std::string& topic, Now now) {
   if (!budget_.take(kTickCharge))
     return retry_later(topic, {queue::Code::busy, "limits.node_publish_inflight_bytes is used up"}, now);
   const std::uint64_t number = ++last_publish_;
-  const std::string body = rfc3339_seconds(tick);
+  const std::string body = scheduled.schedule.text_of(tick);
   const queue::Outcome outcome =
       engine_.publish(topic, {Slice::copy_of(bytes_of(body))}, 0, make_waiter(WaiterKind::tick, number), now);
   if (!outcome.ok()) {
@@ -106,7 +126,7 @@ void Scheduler::publish(const std::string& topic, Now now) {
     return retry_later(topic, outcome, now);
   }
   scheduled.publish = number;
-  publishes_.emplace(number, Tick{topic, tick});
+  publishes_.emplace(number, Tick{topic, tick, body.size()});
 }
 
 void Scheduler::on_done(const queue::PublishDone& done, Now now) {
@@ -117,7 +137,7 @@ void Scheduler::on_done(const queue::PublishDone& done, Now now) {
   if (done.outcome.ok()) {
     ++ticks_;
     ++counters_.publish_messages;
-    counters_.publish_bytes += kTickBytes;
+    counters_.publish_bytes += tick.bytes;
   }
   const auto found = topics_.find(tick.topic);
   if (found == topics_.end() || found->second.publish != answered.key()) return;

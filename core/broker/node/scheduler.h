@@ -1,13 +1,14 @@
 // Publishes the ticks of the scheduled Topics whose home is this Broker. The body of a tick is its time.
 //
 // A message's timestamp is never earlier than the tick that it carries, and timestamps never decrease (R09). So the Topic's last
-// timestamp tells a start which ticks are stored, and the Scheduler needs no file of its own.
+// timestamp tells a start which ticks are stored. Only the time since which each schedule has counted is saved.
 //
 //  I1 No tick is published at or before a timestamp that the Topic had when its schedule was adopted, or a tick stored since.
 //  I2 Of the ticks that are due, only the latest is published. A refused one is tried again until a later one replaces it.
 //  I3 A tick is admitted and charged like a client's publish, so drains, stops and disk pressure hold it back or wait for it
 //     (R52).
 //  I4 Each schedule is in exactly one place: in `by_time_`, in `refused_`, or waiting for the engine's response.
+//  I5 A schedule counts from when this Broker first read it as its home, whatever restarts follow.
 #pragma once
 
 #include <cstdint>
@@ -59,14 +60,18 @@ class Scheduler {
     declared::Schedule schedule;
     std::int64_t stored_through = 0;  // I1
     std::int64_t next = 0;            // the first tick that is neither stored nor skipped
+    storage::SavedSchedule saved{};   // I5
     std::uint64_t publish = 0;        // its key in `publishes_`; 0 without one
   };
   struct Tick {
     std::string topic;
     std::int64_t time = 0;
+    std::uint64_t bytes = 0;
   };
 
   void adopt(Now now, bool resumes);
+  std::int64_t counts_since(const declared::Entry& entry, std::int64_t stored_through) const;
+  void save();
   void follow_clock_back(std::int64_t now_seconds);
   bool may_publish() const;
   void publish(const std::string& topic, Now now);
@@ -86,6 +91,7 @@ class Scheduler {
   std::uint64_t last_publish_ = 0, ticks_ = 0, skips_ = 0;
   std::int64_t clock_seconds_ = 0;  // the latest reading of the wall clock
   Instant retry_at_ = Instant::never(), log_refusal_at_{};
+  bool logged_zones_ = false;
 };
 
 }  // namespace rq::broker

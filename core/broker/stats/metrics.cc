@@ -100,6 +100,7 @@ void put_runtime(MetricsText& out, const MetricsInput& input) {
   out.counter("rustqueue_cancels_refused_total",
               "Cancellations that were refused near a limit on gaps or on remembered cancellations.", engine.cancels_refused);
   out.gauge("rustqueue_cancellation_bytes", "Memory for the cancellations of stored messages.", engine.cancellation_bytes);
+  put_unique_metrics(out, engine);
   out.counter("rustqueue_requeued_messages_total",
               "Requeues that became durable, from HTTP workers and from NSQ consumers that were still connected.",
               engine.requeued_messages);

@@ -87,6 +87,20 @@ void put_declared_metrics(MetricsText& out, const std::vector<queue::TopicStats>
   put_channel_limits(out, topics);
 }
 
+void put_unique_metrics(MetricsText& out, const queue::EngineMetrics& engine) {
+  out.gauge("rustqueue_unique_bytes", "Memory for unique IDs and request IDs, out of `limits.node_unique_bytes`.",
+            engine.unique_bytes);
+  out.counter("rustqueue_unique_ids_refused_total", "Publishes that were refused because that memory was used up.",
+              engine.unique_ids_refused);
+  out.counter("rustqueue_duplicate_messages_total", "Messages that were not stored because their unique ID was taken.",
+              engine.duplicate_messages);
+  out.counter("rustqueue_replaced_messages_total", "Jobs that a publish with `replace` has cancelled.", engine.replaced_messages);
+  out.counter("rustqueue_repeated_requests_total", "Retries of a stored publish that were recognised by their request ID.",
+              engine.repeated_requests);
+  out.counter("rustqueue_unrecorded_requests_total",
+              "Publishes whose request ID was not recorded, because half of that memory was in use.", engine.unrecorded_requests);
+}
+
 void put_schedule_metrics(MetricsText& out, const ScheduleFigures& figures) {
   out.gauge("rustqueue_schedule_topics", "Scheduled Topics whose home is this Broker.", figures.topics);
   out.counter("rustqueue_schedule_ticks_total", "Ticks that this Broker has stored. They also count as published messages.",

@@ -16,6 +16,7 @@ inline constexpr std::size_t kLimitSeriesTopicsMax = 256;
 inline constexpr std::size_t kLimitSeriesChannelsMax = 256;
 
 void put_declared_metrics(MetricsText& out, const std::vector<queue::TopicStats>& topics, bool file_invalid, bool file_doubtful);
+void put_unique_metrics(MetricsText& out, const queue::EngineMetrics& engine);
 void put_schedule_metrics(MetricsText& out, const ScheduleFigures& figures);
 
 }  // namespace rq::broker

@@ -12,6 +12,7 @@
 #include "core/ctl/common/json_text.h"
 #include "core/ctl/common/table.h"
 #include "core/wire/message_ids.h"
+#include "core/wire/unique_ids.h"
 
 namespace rq::ctl {
 namespace {
@@ -24,6 +25,10 @@ std::string remark_on(const wire::Fate& fate) {
   if (!fate.letter_id.empty()) return "it stays as the letter " + fate.letter_id;
   if (!fate.redriven_id.empty()) return "it was redriven as the message " + fate.redriven_id;
   return fate.attempts > 0 && fate.state != "finished" ? "it was delivered " + count_of(fate.attempts, "time") : "";
+}
+
+bool is_refusal(const Answer& answer) {
+  return answer.status / 100 == 4 && !answer.temporary && !answer.may_have_happened && answer.code != "NOT_FOUND";
 }
 
 Table table_of(std::span<const CancelResult> results, Format format) {
@@ -40,6 +45,15 @@ Table table_of(std::span<const CancelResult> results, Format format) {
 void Cancel::start(Now now) {
   wait_until_ = now.mono + command_.wait_ns.value_or(0);
   if (command_.wait_ns) on_brokers(now);
+  if (!command_.unique_id.empty()) {
+    divided_ = true;
+    busy_ = session_.brokers.size();
+    const std::string target = target_of(
+        wire::kCancelPath, {{"topic", command_.argument}, {"channel", command_.channel}, {"unique_id", command_.unique_id}});
+    for (const Broker& broker : session_.brokers)
+      session_.calls.ask(broker.name, {.method = "POST", .target = target, .token = session_.tokens.admin}, now);
+    return;
+  }
   if (command_.ids->empty()) return finish();
   for (const Broker& broker : session_.brokers)
     send(shares_.emplace_back(Share{.broker = broker.name, .batch = wire::kIdsMax}), {.target = "/info", .limit_ns = kReadNs},
@@ -54,6 +68,11 @@ void Cancel::send(const Share& share, Question question, Now now) {
 
 void Cancel::on_answer(Answer answer, Now now) {
   --busy_;
+  if (!command_.unique_id.empty()) {
+    take_by_unique_id(answer);
+    if (busy_ == 0) conclude_by_unique_id();
+    return;
+  }
   Share& share = *std::ranges::find(shares_, answer.broker, &Share::broker);
   if (divided_) {
     take_batch(share, answer, now);
@@ -113,8 +132,28 @@ void Cancel::take_batch(Share& share, const Answer& answer, Now now) {
                           : answer.failure.empty() ? share.broker + ": its response cannot be read"
                                                    : share.broker + ": " + answer.failure;
   if (share.left.size() > 1 || command_.format != Format::table) session_.terminal.complain(why);
-  const bool refused = answer.status / 100 == 4 && !answer.temporary && !answer.may_have_happened && answer.code != "NOT_FOUND";
-  report_all(std::exchange(share.left, {}), refused ? CancelResult::kRefused : CancelResult::kUnresolved, why);
+  report_all(std::exchange(share.left, {}), is_refusal(answer) ? CancelResult::kRefused : CancelResult::kUnresolved, why);
+}
+
+// Only the home can say that no job has the ID.
+void Cancel::take_by_unique_id(const Answer& answer) {
+  const std::string body = compact(answer.document);
+  if (const std::optional<wire::Whereabouts> unknown = wire::read_unknown_unique_id(body)) {
+    if (unknown->status == "absent") without_job_ = {.result = std::string(CancelResult::kUnknown)};
+  } else if (std::optional<wire::Cancellation> said = wire::read_cancellation(body); said && !said->results.empty()) {
+    report(std::move(said->results.front()));
+  } else {
+    session_.report(answer);
+    if (!without_job_ && is_refusal(answer))
+      without_job_ = {.result = std::string(CancelResult::kRefused), .detail = answer.failure};
+  }
+}
+
+void Cancel::conclude_by_unique_id() {
+  if (reported_ == 0)
+    report(without_job_.value_or(
+        CancelResult{.result = std::string(CancelResult::kUnresolved), .detail = "the Topic's home has not responded"}));
+  finish();
 }
 
 // ---- the report
@@ -137,7 +176,7 @@ void Cancel::report(CancelResult result) {
   } else if (command_.format == Format::plain) {
     const std::string text = table_of(std::span(&result, 1), Format::plain).text();
     session_.terminal.print(std::string_view(text).substr(first ? 0 : text.find('\n') + 1));
-  } else if (rows_.size() < kRowsMax && (command_.ids->size() <= kRowsMax || runs || result.result != CancelResult::kCancelled)) {
+  } else if (rows_.size() < kRowsMax && (wanted() <= kRowsMax || runs || result.result != CancelResult::kCancelled)) {
     rows_.push_back(std::move(result));
   }
 }
@@ -145,7 +184,7 @@ void Cancel::report(CancelResult result) {
 std::string Cancel::summary() const {
   const auto cancelled = counts_.find(CancelResult::kCancelled);
   std::string text = fmt::format("cancelled {} of {} in the {}", grouped(cancelled == counts_.end() ? 0 : cancelled->second),
-                                 count_of(command_.ids->size(), "message"), target_text(command_));
+                                 count_of(wanted(), "message"), target_text(command_));
   if (partly_ > 0) text += fmt::format(", and {} in only some Channels", grouped(partly_));
   if (running_ > 0) text += fmt::format("; in flight: {}", grouped(running_));
   for (const auto& [result, count] : counts_)
@@ -155,7 +194,7 @@ std::string Cancel::summary() const {
 
 std::string Cancel::progress(Now) const {
   const std::string waiting = "waiting for " + session_.calls.awaited();
-  return reported_ == 0 ? waiting : fmt::format("{} of {} done", grouped(reported_), count_of(command_.ids->size(), "id"));
+  return reported_ == 0 ? waiting : fmt::format("{} of {} done", grouped(reported_), count_of(wanted(), "id"));
 }
 
 void Cancel::interrupt() {
@@ -164,7 +203,7 @@ void Cancel::interrupt() {
 }
 
 void Cancel::finish() {
-  RQ_CHECK(reported_ == command_.ids->size());
+  RQ_CHECK(reported_ == wanted());
   Terminal& terminal = session_.terminal;
   const auto has = [this](std::string_view result) { return counts_.contains(result); };
   const bool complete = !has(CancelResult::kUnresolved) && !has(CancelResult::kRefused);
@@ -185,6 +224,8 @@ void Cancel::finish() {
         "--contains`");
   if (brokers_lack_)
     left.emplace_back("an id of another Broker is not cancelled, so name all Brokers of the cluster");
+  else if (has(CancelResult::kUnknown) && !command_.unique_id.empty())
+    left.push_back(fmt::format("no job of {} has this unique ID", command_.argument));
   else if (has(CancelResult::kUnknown))
     left.push_back(
         fmt::format("an unknown message is of another Topic than {}, or was finished and is no longer stored, or the id is "

@@ -1,4 +1,5 @@
-// `cancel`: asks each Broker for its node id, and then sends it the ids that name it, a batch at a time.
+// `cancel`: asks each Broker for its node id, and then sends it the ids that name it, a batch at a time. A unique ID
+// goes to every Broker instead, because a former home may still have its job.
 //
 //  I1 Nothing is sent while two of the Brokers share a node id, because an id could then name two messages.
 //  I2 Every id gets exactly one result. A Broker that fails leaves its ids unresolved, and does not stop the others.
@@ -44,6 +45,9 @@ class Cancel final : public Task {
   void divide(Now now);
   void send_batch(const Share& share, Now now);
   void take_batch(Share& share, const Answer& answer, Now now);
+  void take_by_unique_id(const Answer& answer);
+  void conclude_by_unique_id();
+  std::uint64_t wanted() const { return command_.ids ? command_.ids->size() : reported_; }
   void report_all(Ids ids, std::string_view result, const std::string& detail);
   void report(wire::CancelResult result);
   std::string summary() const;
@@ -53,6 +57,7 @@ class Cancel final : public Task {
   std::size_t busy_ = 0;  // shares with a request in flight
   bool divided_ = false;
   Instant wait_until_{};
+  std::optional<wire::CancelResult> without_job_;             // the result of a unique ID for which no Broker names a job
   std::map<std::string, std::uint64_t, std::less<>> counts_;  // by result
   std::uint64_t reported_ = 0, running_ = 0;                  // The second were in flight somewhere.
   std::uint64_t partly_ = 0;                                  // They are cancelled in some Channel, and were a letter of another.

@@ -92,7 +92,9 @@ void Publish::send_batch(Now now) {
   // The Broker counts an invalid one, so it gets that too, but not so much of it that the URL is refused.
   const std::string traceparent = command_.traceparent.substr(0, Attributes::kKeyBytesMax);
   Question request{.method = "POST", .token = token, .limit_ns = 60 * kSecond, .repeatable = false};
-  if (in_flight_ == 1) {
+  if (!command_.unique_id.empty()) {
+    put_with_unique_id(request, traceparent);
+  } else if (in_flight_ == 1) {
     request.target = target_of("/pub", {{"topic", command_.argument},
                                         {"defer", command_.defer_ms > 0 ? std::to_string(command_.defer_ms) : ""},
                                         {"key", command_.key},
@@ -112,16 +114,33 @@ void Publish::send_batch(Now now) {
   session_.calls.ask(candidates_.front(), std::move(request), now);
 }
 
+// A Broker of 0.17.0 refuses this form, whereas it would ignore the parameter unique_id.
+void Publish::put_with_unique_id(Question& request, const std::string& traceparent) const {
+  request.target = target_of("/mpub", {{"topic", command_.argument},
+                                       {"binary", "unique"},
+                                       {"defer", command_.defer_ms > 0 ? std::to_string(command_.defer_ms) : ""},
+                                       {"replace", command_.replace ? "true" : ""}});
+  std::string attributes;
+  put_attributes(attributes, {command_.key, traceparent});
+  put_short_text(attributes, command_.unique_id);
+  for (const std::size_t field : {0uz, 1uz, attributes.size() + messages_.front().size()}) put_size(request.body, field);
+  request.body.append(attributes).append(messages_.front());
+}
+
 void Publish::take_result(const Answer& answer, Now now) {
   if (answer.failure.empty()) {
     messages_.erase(messages_.begin(), messages_.begin() + static_cast<std::ptrdiff_t>(in_flight_));
     if (published_ == 0) first_id_ = kube::text_at(answer.document, {"first_id"});
     last_id_ = kube::text_at(answer.document, {"last_id"});
-    published_ += std::exchange(in_flight_, 0);
+    for (const kube::Json& id : kube::list_at(answer.document, {"ids"})) first_id_ = last_id_ = kube::text_at(id, {});
+    is_duplicate_ = !kube::list_at(answer.document, {"duplicates"}).empty();
+    published_ += std::exchange(in_flight_, 0) - (is_duplicate_ ? 1 : 0);
     refusals_ = 0;
     return;
   }
-  const std::string failure = answer.broker + ": " + answer.failure;
+  const bool is_too_old = !command_.unique_id.empty() && answer.code == "BAD_BODY";
+  const std::string failure =
+      answer.broker + ": " + (is_too_old ? "--unique-id needs a Broker of 0.18.0 or later" : answer.failure);
   if (answer.may_have_happened) return finish(failure);
   in_flight_ = 0;
   if (refusals_++ == 0) give_up_at_ = now.mono + kRetryNs;
@@ -139,6 +158,7 @@ std::string Publish::outcome() const {
 // Scripts may compare the line of the plain format, so only people get the ids there.
 std::string Publish::ids_text() const {
   if (command_.format != Format::table || first_id_.empty() || last_id_.empty()) return {};
+  if (is_duplicate_) return ", because the job " + printable(first_id_) + " has this unique ID";
   if (published_ == 1) return ", with the id " + printable(first_id_);
   return fmt::format("; the first has the id {}, and the last {}", printable(first_id_), printable(last_id_));
 }
@@ -156,6 +176,7 @@ void Publish::finish(const std::string& failure) {
         {"topic", command_.argument}, {"complete", failure.empty()}, {"published", published_}, {"in_doubt", in_flight_}};
     if (!first_id_.empty()) report["first_id"] = first_id_;
     if (!last_id_.empty()) report["last_id"] = last_id_;
+    if (!command_.unique_id.empty() && failure.empty()) report["duplicate"] = is_duplicate_;
     session_.terminal.print(pretty(report));
   } else if (failure.empty()) {
     session_.terminal.say(outcome() + ids_text());

@@ -34,6 +34,7 @@ class Publish final : public Task {
   void take_candidate(const Answer& answer, Now now);
   void split_input();
   void send_batch(Now now);
+  void put_with_unique_id(Question& request, const std::string& traceparent) const;
   void take_result(const Answer& answer, Now now);
   void finish(const std::string& failure);
   std::string outcome() const;
@@ -48,6 +49,7 @@ class Publish final : public Task {
   std::uint64_t published_ = 0;
   std::string first_id_, last_id_;  // empty until a message is published
   bool sending_ = false;
+  bool is_duplicate_ = false;  // The unique ID was taken by the job `first_id_`.
   Instant retry_at_ = Instant::never(), give_up_at_ = Instant::never();
 };
 

@@ -156,6 +156,8 @@ struct Command {
   bool whole = false;                    // standard input is one message
   std::int64_t defer_ms = 0;
   std::string key{}, traceparent{};  // of every message that `pub` publishes
+  std::string unique_id{};           // of the one message of pub, cancel or find
+  bool replace = false;              // of pub
   std::string contains{};            // of find, with `since`
 
   // Of consume.

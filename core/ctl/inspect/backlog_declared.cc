@@ -70,8 +70,13 @@ std::string Backlog::declared_table(const Topic& topic, std::int64_t now_ms) {
   const wire::DeclaredFigures& declared = *topic.declared;
   if (declared.max_lease_seconds) text += fmt::format("\nLongest lease: {}\n", diagnosis::age_text(*declared.max_lease_seconds));
   if (declared.home > 0) text += fmt::format("\nHome: the Broker with node ID {}\n", declared.home);
+  if (declared.unique_seconds)
+    text += fmt::format("\nUnique IDs: taken until their jobs are finished{}; {} of memory\n",
+                        *declared.unique_seconds > 0 ? ", and for at least " + diagnosis::age_text(*declared.unique_seconds) : "",
+                        diagnosis::bytes_text(declared.unique_bytes));
   if (!declared.schedule.empty())
-    text += fmt::format("\nSchedule: {} (UTC)\nNext tick: {}\n", printable(declared.schedule), next_tick_of(topic, now_ms));
+    text += fmt::format("\nSchedule: {}{}\nNext tick: {}\n", printable(declared.schedule),
+                        declared.time_zone.empty() ? " (UTC)" : "", next_tick_of(topic, now_ms));
   return text;
 }
 

@@ -10,6 +10,7 @@
 #include "core/ctl/common/holding.h"
 #include "core/ctl/common/json_text.h"
 #include "core/ctl/common/table.h"
+#include "core/wire/unique_ids.h"
 
 namespace rq::ctl {
 namespace {
@@ -31,7 +32,7 @@ void Find::ask(Source& source, Now now) {
   if (!source.first || !source.matches.empty()) {
     const std::string id = by_id() ? command_.id : source.first ? source.matches.front().id : hex16(0);
     if (question.token.empty()) question.token = session_.tokens.console;
-    question.target = target_of("/v1/find", {{"topic", command_.argument}, {"id", id}});
+    question.target = target_of("/v1/find", {{"topic", command_.argument}, {"id", id}, {"unique_id", command_.unique_id}});
   } else if (!source.copies.empty()) {
     question.target = target_of("/v1/peek", {{"topic", source.copies.front().topic},
                                              {"scope", "log"},
@@ -58,6 +59,10 @@ void Find::on_answer(Answer answer, Now now) {
     answer.failure.clear();  // The message's state is known even if its body is not.
   } else if (by_id() && answer.target_missing()) {
     source.first = wire::Whereabouts{.id = command_.id, .status = "absent"};  // Other Brokers may have the Topic.
+    answer.failure.clear();
+  } else if (std::optional<wire::Whereabouts> unknown =
+                 command_.unique_id.empty() ? std::nullopt : wire::read_unknown_unique_id(compact(answer.document))) {
+    source.first = std::move(unknown);
     answer.failure.clear();
   } else if (answer.failure.empty()) {
     answer.failure =

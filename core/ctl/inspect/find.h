@@ -1,4 +1,4 @@
-// `find`: says what each Channel has done with a message, which is named by its id or by a part of its body.
+// `find`: says what each Channel has done with a message, which is named by its id, its unique ID or a part of its body.
 //
 // For --contains, it reads each Broker's log of the Topic and of its dead letters page by page, and looks each match up by its
 // id. For --id, it reads the body from the Topic's log or, once that has lost it, from a dead letter or a redriven copy.
@@ -57,7 +57,7 @@ class Find final : public Task {
     std::optional<std::string> excerpt{}, body{};
   };
 
-  bool by_id() const { return !command_.id.empty(); }
+  bool by_id() const { return command_.contains.empty(); }
   bool shows_bodies() const { return command_.body_bytes > 0; }
   void ask(Source& source, Now now);
   void list_copies(Source& source, const wire::Whereabouts& message) const;

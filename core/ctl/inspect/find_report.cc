@@ -154,6 +154,10 @@ void Find::finish() {
     return session_.end(1, "--contains needs the bodies, which a Broker withholds; --id works without them");
   if (result == "broker_down") return session_.end(1, "the message may be on a Broker that is down or could not be searched");
   if (!by_id()) return session_.end(1, "no stored message of that span contains this text");
+  if (!command_.unique_id.empty())
+    return session_.end(1, result == "no_longer_stored"
+                               ? "the job with this unique ID is no longer stored: it was finished, cancelled or discarded"
+                               : fmt::format("no job of {} has this unique ID", command_.argument));
   if (result == "no_longer_stored")
     return session_.end(
         1, fmt::format("message {} is no longer stored: it was finished, cancelled or discarded, unless it is of another Topic",

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "core/base/time.h"
+#include "core/io/zones.h"
 #include "core/kube/request.h"
 #include "core/users/users.h"
 #include "core/wire/broker_status.h"
@@ -119,6 +120,7 @@ struct Observation {
   std::string proxy_refusal{};              // and of proxies
   const Definitions* definitions = nullptr;
   users::FileParser users_parser = nullptr;
+  const io::Zones* zones = nullptr;
 
   const Json* object(const kube::Resource& resource, std::string_view name) const {
     const auto at = objects.find({resource.plural, std::string(name)});

@@ -90,8 +90,9 @@ std::string unmet_demand(const wire::Capabilities& has, const Spec& spec, std::i
 }
 
 // What the target image lacks; empty: nothing. Running Brokers are held to less, so that a queue can always roll forward.
-std::string missing_ability(const wire::Capabilities& has, const Spec& spec, const Observation& seen) {
+std::string missing_ability(const wire::Capabilities& has, const Blueprint& from, const Observation& seen) {
   constexpr std::uint64_t kOldestMinor = 17;
+  const Spec& spec = from.spec;
   const std::string_view version = has.version;
   if (version.starts_with("0.") && parse_decimal(version.substr(2, version.find('.', 2) - 2)).value_or(0) < kOldestMinor)
     return fmt::format("it is version {}, but this operator needs 0.{}.0 or later", version, kOldestMinor);
@@ -101,6 +102,7 @@ std::string missing_ability(const wire::Capabilities& has, const Spec& spec, con
     if (const Answer* answer = seen.answer(pod)) level = std::max(level, answer->level);
   if (std::string unmet = unmet_demand(has, spec, level); !unmet.empty()) return unmet;
   if (spec.websocket.enabled && !has.live_feed) return "it has no live feed, but spec.websocket.enabled is true";
+  if (from.needs_time_zones && !has.time_zones) return "it knows no time zones, but a schedule in spec.topics has one";
   if (spec.kodo.enabled && !has.kodo_gateway) return "it has no Kodo Gateway, but spec.kodoCompatibility.enabled is true";
   return {};
 }
@@ -126,7 +128,7 @@ Verdict judge_report(const Blueprint& from, const Observation& seen, const Json*
   const auto ability = wire::read_capabilities(report);
   if (!ability)
     return {Gate::error, fmt::format("image {} did not report its capabilities: is it a RustQueue image?", from.image)};
-  if (const std::string missing = missing_ability(*ability, from.spec, seen); !missing.empty())
+  if (const std::string missing = missing_ability(*ability, from, seen); !missing.empty())
     return {Gate::blocked, fmt::format("image {} is incompatible: {}", from.image, missing)};
   return {};
 }

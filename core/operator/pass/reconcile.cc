@@ -47,6 +47,7 @@ Pass::Pass(const Observation& seen)
   blueprint_.image = blueprint_.spec.target_image();
   dropped_ = dropped_protections(seen, blueprint_.spec);
   blueprint_.topics = topics_.emplace(seen, blueprint_.spec).text();
+  blueprint_.needs_time_zones = topics_->has_time_zones();
   describe_installation(seen.queue, set_, blueprint_);
   floor_ = level_.emplace(seen, set_, blueprint_).floor();
   broker_config_ = read_broker_config(blueprint_.spec, level_->expected());

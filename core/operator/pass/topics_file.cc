@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "core/base/bytes.h"
@@ -16,6 +17,7 @@ namespace rq::op {
 namespace {
 
 constexpr std::string_view kTopicsApplied = "TopicsApplied";
+constexpr std::string_view kZonesComment = "# Its time zones need Brokers of 0.18.0 or later.\n";
 
 bool inputs_name_topics(std::string_view inputs) { return inputs.find(fmt::format("\"{}\"", kTopicsInput)) != inputs.npos; }
 
@@ -25,6 +27,30 @@ bool brokers_read_topics(const Observation& seen) {
   const Json* set = seen.object(kStatefulSets, kube::name_of(seen.queue));
   return set != nullptr &&
          inputs_name_topics(kube::text_at(*set, {"spec", "template", "metadata", "annotations", kInputsAnnotation}));
+}
+
+// One Broker speaks for all with its image, so a silent one holds nothing up. Admission may rename a Pod's image, so the
+// template's is also known by a Pod of its revision.
+bool brokers_read_time_zones(const Observation& seen, const Spec& spec) {
+  const Json* set = seen.object(kStatefulSets, kube::name_of(seen.queue));
+  if (set == nullptr) return false;
+  const auto& containers = kube::list_at(*set, {"spec", "template", "spec", "containers"});
+  const std::string_view next_image = containers.empty() ? "" : kube::text_at(containers.front(), {"image"});
+  const std::string_view revision = kube::text_at(*set, {"spec", "template", "metadata", "annotations", kRevisionAnnotation});
+  std::set<std::string_view> able;
+  for (const Pod& pod : seen.brokers) {
+    if (const Answer* answer = seen.answer(pod); answer == nullptr || !answer->binary.time_zones) continue;
+    able.insert(pod.image);
+    if (pod.revision == revision) able.insert(next_image);
+  }
+  return able.contains(next_image) && able.contains(spec.target_image()) &&
+         std::ranges::all_of(seen.brokers, [&](const Pod& pod) { return able.contains(pod.image); });
+}
+
+declared::Declarations without_time_zones(std::vector<declared::Entry> entries) {
+  for (declared::Entry& entry : entries)
+    if (entry.time_zone() != nullptr) entry.schedule.clear();
+  return declared::Declarations(std::move(entries));
 }
 
 Step merge_into(const Observation& seen, const kube::Resource& resource, std::string_view name, Object patch) {
@@ -53,13 +79,20 @@ std::string defect_of_homes(const declared::Homes& homes, const Spec& spec) {
 TopicsFile::TopicsFile(const Observation& seen, const Spec& spec)
     : seen_(seen), config_map_(seen.object(kube::kConfigMaps, config_name(kube::name_of(seen.queue)))) {
   const declared::Parsed parsed =
-      declared::read_entries(Json(spec.declared_topics), {.spelling = declared::Reading::Spelling::object});
+      declared::read_entries(Json(spec.declared_topics), {.spelling = declared::Reading::Spelling::object, .zones = seen.zones});
   if (!parsed) {
     defect_ = "spec." + parsed.error();
     return;
   }
   const std::vector<declared::Entry>& entries = parsed->declarations.entries();
-  std::string text = "# Written by the operator from spec.topics.\n" + declared::file_text(parsed->declarations);
+  if (std::ranges::any_of(entries, &declared::Entry::time_zone)) {  // I5
+    const bool had_them = config_map_ != nullptr && kube::text_at(*config_map_, {"data", kTopicsKey}).contains(kZonesComment);
+    has_time_zones_ = had_them || brokers_read_time_zones(seen, spec);
+    withholds_schedules_ = !has_time_zones_;
+  }
+  std::string text = fmt::format(
+      "# Written by the operator from spec.topics.\n{}{}", has_time_zones_ ? kZonesComment : "",
+      withholds_schedules_ ? declared::file_text(without_time_zones(entries)) : declared::file_text(parsed->declarations));
   declared::Homes homes = parsed->declarations.homes();
   defect_ = defect_of_homes(homes, spec);
   if (const auto exact = std::ranges::count_if(entries, &declared::Entry::exact); exact > spec.topics)
@@ -126,6 +159,10 @@ std::optional<Condition> TopicsFile::condition(std::int64_t brokers) const {
   Lag worst = Lag::none;
   if (std::ssize(seen_.brokers) < std::max<std::int64_t>(brokers, 1)) {
     behind.emplace_back("not all Broker Pods exist");
+    worst = Lag::pending;
+  }
+  if (withholds_schedules_) {
+    behind.emplace_back("schedules with a time zone wait until every Broker runs 0.18.0 or later");
     worst = Lag::pending;
   }
   for (const Pod& pod : seen_.brokers) {

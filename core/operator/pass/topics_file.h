@@ -4,6 +4,8 @@
 //  I2 Invalid entries are never written, so the last valid file stays.
 //  I3 A change waits for no silent Broker and no preflight, because somebody may be raising a limit during an incident.
 //  I4 TopicsApplied follows what the Brokers report, and not what was written.
+//  I5 A Broker of 0.17.0 cannot start with a schedule that has a time zone. Such a schedule is left out until every Broker reads
+//     it, and from then on the preflight blocks that image.
 #pragma once
 
 #include <cstdint>
@@ -27,6 +29,7 @@ class TopicsFile {
   const std::string& defect() const { return defect_; }             // names the entry and the key; empty: none
   const std::optional<std::string>& text() const { return text_; }  // while it is valid and in use
   bool keeps_history() const { return keeps_history_; }
+  bool has_time_zones() const { return has_time_zones_; }  // The text has.
   const declared::Homes& homes() const { return homes_; }  // A Broker's node ID is its ordinal plus one.
 
   // For a pass that does not write the whole ConfigMap, and to make kubelets refresh it.
@@ -49,6 +52,7 @@ class TopicsFile {
   declared::Homes homes_;
   std::int64_t crc32c_ = 0;
   bool has_entries_ = false, keeps_history_ = false;
+  bool has_time_zones_ = false, withholds_schedules_ = false;  // I5
 };
 
 }  // namespace rq::op

@@ -9,6 +9,7 @@
 #pragma once
 
 #include <cstdint>
+#include <expected>
 #include <memory>
 #include <optional>
 #include <span>
@@ -20,6 +21,7 @@
 #include "core/queue/api/engine_options.h"
 #include "core/queue/api/events.h"
 #include "core/storage/format/image.h"
+#include "core/storage/format/schedules_file.h"
 
 namespace rq::queue {
 
@@ -46,7 +48,7 @@ class Engine {
   // Attributes need feature level 4. There are none, one for all bodies, or one for each.
   enum class Source : std::uint8_t { client, nsqd };
   Outcome publish(std::string_view topic, std::vector<Slice> bodies, std::int64_t defer_ms, WaiterId waiter, Now now,
-                  Source source = Source::client, std::span<const Attributes> attributes = {});
+                  Source source = Source::client, std::span<const Attributes> attributes = {}, PublishNames names = {});
   std::int64_t defer_ms_max(std::string_view topic) const;
 
   // --- consume. subscribe() creates Topic and Channel when missing; SubscribeDone follows always. Deliveries may
@@ -118,6 +120,9 @@ class Engine {
   const declared::Declarations& declarations() const;
   // Of the newest message that the Topic's files have held, even if it has been removed since. 0 without one.
   WallTime last_timestamp(std::string_view topic) const;
+  const std::optional<storage::SavedSchedules>& saved_schedules() const;  // empty without a file that can be read
+  void save_schedules(storage::SavedSchedules schedules);
+  std::uint64_t home_of(std::string_view topic) const;    // a node ID, or 0 if it has none
   bool is_a_home() const;                                 // An entry names this Broker as its home.
   bool has_home_elsewhere(std::string_view topic) const;  // The Topic need not exist.
   void set_draining(bool draining);                       // While the Broker drains, no declared name is created.
@@ -134,6 +139,7 @@ class Engine {
   // As Admin::empty_channel, or Admin::empty_topic without a Channel, but messages newer than `tail` stay.
   void empty(std::string_view topic, std::string_view channel, MessageId tail, WaiterId waiter, Now now,
              std::optional<std::uint64_t> tail_start = {});
+  std::expected<MessageId, Outcome> job_named(std::string_view topic, const storage::UniqueHash& unique_id) const;
   void find(std::string topic, MessageId id, WaiterId waiter);   // in any Topic if that is empty; FindDone follows always
   void peek(PeekRequest request, WaiterId waiter);               // PeekDone follows always
   void transfer(TransferRequest request, WaiterId waiter);       // TransferDone follows always

@@ -33,7 +33,8 @@ struct EngineOptions {
   std::uint64_t max_message_bytes = 20ull << 20;
   std::uint64_t max_topics = 10'000;
   std::uint64_t max_ack_gap = kNoAckWindow;
-  std::uint64_t node_gap_bytes = 256ull << 20;  // memory for what all Channels hold between their finished ranges
+  std::uint64_t node_gap_bytes = 256ull << 20;     // memory for what all Channels hold between their finished ranges
+  std::uint64_t node_unique_bytes = 256ull << 20;  // memory for the unique IDs and request IDs of all Topics
   std::uint64_t max_publish_workers = 1'024;
   std::uint64_t publish_worker_idle_seconds = 60;
   std::uint64_t bootstrap_retention_seconds = 90;

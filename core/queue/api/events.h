@@ -59,12 +59,24 @@ enum class Code : std::uint8_t {
   not_home,        // Another Broker is the Topic's home.
   would_overflow,  // A rewind does not fit the size limit.
   declared,        // The topics file says otherwise.
+  no_unique_ids,   // The Topic does not declare unique_seconds.
   busy,            // retryable
   storage,         // fault; `detail` has the reason
 };
 
 // What a refused request has run into, where the code doesn't say or a setting could change it.
-enum class Limit : std::uint8_t { none, topics, workers, consumers, leases, backlog, delays, disk_pressure, room_for_copies };
+enum class Limit : std::uint8_t {
+  none,
+  topics,
+  workers,
+  consumers,
+  leases,
+  backlog,
+  delays,
+  unique_ids,
+  disk_pressure,
+  room_for_copies
+};
 
 struct Outcome {
   Code code = Code::ok;
@@ -74,11 +86,19 @@ struct Outcome {
   bool ok() const { return code == Code::ok; }
 };
 
+struct NamedJob {
+  MessageId id = 0;
+  bool duplicate = false;  // Its unique ID was taken by this job, so the message was not stored.
+};
+
 // Events, in the order in which they happened. The Broker drains them in every settle.
 struct PublishDone {
   WaiterId waiter;
   Outcome outcome;
-  MessageId first_id = 0;  // The other messages have the ids that follow it.
+  MessageId first_id = 0;           // The other messages have the ids that follow it, unless there are `jobs`.
+  std::vector<NamedJob> jobs = {};  // one for each message of a publish with unique IDs
+  // Duplicates, or all messages if the request was a repeat. The bytes are those of their bodies.
+  std::uint64_t unstored_messages = 0, unstored_bytes = 0;
 };
 struct SubscribeDone {
   WaiterId waiter;

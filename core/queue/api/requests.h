@@ -10,6 +10,7 @@
 #include "core/base/delivery_policy.h"
 #include "core/base/time.h"
 #include "core/queue/channel/view.h"
+#include "core/storage/format/unique_records.h"
 
 namespace rq::queue {
 
@@ -28,6 +29,13 @@ struct SubscribeOptions {
   bool creates_channel = true;      // and its Topic. Otherwise the Channel must exist, or be provisional.
   std::uint64_t rate_per_hour = 0;  // the limit that the consumer has set itself, for the statistics
   std::string user_agent{};         // of an NSQ client
+};
+
+// How the caller has named a publish and its jobs (topic/unique_ids.h).
+struct PublishNames {
+  std::vector<storage::UniqueHash> ids = {};  // none, or one for each message; all zeros for a message without a unique ID
+  bool replaces = false;                      // only with one message, which has an ID
+  storage::UniqueHash request = {};           // It covers the request ID and the content. Only a home heeds it.
 };
 
 enum class Admin : std::uint8_t {
@@ -118,6 +126,7 @@ struct TransferRequest {
 struct CancelRequest {
   std::string topic = {}, channel = {};  // Without a Channel, it concerns all.
   std::vector<MessageId> ids = {};       // none twice
+  storage::UniqueHash unique_id = {};    // instead of the ids
 };
 // How many bytes of copies the latest reading of the volume allows until the next one.
 struct VolumeRoom {

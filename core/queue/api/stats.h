@@ -49,7 +49,10 @@ struct EngineMetrics {
   std::uint64_t redriven_messages = 0, revived_messages = 0, history_released_bytes = 0, window_released_bytes = 0;
   std::uint64_t cancelled_messages = 0, cancels_refused = 0;  // once for each Channel; requests near a limit
   std::uint64_t cancellation_bytes = 0;                       // of memory, for the cancellations of stored messages
-  std::uint64_t ephemeral_dropped_messages = 0;               // once for each Channel that misses the message
+  std::uint64_t unique_bytes = 0, unique_ids_refused = 0;     // of memory; publishes at its limit
+  std::uint64_t duplicate_messages = 0, replaced_messages = 0;
+  std::uint64_t repeated_requests = 0, unrecorded_requests = 0;  // by their request IDs; for lack of memory
+  std::uint64_t ephemeral_dropped_messages = 0;                  // once for each Channel that misses the message
   std::uint64_t finished_messages = 0, requeued_messages = 0, timed_out_messages = 0;
   std::uint64_t barriers = 0, appends = 0, appended_bytes = 0;
   std::uint64_t ttl_discarded_messages = 0, delays_beyond_ttl = 0, delays_refused = 0;

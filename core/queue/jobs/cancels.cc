@@ -99,6 +99,12 @@ bool Cancels::step(Task& task, Now now) {
     if (const Code code = shared_.access.check(request.topic, request.channel, now.wall); code != Code::ok)
       return refuse(task, {code, {}});
     Topic* topic = topics_.live(request.topic);
+    if (request.ids.empty()) {
+      const std::expected<MessageId, Outcome> job = job_named(shared_, request.topic, topic, request.unique_id);
+      if (!job) return (topic == nullptr || topic->unique_log.frees_are_durable()) && refuse(task, job.error());  // I7
+      task.request.ids = {*job};
+      task.lookup = IdLookup(request.ids);
+    }
     if (topic == nullptr || (task.topic != TopicId::none && task.topic != topic->id()))
       return refuse(task, {Code::topic_not_found, {}});
     if (std::exchange(task.topic, topic->id()) == TopicId::none) work_ += request.ids.size();
@@ -106,8 +112,16 @@ bool Cancels::step(Task& task, Now now) {
     if (!task.looked_up || !prepare(task, *topic, now)) return false;
     if (!task.finished) return true;
   }
-  const Topic* topic = topics_.find(task.topic);  // Its deletion waits for that log.
-  return task.awaited == 0 && (topic == nullptr || topic->cancelled.durable() >= task.recorded);
+  Topic* topic = topics_.find(task.topic);  // Its deletion waits for that log.
+  const bool is_durable = task.awaited == 0 && (topic == nullptr || topic->cancelled.durable() >= task.recorded);
+  return is_durable && (topic == nullptr || free_unique_id(task, *topic));
+}
+
+bool Cancels::free_unique_id(Task& task, Topic& topic) {  // I7
+  const CancelRequest& request = task.request;
+  if (!request.unique_id || !request.channel.empty() || !topic.live()) return true;
+  if (task.freed == 0) task.freed = topic.unique.free(request.unique_id, request.ids.front());
+  return topic.unique_log.durable() >= task.freed;
 }
 
 // True when the messages are finished, or the request is refused.
@@ -115,7 +129,7 @@ bool Cancels::prepare(Task& task, Topic& topic, Now now) {
   const CancelRequest& request = task.request;
   const bool stores_any = !task.lookup.found().empty();
   const auto frozen = [&] { return refuse(task, {Code::frozen, "deliveries are frozen, so the files must not change"}); };
-  if (stores_any && shared_.frozen) return frozen();
+  if ((stores_any || request.unique_id) && shared_.frozen) return frozen();
   Shares shares;
   for (const auto& [name, lane] : topic.lanes())
     if (concerns(request, name)) shares.push_back({lane.get(), task.lookup.found()});
@@ -209,11 +223,8 @@ std::vector<MessageMeta> Cancels::to_record(const Task& task, const Topic& topic
 }
 
 bool Cancels::is_moving(const Share& share) const {
-  const ChannelLane* lane = share.lane;
   return std::ranges::any_of(share.messages, [&](const MessageMeta& message) {
-    return transfers_.moves(message.id) ||
-           (message.position <= lane->letters.copying_through && !lane->channel().is_finished(message.position) &&
-            lane->channel().standing(message.position).dead != DeadLetterCause::none);
+    return transfers_.moves(message.id) || share.lane->is_moving(message.position);
   });
 }
 
@@ -242,6 +253,7 @@ void Cancels::describe(Task& task, const Shares& shares) const {
       result.channels.push_back(cancelled_fate(share.lane->channel().name(), share.traces[i]));
     }
     result.result = result_of(states, task.lookup.find(ids[i]) != nullptr);
+    if (result.result == CancelResult::kUnknown && task.request.unique_id) result.result = CancelResult::kFinishedOrDiscarded;
     const std::uint64_t owner = wire::node_of(ids[i]), node_id = shared_.options.node_id;
     if (result.result == CancelResult::kUnknown && owner != node_id)
       result.detail = fmt::format("the id is of the Broker with the node id {}, and this one has {}", owner, node_id);

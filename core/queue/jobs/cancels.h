@@ -12,6 +12,8 @@
 //  I5 Redriven copies are finished with their message. While a redrive or a purge has one of its dead letters the request waits,
 //     and after every wait it traces all its ids again.
 //  I6 Every stored message of a job is recorded as cancelled, whatever its state, so that no rewind or new Channel delivers it.
+//  I7 A cancel by unique ID in all Channels frees that ID, but only once the job is cancelled for good. No response says that an
+//     ID is free while a crash could take that back.
 #pragma once
 
 #include <list>
@@ -54,6 +56,7 @@ class Cancels final : public Job {
     bool looked_up = false, finished = false;
     std::size_t waits_at = 0;    // the index of the trace that has had to wait
     std::uint64_t recorded = 0;  // It waits until the log of cancellations is durable up to here.
+    std::uint64_t freed = 0;     // likewise for the log of unique IDs
     std::uint32_t awaited = 0;   // answers to its own requests
   };
   // What a request comes to in one Channel.
@@ -69,6 +72,7 @@ class Cancels final : public Job {
   bool step(Task& task, Now now);
   bool prepare(Task& task, Topic& topic, Now now);
   bool trace(Task& task, Shares& shares, Now now);
+  static bool free_unique_id(Task& task, Topic& topic);
 
   static std::vector<MessageMeta> to_record(const Task& task, const Topic& topic, Shares& shares);
   static bool refuse(Task& task, Outcome outcome);

@@ -33,6 +33,7 @@ bool CollectionTicks::visit(Topic& topic, Now now) {
   topic.readers.save(now);
   topic.redriven.retry();
   topic.cancelled.review();
+  topic.unique.review(now);
   topic.limit.log_drops(now);
   compaction_.look_at(topic);
   return topic.work.writing() && !wrote_before;

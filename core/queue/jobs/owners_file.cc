@@ -3,32 +3,17 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/base/json_writer.h"
-
 namespace rq::queue {
-
-OwnersFile::OwnersFile(Shared& shared, const TopicTable& topics) : shared_(shared), topics_(topics) {
-  io::bind<&OwnersFile::on_read>(op_, this);
-}
 
 // --- the start
 
-void OwnersFile::load() {
-  if (!shared_.options.follows_owners && !shared_.options.may_follow_pollers) return;
-  file_.begin(shared_.paths.owners(), storage::kJsonBytesMax);
-  RQ_CHECK(!file_.poll({shared_.host.disk, op_}));
-}
+void OwnersFile::on_looked_up(bool exists) { exists ? void(++shared_.owners_changes) : void(saved_.emplace()); }
 
-void OwnersFile::on_read(io::Op&) {
-  using Result = io::FileRead::Result;
-  if (!file_.poll({shared_.host.disk, op_})) return;
-  if (file_.result() == Result::missing) return void(saved_.emplace());
-  ++shared_.owners_changes;
-  if (file_.result() != Result::ok)
-    return warn(file_.result() == Result::failed ? storage::describe(file_.error()) : "it is too large");
-  auto topics = storage::decode_owners(bytes_of(std::exchange(file_.content(), {})));
-  if (!topics) return warn(topics.error());
+std::optional<std::string> OwnersFile::take(ConstBuf content) {
+  auto topics = storage::decode_owners(content);
+  if (!topics) return topics.error();
   saved_ = std::move(*topics);
+  return std::nullopt;
 }
 
 void OwnersFile::restore(Now now) {
@@ -99,30 +84,21 @@ void OwnersFile::advance(Now now) {
   write_at_ = now.mono + kWriteEveryNs;
   storage::TopicsElsewhere topics = image();
   if (topics == saved_) return end_waits();
-  script_ = std::make_unique<storage::Script>(shared_.host, this, &OwnersFile::on_written);
-  script_->replace_file(shared_.paths.owners(), storage::encode_owners(saved_.emplace(std::move(topics))));
-  script_->start();
+  write(storage::encode_owners(saved_.emplace(std::move(topics))));
 }
 
-void OwnersFile::on_written(void* self, storage::Script& script) {
-  OwnersFile& file = *static_cast<OwnersFile*>(self);
-  file.end_waits();  // A full disk must not prevent an unpause.
-  if (!script.failed()) return;
-  file.warn(storage::describe(script.error()));
-  file.saved_.reset();
-  ++file.shared_.owners_changes;
-  file.write_at_ = file.shared_.host.clock.now() + kRetryNs;
+void OwnersFile::on_written(bool succeeded) {
+  end_waits();  // A full disk must not prevent an unpause.
+  if (succeeded) return;
+  saved_.reset();
+  ++shared_.owners_changes;
+  write_at_ = shared_.host.clock.now() + kRetryNs;
 }
 
 void OwnersFile::end_waits() {
   shared_.owners_saved = saving_;
   for (const TopicId id : std::exchange(shared_.waiting_for_owners_file, {}))
     if (Topic* topic = topics_.find(id)) topic->mark();
-}
-
-void OwnersFile::warn(std::string_view reason) {
-  shared_.host.log.log(io::Level::warn, "retention_file_failed",
-                       "file=" + shared_.paths.relative(shared_.paths.owners()) + " reason=" + json_quoted(reason));
 }
 
 }  // namespace rq::queue

@@ -121,7 +121,7 @@ bool CancelledMessages::open() {
 
 void CancelledMessages::record(std::string_view channel, bool too_late, std::span<const MessageMeta> messages) {
   if (messages.empty()) return;
-  RQ_CHECK(rewrite_ == Rewrite::none && (log_ != kNoLog) == (topic_.disk() != nullptr));
+  RQ_CHECK(rewrite_ != Rewrite::running && (log_ != kNoLog) == (topic_.disk() != nullptr));
   storage::CancelFrame frame{std::string(channel), too_late};
   storage::ChannelCancellations& sets = sets_[frame.channel];
   CancelledSet& set = too_late ? sets.too_late : sets.cancelled;
@@ -199,7 +199,7 @@ void CancelledMessages::pump(Now now) {
   if (rewrite_ == Rewrite::none || rewrite_ == Rewrite::running) return;
   if (shared_.frozen) {
     rewrite_ = Rewrite::none;
-  } else if (idle() && topic_.work.may_start(Work::cancellations)) {
+  } else if (idle() && topic_.work.may_start(Work::cancellations) && (log_ == kNoLog || topic_.replacements.all_recorded())) {
     begin_rewrite();
   }
 }

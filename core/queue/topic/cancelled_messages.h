@@ -46,7 +46,8 @@ class CancelledMessages {
 
   // --- recording
   Outcome refusal(std::uint64_t messages) const;
-  bool open();  // False: the file is being made or rewritten.
+  bool open();  // False: the file is being made or rewritten, or is about to be.
+  bool takes_records() const { return log_ != kNoLog && rewrite_ != Rewrite::running; }         // of a replacement that has begun
   void record(std::string_view channel, bool too_late, std::span<const MessageMeta> messages);  // They ascend.
   std::uint64_t recorded() const { return recorded_bytes_; }
   std::uint64_t durable() const;  // It reaches recorded() when all that is recorded so far is durable.

@@ -139,6 +139,11 @@ std::uint64_t ChannelLane::gaps_opened_by(std::span<const MessageMeta> messages)
   return opened - std::min(opened, closed);
 }
 
+bool ChannelLane::is_moving(Position position) const {
+  return position <= letters.copying_through && !channel_.is_finished(position) &&
+         channel_.standing(position).dead != DeadLetterCause::none;
+}
+
 void ChannelLane::tell_limit(const storage::WalCommand& command, std::uint32_t count) {
   using Kind = storage::WalCommand::Kind;
   if (command.kind == Kind::finish) topic_.limit.on_changed({command.position, command.position + count - 1});

@@ -78,6 +78,7 @@ class ChannelLane {
   void finish_messages(std::span<const MessageMeta> messages, Requester* requester, Now now);
   void finish_run(storage::Range positions, MessageId first_id, Now now);     // the same for those that are unfinished
   std::uint64_t gaps_opened_by(std::span<const MessageMeta> messages) const;  // if those were finished; they ascend
+  bool is_moving(Position position) const;                                    // It may be in the batch of dead letters.
   void on_durable(Now now);                                                   // the WAL's durable offset moved
   void on_delivery(const Consumer& consumer);                                 // Its held commands may stand in its way now.
   void pump(Now now);  // appends the commands that wait; starts a due checkpoint

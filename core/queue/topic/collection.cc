@@ -42,7 +42,7 @@ void Collection::remove_below(Position retain, Now now) {
   storage::TopicLog& disk = *topic_.disk();
   const std::size_t count = disk.collectable(retain);
   if (count == 0) {
-    if (disk.active_collectable(retain) && topic_.publisher.all_durable() && sidecar_fits(disk, shared_.reserve))
+    if (disk.active_collectable(retain) && topic_.publisher.prepare_rotation() && sidecar_fits(disk, shared_.reserve))
       topic_.publisher.rotate();  // a later tick collects it
     return;
   }

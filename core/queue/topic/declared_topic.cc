@@ -148,6 +148,9 @@ void DeclaredTopic::add_stats(TopicStats& stats) const {
                     .ttl_seconds = entry_->ttl_seconds,
                     .home = entry_->home,
                     .schedule = entry_->schedule};
+  if (const io::Zone* zone = entry_->time_zone()) stats.declared->time_zone = zone->name();
+  stats.declared->unique_seconds = entry_->unique_seconds;
+  topic_.unique.add_stats(*stats.declared);
   if (entry_->max_lease_seconds > 0) stats.declared->max_lease_seconds = entry_->max_lease_seconds;
   if (!entry_->schedule.empty() && entry_->at_home_on(shared_.options.node_id) && topic_.disk()->last_timestamp_ns() > 0)
     stats.declared->last_timestamp_ms = topic_.disk()->last_timestamp_ns() / kMillisecond;

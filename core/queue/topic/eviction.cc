@@ -11,7 +11,7 @@ namespace rq::queue {
 void Eviction::start() {
   if (!topic_.work.may_start(Work::eviction)) return;
   if (topic_.disk()->oldest_sealed() == nullptr) {
-    if (topic_.log()->stored_messages() == 0 || !topic_.publisher.all_durable()) return;
+    if (topic_.log()->stored_messages() == 0 || !topic_.publisher.prepare_rotation()) return;
     topic_.publisher.rotate();
   } else {
     if (oldest_is_read()) return;

@@ -28,6 +28,7 @@ Operations::Progress Operations::begin_delete_topic(const Operation& operation, 
   script.retire(shared_.committer, disk->active_log());
   for (const auto& [name, lane] : topic_.lanes()) lane->add_retirement(script);
   topic_.cancelled.add_retirement(script);
+  topic_.unique_log.add_retirement(script);
   topic_.manifest.apply_and_write(script, {.deleted = true});
   script.remove_files(segments);
   script.remove_files(channels);

@@ -42,6 +42,7 @@ Publisher::Publisher(Shared& shared, Topic& topic)
 
 void Publisher::add(Publish request) {
   RQ_CHECK(topic_.phase() != Topic::Phase::gone);
+  if (request.naming) topic_.replacements.read_ahead(request.naming->names);
   queue_.push_back(std::move(request));
   topic_.declared.want_channels();
   topic_.mark();
@@ -51,6 +52,7 @@ void Publisher::pump(Now now) {
   more_ = false;
   if (!topic_.live() || topic_.work.rotating()) return;
   out_of_ids_ = false;
+  topic_.replacements.release_publishes();
   const bool was_due = std::exchange(rotation_due_, false);  // the request that needed it may be refused by now
   while (!topic_.metadata.sealing() && !queue_.empty() && publish_one(queue_.front(), now)) queue_.pop_front();
   if (topic_.metadata.sealing()) rotate_when_idle();
@@ -74,7 +76,7 @@ bool Publisher::can_go_on() const {
   const storage::Committer::LogId log = topic_.disk()->active_log();
   return !queue_.empty() && !topic_.work.rotating() && !out_of_ids_ && !topic_.metadata.waiting() && !topic_.metadata.sealing() &&
          group_requests_ > 0 && committer.barrier_started(log) == committer.appended(log) && !needs_rotation(queue_.front()) &&
-         !topic_.declared.holds_publishes() && !topic_.limit.holds_publishes();
+         !topic_.declared.holds_publishes() && !topic_.limit.holds_publishes() && !topic_.replacements.holds_publishes();
 }
 
 bool Publisher::needs_rotation(const Publish& request) const {
@@ -96,6 +98,9 @@ bool Publisher::publish_one(Publish& request, Now now) {
     return true;
   }
   if (topic_.declared.holds_publishes()) return false;
+  if (const Admission admission = request.naming ? admit_names(request, now) : Admission::goes_on;
+      admission != Admission::goes_on)
+    return admission == Admission::answered;
   if (request.delay_ms > 0 && !topic_.delays.admit(now)) {
     refuse(request, {Code::topic_full, "too many delayed messages", Limit::delays});
     return true;
@@ -118,6 +123,31 @@ bool Publisher::publish_one(Publish& request, Now now) {
   account(request, append(request, first_id, now), first_id, now);
   if (request.delay_ms > 0) note_delay(request, now);
   return true;
+}
+
+Publisher::Admission Publisher::admit_names(Publish& request, Now now) {
+  Naming& naming = *request.naming;
+  if (!naming.decided) topic_.unique.decide(request, now);
+  if (request.bodies.empty()) {
+    answer_once_durable(request);
+    return Admission::answered;
+  }
+  std::optional<Outcome> outcome = topic_.unique.refusal(naming, now);
+  if (outcome->ok() && naming.replaced) outcome = topic_.replacements.admit(naming, now);
+  if (!outcome) return Admission::waits;
+  if (outcome->ok()) return Admission::goes_on;
+  refuse(request, *outcome);
+  return Admission::answered;
+}
+
+void Publisher::answer_once_durable(Publish& request) {  // I3
+  PublishDone& done = request.naming->done;
+  done.waiter = std::exchange(request.reply, {}).waiter();
+  if (request.naming->named_through <= topic_.disk()->durable_position())
+    return shared_.events.published.push_back(std::move(done));
+  RQ_SOMETIMES(request.bodies.empty(), "unique: a duplicate waits for the fsync of its job");
+  named_.push_back({shared_.committer.appended(topic_.disk()->active_log()), std::move(done)});
+  shared_.committer.want_barrier(topic_.disk()->active_log());
 }
 
 void Publisher::publish_in_memory(const Publish& request, MessageId first_id, Now now) {
@@ -167,7 +197,11 @@ bool Publisher::has_place(const Publish& request) {
 storage::TopicLog::Appended Publisher::append(const Publish& request, MessageId first_id, Now now) {
   RQ_CHECK(topic_.manifest->unrouted_from || topic_.durable_lanes() > 0);  // otherwise nobody would ever get it (R36)
   look_for_readers(request, now);
-  const storage::TopicLog::Appended appended = topic_.disk()->append(request.bodies, first_id, request.delay_ms, now);
+  std::string ids = request.naming ? topic_.unique.take(*request.naming, first_id, topic_.disk()->next_position(), now) : "";
+  const storage::TopicLog::Appended appended =
+      topic_.disk()->append(request.bodies, first_id, request.delay_ms, now, bytes_of(ids));
+  if (!ids.empty()) topic_.unique_log.on_appended(std::move(ids), first_id, appended.last);
+  if (request.naming && request.naming->replaced) topic_.replacements.on_appended(*request.naming->replaced, appended.last);
   if (Requester* requester = request.reply.requester()) requester->on_appended(topic_, {appended.first, appended.last}, first_id);
   topic_.limit.on_appended(request, {appended.first, appended.last});
   if (request.delay_ms > 0) topic_.note_deferred({appended.first, appended.last}, now);
@@ -209,6 +243,10 @@ void Publisher::account(Publish& request, const storage::TopicLog::Appended& app
   ++shared_.metrics.publish_requests;
   shared_.metrics.publish_wait_us.add_us(microseconds_between(request.since, now.mono));
   if (request.always_sync) unsynced_.emplace_back(appended.end_offset, std::exchange(request.reply, {}));
+  if (request.naming && !request.naming->names.ids.empty()) {
+    request.naming->named_through = appended.last;
+    answer_once_durable(request);
+  }
   // Copies go on under disk pressure, by a reading of the volume that may lack the batch before them.
   if (request.always_sync || request.returns) committer.keep_room(log);
   unanswered_.push_back(
@@ -268,12 +306,17 @@ void Publisher::fail_all(const Outcome& outcome) {
   for (const Publish& request : std::exchange(queue_, {})) refuse(request, outcome);
   for (const Unanswered& entry : std::exchange(unanswered_, {})) entry.reply.answer(shared_.events.published, outcome);
   for (const auto& [end_offset, reply] : std::exchange(unsynced_, {})) reply.answer(shared_.events.published, outcome);
+  for (const Named& named : std::exchange(named_, {})) shared_.events.published.push_back({named.done.waiter, outcome});
 }
 
 std::uint32_t Publisher::on_advance(Now now) {
   const storage::Committer::LogId log = topic_.disk()->active_log();
   for (; !unsynced_.empty() && unsynced_.front().first <= shared_.committer.durable(log); unsynced_.erase(unsynced_.begin()))
     unsynced_.front().second.answer(shared_.events.published);
+  auto named = named_.begin();
+  for (; named != named_.end() && named->end_offset <= shared_.committer.durable(log); ++named)
+    shared_.events.published.push_back(std::move(named->done));
+  named_.erase(named_.begin(), named);
   const std::uint64_t reached = shared_.durable_mode() ? shared_.committer.durable(log) : shared_.committer.written(log);
   std::uint32_t answered = 0;
   while (!unanswered_.empty() && unanswered_.front().end_offset <= reached) {
@@ -289,6 +332,7 @@ std::uint32_t Publisher::on_advance(Now now) {
     topic_.expiry.retry();
     topic_.dispatcher.mark_all();
   }
+  topic_.unique_log.on_durable();
   topic_.mark();
   return answered;
 }
@@ -318,11 +362,14 @@ void Publisher::on_sync_deadline(Now now) {
   if (next > now.mono && next != Instant::never()) schedule_sync();
 }
 
-bool Publisher::all_durable() const { return unanswered_.empty() && shared_.committer.idle(topic_.disk()->active_log()); }
+bool Publisher::prepare_rotation() {
+  const bool has_ids = topic_.unique_log.save();  // I3
+  return has_ids && !owes_answers() && shared_.committer.idle(topic_.disk()->active_log());
+}
 
 // Until the rotation has run, nothing more is appended.
 void Publisher::rotate_when_idle() {
-  if (!all_durable()) return shared_.committer.want_barrier(topic_.disk()->active_log());
+  if (!prepare_rotation()) return shared_.committer.want_barrier(topic_.disk()->active_log());
   rotation_due_ = !topic_.work.may_start(Work::rotation);
   if (!rotation_due_) rotate();
 }

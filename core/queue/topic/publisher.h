@@ -3,13 +3,18 @@
 //  I1 Publishes are appended only while the Topic is live and no rotation runs.
 //  I2 A group has at most 64 requests and 8 MiB, and a larger request is alone. What is appended and not yet covered by a started
 //     barrier is one group, or as many as fit into one write of the journal.
+//  I3 A response that says anything about a unique ID, or repeats an earlier one, waits until its jobs are durable, in every ack
+//     mode. A segment is sealed only when the log of IDs has all of its IDs for good.
 #pragma once
 
 #include <deque>
+#include <memory>
+#include <optional>
 #include <vector>
 
 #include "core/queue/node/reply_to.h"
 #include "core/queue/topic/early_rotation.h"
+#include "core/queue/topic/unique_ids.h"
 
 namespace rq::queue {
 
@@ -23,6 +28,7 @@ struct Publish {
   bool more_may_follow = true;  // Its sender may publish again at once, so the next barrier may be held for that.
   bool returns = false;         // Its messages are old ones, so it makes no size limit drop any.
   MessageId first_id = 0;       // once it has its ids
+  std::unique_ptr<Naming> naming{};
 };
 
 class Publisher {
@@ -44,8 +50,8 @@ class Publisher {
   std::size_t queued() const { return queue_.size(); }
   // The ids from this one on are given out, and their messages are not appended yet. 0 if there are none.
   MessageId reserved_id() const { return queue_.empty() ? 0 : queue_.front().first_id; }
-  bool owes_answers() const { return !unanswered_.empty(); }  // to publishes that are appended
-  void end_turn();                                            // of a Topic in Shared::held_back
+  bool owes_answers() const { return !unanswered_.empty() || !named_.empty(); }  // that wait for the disk
+  void end_turn();                                                               // of a Topic in Shared::held_back
   std::uint64_t published_bytes() const { return published_bytes_; }
   TopicRanking::Entry worker;  // its slot in Shared::publish_workers
   // A publish does not move the slot in that ranking. The search for an idle worker does so when it comes by.
@@ -56,7 +62,7 @@ class Publisher {
   Instant worker_used() const { return worker_used_; }
 
   // --- rotation
-  bool all_durable() const;  // a rotation needs that
+  bool prepare_rotation();  // True if all is durable, as a rotation needs.
   bool rotation_due() const { return rotation_due_; }
   void rotate();
   void on_rotated();
@@ -72,12 +78,19 @@ class Publisher {
     Instant since;
     MessageId first_id;
   };
+  struct Named {
+    std::uint64_t end_offset;
+    PublishDone done;
+  };
+  enum class Admission : std::uint8_t { goes_on, waits, answered };
   struct ReadersLook {
     std::uint64_t bytes_left = 0;  // until the next one, as `again`
     Instant again{};
   };
   bool can_go_on() const;
   bool publish_one(Publish& request, Now now);
+  Admission admit_names(Publish& request, Now now);
+  void answer_once_durable(Publish& request);
   void publish_in_memory(const Publish& request, MessageId first_id, Now now);
   void refuse(const Publish& request, const Outcome& outcome);
   void note_delay(const Publish& request, Now now);
@@ -97,6 +110,7 @@ class Publisher {
   Topic& topic_;
   std::deque<Publish> queue_;          // a connection is read no further when it owes 64 answers, within the node's budget
   std::deque<Unanswered> unanswered_;  // appended, not durable
+  std::vector<Named> named_;           // I3
   EarlyRotation early_{shared_, topic_};
   ReadersLook readers_look_;
   Instant worker_used_{}, warn_of_delay_at_{};

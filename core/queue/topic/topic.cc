@@ -24,6 +24,9 @@ Topic::Topic(Shared& shared, const Listeners& listeners, storage::TopicImage ima
   for (storage::ChannelImage& channel : channels) add_lane(std::exchange(channel, {}), false);
   if (image.redriven) redriven.load(*image.redriven);
   cancelled.load(image);
+  unique.load(std::move(image.unique.table));
+  unique_log.load(image.unique);
+  replacements.load(image.unique.replaced);
   declared.without_checkpoint = std::move(image.without_checkpoint);
   declared.holes = std::move(image.holes);
   deferred.unread = {1, log_->written()};
@@ -105,6 +108,7 @@ void Topic::on_page(void* self) {
   if (passed > topic.pages_passed_) topic.disk_->forget_pages_through(passed, topic.pages_passed_ + 1);
   topic.pages_passed_ = passed;
   topic.dispatcher.mark_all();
+  if (topic.replacements.holds_publishes()) topic.mark();
 }
 
 void Topic::prefetch() const {
@@ -117,6 +121,7 @@ void Topic::advance(Now now) {
   work.release_finished();
   if (shared_.fault) return;
   if (shared_.logs.fault) return shared_.set_fault(*shared_.logs.fault);
+  replacements.pump(now);
   dispatcher.finish_fetches(now);
   eviction.pump(now);
   expiry.pump(now);
@@ -124,11 +129,13 @@ void Topic::advance(Now now) {
   if (phase_ == Phase::gone) return;
   expiry.pump(now);  // an operation may have wanted a pass, or kept one waiting
   redriven.pump(now);
+  replacements.pump(now);  // an operation may have brought a Channel
   cancelled.pump(now);
   readers.pump(now);
   collection.pump(now);
   limit.pump(now);
   publisher.pump(now);
+  unique_log.pump(now);
   dispatcher.run(now);
 }
 
@@ -226,6 +233,7 @@ void Topic::end_deletion() {
   lanes_.clear();
   ephemeral_lanes_ = 0;
   cancelled.close();
+  unique_log.close();
   log_.reset();
   disk_ = nullptr;
   memory.forget_log();
@@ -239,7 +247,8 @@ void Topic::fail_all(const Outcome& outcome) {
 }
 
 bool Topic::idle_on_disk() const {
-  if (work.writing() || removes_prefix() || dispatcher.fetching() || !retention.reads.empty() || !cancelled.idle()) return false;
+  if (work.writing() || removes_prefix() || dispatcher.fetching() || !retention.reads.empty()) return false;
+  if (!cancelled.idle() || !unique_log.idle()) return false;
   if (disk_ != nullptr && (disk_->pages_loading() || !shared_.committer.idle(disk_->active_log()))) return false;
   return std::all_of(lanes_.begin(), lanes_.end(), [](const auto& entry) { return entry.second->idle(); });
 }
@@ -281,6 +290,7 @@ void Topic::check_invariants() const {
   }
   for (const auto& [name, lane] : lanes_) lane->channel().check_invariants(*log_);
   cancelled.check_invariants();
+  unique_log.check_invariants();
 }
 
 }  // namespace rq::queue

@@ -33,9 +33,12 @@
 #include "core/queue/topic/provisional_keeper.h"
 #include "core/queue/topic/publisher.h"
 #include "core/queue/topic/redriven_copies.h"
+#include "core/queue/topic/replacements.h"
 #include "core/queue/topic/retention.h"
 #include "core/queue/topic/size_limit.h"
 #include "core/queue/topic/topic_work.h"
+#include "core/queue/topic/unique_ids.h"
+#include "core/queue/topic/unique_log.h"
 #include "core/storage/format/image.h"
 
 namespace rq::queue {
@@ -137,6 +140,9 @@ class Topic {
   CompactionNotes compaction;
   RedrivenCopies redriven{shared_, *this};
   CancelledMessages cancelled{shared_, *this};
+  UniqueIds unique{shared_, *this};
+  UniqueLog unique_log{shared_, *this};
+  Replacements replacements{shared_, *this};
   History history{shared_, *this};
   ProvisionalChannels provisional;
   ProvisionalKeeper provisional_keeper{shared_, *this};
