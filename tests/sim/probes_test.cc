@@ -9,6 +9,7 @@
 
 #include "core/base/probe.h"
 #include "sim/broker/runner.h"
+#include "tests/declared/keyed_broker.h"
 #include "tests/sim/probe_scenarios.h"
 
 namespace rq::sim {
@@ -61,6 +62,8 @@ constexpr Row kRows[] = {
     {"http.lingering_close", "http_limits"},
     {"http.malformed_request", "http_bad_requests"},
     {"http.publish_throttled", "http_limits"},
+    {"keys: a job without a slot goes back into its line", "a_limit_meets_started_jobs"},
+    {"keys: a key passes its turn at the gap limit", "keys_at_the_gap_limit"},
     {"live feed: a message expires while it is written", "live_feeds"},
     {"live feed: a slow client", "live_feeds"},
     {"live feed: a standstill excused", "live_feeds"},
@@ -86,7 +89,38 @@ std::map<std::string, std::uint64_t> hits() {
   return out;
 }
 
+void a_limit_meets_started_jobs() {
+  KeyedBroker b("");
+  b.add("&key=a", "1\n2\n3");
+  ASSERT_EQ(b.start(), "1 2 3");
+  for (const char* job : {"1", "2", "3"}) b.end(job, "requeue?defer=10000");
+  b.rewrite(KeyedBroker::file(", max_running_per_key = 1"));
+  b.h.run_for(10'000);
+  for (const char* job : {"1", "2", "3"}) {
+    ASSERT_EQ(b.start(), job);
+    b.end(job);
+  }
+}
+
+// Retries fill the budget while other keys are in line. Those wait, and run afterwards.
+void keys_at_the_gap_limit() {
+  constexpr std::size_t kJobs = 100;
+  KeyedBroker b(", max_running_per_key = 100", 4, [](broker::Config& config) { config.limits.node_gap_bytes = 20'000; });
+  for (std::size_t job = 0; job < kJobs; ++job) b.add(job % 2 == 0 ? "&key=a" : "&key=b", std::to_string(job));
+  for (auto jobs = b.receive(); !jobs.empty(); jobs = b.receive()) {
+    for (const PulledJob& job : jobs) {
+      b.running[job.body] = job;
+      b.end(job.body, "requeue?defer=60000");
+    }
+  }
+  EXPECT_LT(b.running.size(), kJobs);
+  b.h.run_for(60'000);
+  EXPECT_EQ(b.consume("t", "c"), "0-99");
+}
+
 void run(const std::string& scenario) {
+  if (scenario == "a_limit_meets_started_jobs") return a_limit_meets_started_jobs();
+  if (scenario == "keys_at_the_gap_limit") return keys_at_the_gap_limit();
   if (scenario == "seeds_with_long_unsynced_ends") {
     RunOptions options;
     options.overrides =
