@@ -42,6 +42,23 @@ std::uint64_t Ledger::missing() const {
   return count;
 }
 
+bool Ledger::is_kept(const Channel& channel, MessageRef message) const {
+  const auto copy = channel.copies.find(message);
+  return (copy == channel.copies.end() || !copy->second.settled()) && untouched(channel, message) &&
+         !may_be_cancelled(channel, message);
+}
+
+bool Ledger::is_unfinished(MessageRef message, std::string_view channel_name, Now now) {
+  const Publish& publish = publishes_[messages_[message].publish];
+  const Channel& channel = channels_[channel_ref(topics_[publish.topic].name, channel_name)];
+  return now.mono >= channel.trust_from && publish.answer == Answer::ok && owed(channel, publish) && is_kept(channel, message);
+}
+
+std::optional<MessageRef> Ledger::message_with_id(const std::string& id) const {
+  const auto known = by_id_.find(id);
+  return known == by_id_.end() ? std::nullopt : std::optional(known->second);
+}
+
 std::vector<Ledger::Promise> Ledger::promises(Now now) const {
   std::vector<Promise> all;
   for (const Channel& channel : channels_) {
@@ -51,8 +68,7 @@ std::vector<Ledger::Promise> Ledger::promises(Now now) const {
       for (MessageRef ref = publish.first; ref < publish.first + publish.count; ++ref) {
         const auto copy = channel.copies.find(ref);
         const bool known = copy != channel.copies.end(), finished = known && (copy->second.finished || copy->second.cancelled);
-        const bool kept = settings_.relaxed_ns == 0 && !(known && copy->second.settled()) && untouched(channel, ref) &&
-                          !may_be_cancelled(channel, ref);
+        const bool kept = settings_.relaxed_ns == 0 && is_kept(channel, ref);
         const bool cancelled = std::ranges::any_of(
             messages_[ref].cancels, [&](CancelRef each) { return cancels_[each].taken && concerns(cancels_[each], channel); });
         if (finished || kept)

@@ -21,6 +21,11 @@ std::uint64_t Ledger::acknowledged_bytes(std::string_view name) {
   return bytes;
 }
 
+void Ledger::stored_beside(PublishRef ref, std::uint32_t bytes) {
+  messages_[publishes_[ref].first].bytes_beside = bytes;
+  note_droppable(publishes_[ref].topic);
+}
+
 // A drop leaves seven eighths of the limit less one message, so a message is safe while all that may be stored from it on stays
 // within that. What clients do at the same time allows no exact count of the backlog; stock.h has that.
 void Ledger::note_droppable(std::uint32_t ref) {
@@ -33,8 +38,9 @@ void Ledger::note_droppable(std::uint32_t ref) {
     const Publish& publish = publishes_[record.publish];
     last_sent = std::max(last_sent, publish.sent.mono);
     if (publish.topic == ref && publish.answer != Answer::refused)
-      stored.emplace_back(publish.answer == Answer::ok ? publish.ended.mono : Instant::never(),
-                          record.bytes + kFramingBytes + (record.key.empty() ? 0 : kEnvelopeBytes + record.key.size()));
+      stored.emplace_back(
+          publish.answer == Answer::ok ? publish.ended.mono : Instant::never(),
+          record.bytes + record.bytes_beside + kFramingBytes + (record.key.empty() ? 0 : kEnvelopeBytes + record.key.size()));
   }
   std::sort(stored.rbegin(), stored.rend());
   std::uint64_t bytes = 0;

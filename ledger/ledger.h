@@ -118,6 +118,7 @@ class Ledger {
   // --- publishing
   PublishRef publish_sent(std::string_view topic, std::span<const std::string> bodies, std::int64_t defer_ns, Now now,
                           std::string_view key = {});
+  void stored_beside(PublishRef publish, std::uint32_t bytes);  // At most so many more count against a size limit.
   void publish_answered(PublishRef publish, Answer answer, Now now);
 
   // --- consuming. `lease_ns`: the message timeout that the connection negotiated.
@@ -195,7 +196,9 @@ class Ledger {
     MessageRef ref;
     std::string topic, id, label;  // The id is empty before the first delivery, and the label is the start of the body.
   };
-  std::optional<Sought> recent_message(std::size_t back) const;  // if that one was acknowledged
+  std::optional<MessageRef> message_with_id(const std::string& id) const;     // if it has been delivered
+  bool is_unfinished(MessageRef message, std::string_view channel, Now now);  // for certain, apart from a dead letter
+  std::optional<Sought> recent_message(std::size_t back) const;               // if that one was acknowledged
   // What `find`, begun at `asked`, has said of it, by Channel. Without a row it is not stored. Returns how many were judged.
   std::size_t searched(MessageRef message, const std::map<std::string, std::string>& states, Instant asked, Now now);
 
@@ -252,7 +255,7 @@ class Ledger {
   };
   struct Record {
     PublishRef publish = 0;
-    std::uint32_t bytes = 0;
+    std::uint32_t bytes = 0, bytes_beside = 0;
     std::uint64_t hash = 0, check = 0;  // two hashes of the body
     std::string label, key;
     std::string id;
@@ -471,6 +474,7 @@ class Ledger {
   void check_copy(ConsumerRef ref, MessageRef message, std::uint16_t attempts, Now now);
   void check_holders(ConsumerRef ref, MessageRef message, std::uint16_t attempts, Now now);
   bool owed(const Channel& channel, const Publish& publish) const;
+  bool is_kept(const Channel& channel, MessageRef message) const;
   void audit_order(Now now);
   void audit_whole(const Channel& channel, Now now);
   void note_answer(ConsumerRef ref, std::string_view id, Now now);

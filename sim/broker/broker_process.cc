@@ -5,10 +5,13 @@
 #include "services/program/topics_file.h"
 #include "services/program/users_file.h"
 #include "sim/broker/drawn_keys.h"
+#include "sim/kit/zones.h"
 
 namespace rq::sim {
 
-declared::Parsed parse_small_topics(std::string_view text) { return service::parse_topics_text(text, {.backlog_bytes_min = 1}); }
+declared::Parsed parse_small_topics(std::string_view text) {
+  return service::parse_topics_text(text, {.backlog_bytes_min = 1, .zones = &kRestlessZone});
+}
 
 BrokerProcess::BrokerProcess(World& world, std::string_view name, SimDisk& disk, broker::Config initial)
     : config(std::move(initial)), program_(world, name, disk, [this](io::Host& host, io::Turn& turn) {

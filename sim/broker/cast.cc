@@ -18,6 +18,7 @@ void Cast::populate() {
   if (swarm.manage_gap_ms > 0) add<Manager>("manager", http);
   if (swarm.cancel_gap_ms > 0) cancellers_.push_back(add<Canceller>("canceller", http, false));
   if (swarm.has_keys()) cancellers_.push_back(add<Canceller>("keyed", http, true));
+  for (int i = 0; i < 3 && swarm.has_unique_ids(); ++i) namers_.push_back(add<Namer>(fmt::format("namer-{}", i), http, &names_));
   for (std::int64_t i = 0; i < swarm.producers; ++i)
     producers_.push_back(add<Producer>("producer-" + std::to_string(i), tcp, static_cast<std::uint32_t>(i)));
   if (swarm.ephemeral > 0)
@@ -84,7 +85,7 @@ void Cast::cut_off() {
 }
 
 bool Cast::published() const {
-  if (!std::ranges::all_of(cancellers_, &Canceller::idle)) return false;
+  if (!std::ranges::all_of(cancellers_, &Canceller::idle) || !std::ranges::all_of(namers_, &Namer::idle)) return false;
   return std::all_of(producers_.begin(), producers_.end(), [](const Producer* producer) { return producer->idle(); });
 }
 

@@ -10,6 +10,7 @@
 #include "sim/broker/administrator.h"
 #include "sim/broker/canceller.h"
 #include "sim/broker/consumer.h"
+#include "sim/broker/namer.h"
 #include "sim/broker/producer.h"
 #include "sim/broker/puller.h"
 
@@ -30,6 +31,7 @@ class Cast {
   void cut_off();          // all of them, until the world heals
   bool published() const;  // no producer waits for an answer
   bool drained();          // everything acknowledged is finished, and /stats shows nothing left
+  Names& names() { return names_; }
   Administrator& administrator() { return *administrator_; }
 
  private:
@@ -49,6 +51,8 @@ class Cast {
   SimDisk& disk_;
   Administrator* administrator_ = nullptr;
   std::vector<Canceller*> cancellers_;
+  Names names_{stage_};
+  std::vector<Namer*> namers_;
   std::vector<Producer*> producers_;
   std::vector<Consumer*> consumers_;
   std::vector<Puller*> pullers_;

@@ -10,6 +10,7 @@
 #include "core/storage/format/paths.h"
 #include "core/storage/format/record.h"
 #include "core/storage/recovery/cancel_load.h"
+#include "core/storage/recovery/unique_load.h"
 
 namespace rq::sim {
 namespace {
@@ -125,8 +126,9 @@ bool Damage::may_lose_silently(const DataFiles& files) const {
 }
 
 bool Damage::may_redeliver_silently(const DataFiles& files) const {
-  // This log decides a delivery only after a crash that has kept its last records from the Channels' WALs.
-  if (path.ends_with(storage::cancel_log_name())) return kind == Kind::deleted || kind == Kind::truncated;
+  // These logs decide a delivery only after a crash that has kept their last records from the Channels' WALs.
+  if (path.ends_with(storage::cancel_log_name()) || path.ends_with(storage::unique_log_name()))
+    return kind == Kind::deleted || kind == Kind::truncated;
   if (path.ends_with(".wal")) return cuts_between_entries(*this, files);
   const bool optional_file = path.ends_with(".outbox") || path.starts_with("management-");
   return changes_plain_json() || (optional_file && kind == Kind::deleted);

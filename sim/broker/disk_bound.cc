@@ -65,14 +65,14 @@ std::string check_topic(const DataFiles& files, const std::string& dir) {
     const Position next = messages_of(files.at(segments[i + 1])).at(0).position;
     if (std::ranges::any_of(channels, [&](const ChannelImage& each) { return furthest(each, stored, holes_through) < next; }))
       break;
-    std::uint64_t live = 0;
+    std::uint64_t live = 0, finished = 0;
     for (const BatchItem& message : messages_of(files.at(segments[i]))) {
       const auto needs = [&](const ChannelImage& each) {
         return message.position > each.ack_floor && !each.acknowledged.contains(message.position);
       };
-      if (std::ranges::any_of(channels, needs)) live += batch_frame_bytes(1) + message.body_bytes;
+      std::ranges::any_of(channels, needs) ? live += batch_frame_bytes(1) + message.body_bytes : ++finished;
     }
-    if (2 * live <= files.at(segments[i]).size())
+    if (finished > 0 && 2 * live <= files.at(segments[i]).size())
       return fmt::format("{} has {} bytes, of which {} are live", segments[i], files.at(segments[i]).size(), live);
   }
   return "";

@@ -1,5 +1,6 @@
 // The oracle of compaction's bound, read from the files alone. On a quiet Topic whose bootstrap window has passed, more than half
-// of each segment is live, except in the newest two and in those that some Channel has not passed.
+// of each segment is live, except in the newest two and in those that some Channel has not passed. The records of
+// unique IDs stay for as long as all messages of their segment are live.
 #pragma once
 
 #include <string>

@@ -28,11 +28,16 @@ struct RecoveredTopic {
   std::map<std::uint64_t, storage::Position> positions;  // by the hash of the body
   std::map<std::string_view, const storage::ChannelImage*> channels;
   const storage::Cancellations* cancellations = nullptr;
+  std::span<const storage::UniqueEntry> replaced;
 
   bool has_cancelled(std::string_view channel, storage::Position position) const {
     return std::ranges::any_of(*cancellations, [&](const auto& each) {
       return (each.first.empty() || each.first == channel) && each.second.cancelled.contains(position);
     });
+  }
+  // A start finishes such a job in every Channel before it delivers anything.
+  bool has_replaced(storage::Position position) const {
+    return std::ranges::contains(replaced, position, &storage::UniqueEntry::position) || has_cancelled("", position);
   }
 };
 using RecoveredTopics = std::map<std::string, RecoveredTopic>;
@@ -42,6 +47,7 @@ RecoveredTopics recovered_topics(const storage::BrokerImage& image, const SimDis
   for (const storage::TopicImage& topic : image.topics) {
     RecoveredTopic& found = topics[topic.name];
     found.cancellations = &topic.cancellations;
+    found.replaced = topic.unique.replaced;
     for (const storage::ChannelImage& channel : topic.channels) found.channels[channel.name] = &channel;
     const auto read = [&](const storage::SegmentInfo& segment) {
       each_stored_message(disk.content(paths.segment(topic.name, segment.base)),
@@ -59,7 +65,8 @@ std::string broken_promise(const Stage& stage, RecoveredTopics topics, std::stri
     const auto stored = topic.positions.find(promise.body_hash);
     const storage::ChannelImage* channel = topic.channels[promise.channel];
     const bool unfinished = stored != topic.positions.end() && channel != nullptr && stored->second > channel->ack_floor &&
-                            !channel->acknowledged.contains(stored->second);
+                            !channel->acknowledged.contains(stored->second) &&
+                            (promise.cancelled || !topic.has_replaced(stored->second));
     if (promise.cancelled && stored != topic.positions.end() && !topic.has_cancelled(promise.channel, stored->second))
       return fmt::format("forgets a cancellation in {}/{}: \"{}\"", promise.topic, promise.channel, promise.label);
     if (unfinished != promise.finished) continue;

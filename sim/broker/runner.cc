@@ -381,6 +381,7 @@ class Run {
     if (!wait([this] { return life_->broker().publish_bytes_in_flight() == 0; }, 120 * kSecond))
       return stage_.fail("BR4: audit: publish bytes are still charged");
     life_->broker().check_invariants();
+    cast_->names().audit();
     ledger_.audit(stage_.now());
     failed();
   }
@@ -419,6 +420,8 @@ class Run {
     count("ambiguous messages", totals.ambiguous);
     count("FINs seen durable", totals.fins_durable);
     count("messages cancelled", totals.cancelled);
+    count("duplicates", cast_->names().duplicates());
+    count("jobs replaced", cast_->names().replaced());
     count("starts with a key", totals.keyed_starts);
     count("pairs of starts in order", totals.ordered_pairs);
     count("copies audited", totals.audited);

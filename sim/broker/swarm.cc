@@ -55,6 +55,8 @@ constexpr Swarm::Key kKeys[] = {
     {"key_rate", &Swarm::key_rate},
     {"ordered", &Swarm::ordered},
     {"schedule", &Swarm::schedule},
+    {"unique_s", &Swarm::unique_s},
+    {"unique_bytes", &Swarm::unique_bytes},
     {"edit_ms", &Swarm::edit_ms},
     {"rewinds", &Swarm::rewinds},
     {"safety_ms", &Swarm::safety_ms},
@@ -97,6 +99,7 @@ constexpr Swarm::Key kKeys[] = {
     {"removals", &Swarm::removals},
     {"moves", &Swarm::moves},
     {"cancel_gap_ms", &Swarm::cancel_gap_ms},
+    {"unique_gap_ms", &Swarm::unique_gap_ms},
     {"policy_gap_ms", &Swarm::policy_gap_ms},
     {"ttl_s", &Swarm::ttl_s},
     {"layers", &Swarm::layers},
@@ -173,6 +176,9 @@ void draw_declarations(Swarm& s, const PlanDraws& draws) {
   s.key_slots = draws.one_of("key_slots", {0, 1, 1, 3});
   s.key_rate = draws.one_of("key_rate", {0, 0, 0, 2, 10});
   s.schedule = draws.one_of("schedule", {0, 1, 1});
+  s.unique_gap_ms = draws.one_of("unique_gap_ms", {0, 0, 200, 500});
+  s.unique_s = draws.one_of("unique_s", {0, 2, 600, 600});
+  s.unique_bytes = draws.one_of("unique_bytes", {640, 4'096, 1 << 28, 1 << 28});
   s.edit_ms = draws.maybe("edit_ms", 3, 500, 4'000);
   s.rewinds = draws.maybe("rewinds", 5, 200, 800);
   if (s.rewinds > 0) s.admin_gap_ms = draws.one_of("rewind admin_gap_ms", {300, 1'000, 2'000});
@@ -431,6 +437,7 @@ broker::Config Swarm::config() const {
   // Without dead letters, a rejection backs off up to this limit. Ten minutes would outlast the end of a run.
   config.queue.max_defer_ms = positive(std::max<std::int64_t>({dpub_ms, req_ms, 60'000}));
   config.limits.node_gap_bytes = positive(gap_bytes);
+  config.limits.node_unique_bytes = positive(unique_bytes);
   config.queue.http_consumers = pullers > 0;
   config.queue.unsynced_finishes = static_cast<std::uint64_t>(unsynced_finishes);
   config.queue.max_finish_delay_ms = static_cast<std::uint64_t>(finish_delay_ms);

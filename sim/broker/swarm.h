@@ -57,7 +57,8 @@ struct Swarm {
   std::int64_t key_rate = 0;   // and its `rate_per_key`, per second
   std::int64_t ordered = 0;    // 1: draw() makes a plan in which keys have limits, and meet much of what can happen to a job
   std::int64_t schedule = 0;   // 1: the first Topic has a tick each minute, if the plan allows it
-  std::int64_t edit_ms = 0;    // mean pause between edits of a limit; 0: never
+  std::int64_t unique_s = 0, unique_bytes = 1 << 28;  // `unique_seconds`, and limits.node_unique_bytes
+  std::int64_t edit_ms = 0;                           // mean pause between edits of a limit; 0: never
   // Workload
   std::int64_t safety_ms = 10'000;
   std::int64_t topics = 1, channels = 1, producers = 1, consumers = 1;  // channels per Topic, consumers per Channel
@@ -91,6 +92,7 @@ struct Swarm {
   std::int64_t rewinds = 0;        // per 1024 of them
   std::int64_t moves = 0;          // per 1024 of them, if there are dead letters: a message is moved there
   std::int64_t cancel_gap_ms = 0;  // mean pause between the requests of a client that delays and cancels messages; 0: none
+  std::int64_t unique_gap_ms = 0;  // between the requests of clients that name their jobs, if Topics are declared; 0: none
   std::int64_t policy_gap_ms = 0;  // mean pause between changes of a Topic's policy; 0: none
   std::int64_t ttl_s = 2;          // longest TTL drawn then
   std::int64_t layers = 0;         // per 1024 introductions: TLS, a compression, or both
@@ -126,6 +128,7 @@ struct Swarm {
   // Most plans with a journal then get a workload that leaves few live messages in many segments. `overrides` must be valid.
   static Swarm draw(const Random& random, std::string_view overrides = {});
   bool has_keys() const { return journal != 0 && keyed != 0; }
+  bool has_unique_ids() const { return declared != 0 && unique_gap_ms > 0; }
   // A relaxed mode may lose a tick that was delivered, and store it again.
   bool has_schedule() const { return schedule != 0 && declared == 1 && clock_step_ms == 0 && ack_mode == 0; }
   std::uint64_t journal_level() const { return keyed != 0 ? 4 : 3; }

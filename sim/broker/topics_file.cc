@@ -36,7 +36,8 @@ void TopicsFile::declare() {
     first.rate_per_key = {static_cast<std::uint64_t>(swarm.key_rate)};
   }
   scheduled_ = swarm.has_schedule();
-  if (limits_a_channel(swarm) || scheduled_) entry_.home = swarm.config().node.id;
+  if (swarm.has_unique_ids()) entry_.unique_seconds = swarm.unique_s;
+  if (limits_a_channel(swarm) || scheduled_ || swarm.has_unique_ids()) entry_.home = swarm.config().node.id;
   for (std::int64_t t = 0; t < swarm.topics; ++t) {
     const std::string topic = "topic" + std::to_string(t);
     if (swarm.drop_oldest != 0) stage_.ledger.declare_drop_oldest(topic, entry_.max_backlog_bytes);
@@ -55,7 +56,10 @@ void TopicsFile::write() {
   for (std::int64_t t = 0; t < stage_.swarm.topics; ++t) {
     declared::Entry entry = entry_;
     entry.name = "topic" + std::to_string(t);
-    if (t == 0 && scheduled_) entry.schedule = "* * * * *";
+    if (t == 0 && scheduled_) {
+      entry.schedule = "* * * * *";
+      entry.ticks = declared::Schedule::parse(entry.schedule).value();
+    }
     if (limits_a_channel(stage_.swarm))
       stage_.ledger.limits_sent(entry.name, first.name,
                                 {.key_slots = static_cast<std::int64_t>(first.max_running_per_key),

@@ -52,6 +52,8 @@ void Clients::begin() {
   for (std::uint64_t i = 0; i < count(plan.py_producers); ++i, ++number)
     publishers_.push_back(add<PyProducer>("producer-" + std::to_string(number), number));
   if (plan.cancel_ms > 0 && plan.kodo == 0 && plan.bystanders == 0) canceller_ = std::make_unique<Canceller>(stage_, disk_);
+  if (const std::uint64_t stays = plan.rehome_ms > 0 ? 1 : 0; stays < count(plan.homes) && plan.bystanders == 0)
+    namer_ = std::make_unique<Namer>(stage_, disk_, topic_name(stays));
   if (plan.kodo > 0) add<KodoMonitor>("kodo-monitor", lookupd);
   for (std::uint64_t t = 0; t < count(plan.topics); ++t) {
     for (std::uint64_t c = 0; c < count(plan.channels); ++c) {
@@ -92,7 +94,7 @@ void Clients::dismiss_crowd() {
 }
 
 bool Clients::idle() const {
-  if (canceller_ && !canceller_->idle()) return false;
+  if ((canceller_ && !canceller_->idle()) || (namer_ && !namer_->idle())) return false;
   return std::ranges::all_of(publishers_, [](const Workload* publisher) { return publisher->idle(); });
 }
 

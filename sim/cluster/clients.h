@@ -7,6 +7,7 @@
 
 #include "sim/cluster/canceller.h"
 #include "sim/cluster/consumer.h"
+#include "sim/cluster/namer.h"
 #include "sim/cluster/producer.h"
 #include "sim/cluster/pull_record.h"
 
@@ -38,6 +39,7 @@ class Clients {
   std::vector<const Workload*> publishers_;
   std::vector<Serial> serial_;
   std::unique_ptr<Canceller> canceller_;
+  std::unique_ptr<Namer> namer_;
   PullRecord pulls_{stage_};
   std::vector<Process*> intruders_, workers_;
   Process* crowd_ = nullptr;

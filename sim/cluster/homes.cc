@@ -41,7 +41,8 @@ Homes::Homes(Stage& stage, Members& members) : stage_(stage), members_(members),
 void Homes::write_file(std::uint64_t broker) {
   std::vector<declared::Entry> entries;
   for (std::uint64_t topic = 0; topic < homes_.size(); ++topic) {
-    entries.push_back({.name = topic_name(topic) + (topic % 2 == 0 ? "" : "*"), .home = homes_[topic] + 1});
+    entries.push_back(
+        {.name = topic_name(topic) + (topic % 2 == 0 ? "" : "*"), .home = homes_[topic] + 1, .unique_seconds = 3'600});
     if (max_running_ == 0) continue;
     // Beside a limited Channel, workers can only use declared ones.
     std::vector<declared::Channel>& channels = entries.back().channels;

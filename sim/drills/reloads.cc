@@ -179,6 +179,15 @@ void the_topics_file_applies_in_both_directions(BrokerScene& s) {
     const Number tick_ms = figure(topic, "next_tick_at_ms");
     return tick_ms > 0 && tick_ms / 60'000 % 60 == minute;
   };
+  const auto remembers = [&](const std::string& topic, Number seconds) {
+    const std::string target = fmt::format("/pub?topic={}&ids=true&unique_id={}", topic, s.now());
+    if (!succeeds(target)) return false;
+    s.post("/channel/empty?channel=c&topic=" + topic);
+    s.pass(1'000 * seconds - 500);
+    const bool is_taken = s.must("broker", "POST", target, "job").contains(R"("duplicate":true)");
+    s.pass(1'600);
+    return is_taken && s.must("broker", "POST", target, "job").contains(R"("duplicate":false)");
+  };
   // A shortened history stays for another hour, so only the report can show this edit in time.
   const auto keeps = [&](const std::string& topic, Number seconds) { return figure(topic, "keep_finished_seconds") == seconds; };
   constexpr Text kPlain = "channels = [{ name = 'c' }]";
@@ -206,6 +215,7 @@ void the_topics_file_applies_in_both_directions(BrokerScene& s) {
                 kPlain, {1, 11}, has_slots),
           drawn("channels.rate_per_key", "shops", "home = 1\nchannels = [{{ name = 'c', rate_per_key = '{}/s' }}]", kPlain,
                 {1, 4}, has_rate),
+          drawn("unique_seconds", "once_only", "home = 1\nunique_seconds = {}\nchannels = ['c']", "", {2, 5}, remembers),
           drawn("home", "away", "home = {}", "", {2, 65'535}, is_away),
           drawn("schedule", "ticks", "home = 1\nschedule = '{} 0 1 1 *'", "", {0, 59}, ticks_at),
       });

@@ -183,7 +183,8 @@ namespace rq::sim::drills {
   X(BrokerScene, the_jobs_of_a_key_run_in_order) \
   X(BrokerScene, a_limit_for_each_key_changes_under_work) \
   X(BrokerScene, a_subscription_ends_with_its_grant_but_outlasts_an_outage) \
-  X(BrokerScene, a_cancellation_survives_a_power_loss_at_its_reply)
+  X(BrokerScene, a_cancellation_survives_a_power_loss_at_its_reply) \
+  X(BrokerScene, ticks_follow_local_time)
 // clang-format on
 
 #define RQ_DECLARE_DRILL(Stage, name) void name(Stage& s);

@@ -21,12 +21,12 @@ class Ticking {
     minute_ = wall_ms() / kMinuteMs / 3 * 3 + 2;  // All schedules fire in the next minute.
     stay_in_minute();
     s.start();
-    healthy();  // A Topic that has never held a message would count from its next start.
+    healthy();
     judge();
   }
 
   void round() {
-    static constexpr void (Ticking::*kEvents[])() = {
+    static constexpr void (Ticking::* kEvents[])() = {
         &Ticking::healthy,        &Ticking::restart_at_tick, &Ticking::restart_at_tick, &Ticking::outage,
         &Ticking::drain,          &Ticking::disk_pressure,   &Ticking::clock_goes_back, &Ticking::clock_jumps_ahead,
         &Ticking::reload_at_tick, &Ticking::disk_fails,      &Ticking::messages_go};
