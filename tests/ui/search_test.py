@@ -1,12 +1,23 @@
-"""One search box finds a job by its ID alone."""
+"""The search finds a job by its ID alone, or by its Topic and its unique ID."""
+import urllib.parse
+
 from tests.support.waiting import until
 from tests.support.web import exchange, get
 from tests.ui.failed import BODY, World, panel_of, shown_ids
-from tests.ui.page import WIDE, findings, opened
+from tests.ui.page import WIDE, english, findings, opened
+
+TOPICS = """[[topics]]
+name = "emails"
+home = 2
+unique_seconds = "2h"
+schedule = "0 0 29 2 * Europe/Berlin"
+channels = ["sender"]
+"""
+ODD_ID = ' <img src=x onerror="alert(1)"><b>Zoë\'s</b> a+b & #7?%41'
 
 
 def search(page, typed, shown):
-    page.locator(".message-search").get_by_role("textbox").fill(typed)
+    page.get_by_role("textbox", name="Job ID").fill(typed)
     page.keyboard.press("Enter")
     page.locator("main").get_by_text(shown).wait_for()
 
@@ -39,6 +50,46 @@ def test_an_id_leads_to_its_states_and_its_dead_letter(browser, workspace):
         assert page.get_by_role("link", name="emails").count() == 0
     assert get(world.console.address, "/api/v1/find?id=" + job)["result"] == "broker_down"
     assert BODY.encode() not in world.wire()
+
+
+def test_a_unique_id_leads_to_its_job_and_stays_text(browser, workspace, pictures):
+    def search_unique(topic, unique_id, shown):
+        page.get_by_role("textbox", name="Topic").fill(topic)
+        page.get_by_role("textbox", name="Unique ID").fill(unique_id)
+        page.get_by_role("button", name="Find by unique ID").click()
+        page.locator("main").get_by_text(shown).wait_for()
+
+    def fact(name):
+        return page.locator(f"dt:text-is('{name}') + dd").inner_text()
+
+    world = World(workspace, config={"topics_file": workspace.file("topics.toml", TOPICS)})
+    home, target = world.brokers[1], "/pub?topic=emails&defer=600000&unique_id=" + urllib.parse.quote(ODD_ID, safe="")
+    job = exchange(home.address, "POST", target, BODY.encode())[2]["X-RustQueue-Message-Id"]
+    with opened(browser, world.url, "#topics?topic=emails", 400) as page:
+        assert (fact("Schedule"), fact("Time zone")) == ("0 0 29 2 * Europe/Berlin", "Europe/Berlin")
+        assert fact("Unique IDs") == "Taken until their jobs are finished, and for at least 2 hr"
+        page.get_by_role("textbox", name="Unique ID").fill(ODD_ID)
+        page.keyboard.press("Enter")
+        assert fact("Job ID").startswith(job) and fact("Topic") == "emails" and fact("Channel sender").startswith("Deferred")
+        assert page.locator("main h2").text_content() == ODD_ID and page.locator("main img, main b").count() == 0
+        assert BODY not in page.content() and findings(page) == [] and page.evaluate(WIDE) <= 0
+        if pictures:
+            page.screenshot(path=f"{pictures}/unique-id.png")
+        shared = page.url.removeprefix(world.url)
+
+        search_unique("emails", ODD_ID.strip(), "No job of this Topic has this unique ID.")
+        search_unique("orders", ODD_ID, "This Topic takes no unique IDs.")
+        search_unique("", ODD_ID, "Enter the name of the job's Topic.")
+        search_unique("emails", "é" * 65, "A unique ID has 1 to 128 bytes")
+        search_unique("emails", "W" * 128, "No job of this Topic has this unique ID.")
+        assert page.evaluate(WIDE) <= 0
+        home.kill()
+        search_unique("emails", ODD_ID, "may be on a Broker that is down")
+        home.start().wait_ready()
+    with opened(browser, world.url, shared, choices={"language": "zh"}) as page:
+        page.get_by_role("link", name="emails").wait_for()
+        assert fact("任务 ID").startswith(job) and english(page, "main h2, code, kbd") == []
+        assert page.get_by_role("textbox", name="唯一 ID").input_value() == ODD_ID
 
 
 def test_among_a_thousand_topics_only_the_right_one_is_named(workspace):

@@ -15,6 +15,7 @@ export interface Fate {
 
 export interface Found {
   result: string;
-  found: { broker: string; message: { id: string; topic: string; published_at_ms?: number; channels: Fate[] } }[];
+  /** A message has its `topic` only if the request named none. */
+  found: { broker: string; message: { id: string; topic?: string; published_at_ms?: number; channels: Fate[] } }[];
   errors: string[];
 }

@@ -87,6 +87,10 @@ export interface Declared {
   /** A node ID. */
   home?: number;
   schedule?: string;
+  /** Of the schedule; absent for UTC. */
+  time_zone?: string;
+  /** Absent if the Topic takes no unique IDs. */
+  unique_seconds?: number;
   /** Only the home reports it. It is in the past while the tick is overdue. */
   next_tick_at_ms?: number;
 }

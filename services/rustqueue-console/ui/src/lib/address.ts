@@ -1,14 +1,13 @@
 // The address of what is shown: `#topics?q=order&sort=-waiting&topic=orders&channel=billing`. Whoever opens it sees the same.
 export const PAGES = ["overview", "topics", "find", "brokers", "storage", "operations", "configuration"] as const;
 export type Page = (typeof PAGES)[number];
-export type Query = Readonly<Partial<Record<"q" | "only" | "sort" | "page" | "topic" | "channel" | "show" | "id" | "broker", string>>>;
+const KEYS = ["q", "only", "sort", "page", "topic", "channel", "show", "id", "unique_id", "broker"] as const;
+export type Query = Readonly<Partial<Record<(typeof KEYS)[number], string>>>;
 
 export interface Address {
   page: Page;
   query: Query;
 }
-
-const KEYS = ["q", "only", "sort", "page", "topic", "channel", "show", "id", "broker"] as const;
 
 export function parse(hash: string): Address {
   const [path = "", search = ""] = hash.replace(/^#\/?/, "").split(/\?(.*)/s);
@@ -36,3 +35,8 @@ export function jobId(text: string): string | null {
   const id = text.trim().toLowerCase();
   return /^[0-9a-f]{16}$/.test(id) ? id : null;
 }
+
+export const isTopicName = (text: string): boolean => text.length <= 64 && /^[\w.-]+(#ephemeral)?$/.test(text);
+
+/** Its case and its spaces count, so it is never tidied up as a job's ID is. */
+export const isUniqueId = (text: string): boolean => /^\P{Cc}+$/u.test(text) && new TextEncoder().encode(text).length <= 128;

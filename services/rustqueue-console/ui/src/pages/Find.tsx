@@ -2,10 +2,10 @@ import { useEffect, useEffectEvent, useState } from "react";
 import { useCluster } from "../data/cluster";
 import type { Fate, Found } from "../data/found";
 import { get, refusal } from "../data/http";
-import { jobId } from "../lib/address";
+import { isTopicName, isUniqueId, jobId, type Query } from "../lib/address";
 import { useAddress } from "../lib/useAddress";
 import { Facts, Panel } from "../parts/Panel";
-import { SearchBox } from "../parts/SearchBox";
+import { SearchBox, UniqueSearchBox } from "../parts/SearchBox";
 import { Time } from "../parts/Time";
 import { Title } from "../parts/Title";
 import { Reported } from "../parts/Words";
@@ -17,22 +17,39 @@ const named = (say: Say, prefix: string, code: string) => {
   return known(key) ? say(key) : code;
 };
 
-/** Finds a job in any Topic by the ID in the address, and shows what each Channel has done with it. */
+interface Sought {
+  title: string;
+  /** The query string for `api/v1/find`. */
+  search: string;
+  /** Only with a unique ID. */
+  topic?: string;
+}
+
+function soughtBy({ id = "", topic = "", unique_id: uniqueId }: Query): Sought | null {
+  if (uniqueId !== undefined) return isTopicName(topic) && isUniqueId(uniqueId) ? { title: uniqueId, search: `topic=${encodeURIComponent(topic)}&unique_id=${encodeURIComponent(uniqueId)}`, topic } : null;
+  const job = jobId(id);
+  return job === null ? null : { title: job, search: `id=${job}` };
+}
+
+/** Finds the job that the address names by its ID, or by its Topic and unique ID, and shows what each Channel has done with it. */
 export function Find() {
   const say = useSay();
-  const typed = useAddress().query.id ?? "";
-  const id = jobId(typed);
+  const { query } = useAddress();
+  const sought = soughtBy(query);
   const [searches, setSearches] = useState(0);
+  const again = () => setSearches(searches + 1);
   return (
     <>
       <Title title={say("searchTitle")} isLive />
-      <SearchBox first={typed} onSearch={() => setSearches(searches + 1)} />
-      <div aria-live="polite">{id !== null && <Result key={`${id} ${searches}`} id={id} />}</div>
+      <SearchBox first={query.id ?? ""} onSearch={again} />
+      <p className="message-search">{say("searchByUniqueId")}</p>
+      <UniqueSearchBox topic={query.topic ?? ""} uniqueId={query.unique_id ?? ""} onSearch={again} />
+      <div aria-live="polite">{sought !== null && <Result key={`${sought.search} ${searches}`} {...sought} />}</div>
     </>
   );
 }
 
-function Result({ id }: { id: string }) {
+function Result({ title, search, topic }: Sought) {
   const say = useSay();
   const links = useLinks();
   const { now } = useCluster();
@@ -40,16 +57,18 @@ function Result({ id }: { id: string }) {
   const show = useEffectEvent((found: Found) => setAnswer({ ...found, at: now }));
   useEffect(() => {
     const mine = new AbortController();
-    get(`api/v1/find?id=${id}`, mine.signal).then(
+    get(`api/v1/find?${search}`, mine.signal).then(
       (found) => show(found as Found),
       (reason: unknown) => mine.signal.aborted || show({ result: "failed", found: [], errors: [refusal(reason).message] }),
     );
     return () => mine.abort();
-  }, [id]);
+  }, [search]);
   if (answer === null) return <p>{say("search_asking")}</p>;
+  const topicOf = (message: { topic?: string }) => topic ?? message.topic ?? "";
+  const verdict = topic !== undefined && answer.result === "not_found" ? "unknown_unique_id" : answer.result;
   return (
-    <Panel title={id}>
-      {answer.result !== "found" && <p className="message-search">{named(say, "search_", answer.result)}</p>}
+    <Panel title={title}>
+      {answer.result !== "found" && <p className="message-search">{named(say, "search_", verdict)}</p>}
       {answer.result !== "found" &&
         answer.errors.map((error) => (
           <p key={error} className="message-search">
@@ -61,9 +80,9 @@ function Result({ id }: { id: string }) {
           key={broker}
           of={[
             [say("searchId"), `${message.id} (${broker})`],
-            [say("topic"), <a key="topic" href={links.topic(message.topic)}>{message.topic}</a>],
+            [say("topic"), <a key="topic" href={links.topic(topicOf(message))}>{topicOf(message)}</a>],
             [say("searchPublished"), message.published_at_ms === undefined ? null : <Time key="at" at={message.published_at_ms} />],
-            ...message.channels.map((fate) => [fate.channel === "" ? say("searchUnrouted") : `${say("channel")} ${fate.channel}`, <FateText key={fate.channel} fate={fate} letter={links.failedJobs(message.topic, fate.channel, message.id)} />] as const),
+            ...message.channels.map((fate) => [fate.channel === "" ? say("searchUnrouted") : `${say("channel")} ${fate.channel}`, <FateText key={fate.channel} fate={fate} letter={links.failedJobs(topicOf(message), fate.channel, message.id)} />] as const),
           ]}
         />
       ))}

@@ -20,13 +20,16 @@ export function Declaration({ topic, declared }: { topic: Topic; declared: Decla
   );
   const byChannel = (value: (channel: Channel) => string | undefined) => topic.channels.flatMap((c) => (value(c) === undefined ? [] : [`${c.name}: ${value(c) ?? ""}`])).join(", ");
   const most = (limit: number | undefined) => (limit === undefined ? undefined : limit === 0 ? say("unlimited") : count(limit));
+  const taken = (seconds: number) => (seconds === 0 ? say("takenUntilFinished") : say("takenAtLeast", { time: duration(seconds) }));
   return (
     <Panel title={say("declaredBy", { entry: declared.entry })}>
       <Facts
         of={[
           [say("home"), declared.home === undefined ? null : say("homeIs", { id: String(declared.home) })],
           [say("schedule"), declared.schedule === undefined ? null : <kbd key="schedule">{declared.schedule}</kbd>],
+          [say("timeZone"), declared.schedule === undefined ? null : (declared.time_zone ?? "UTC")],
           [say("nextTick"), declared.schedule === undefined ? null : <NextTick key="tick" topic={topic.name} declared={declared} />],
+          [say("uniqueIds"), declared.unique_seconds === undefined ? null : taken(declared.unique_seconds)],
           [say("channelRate"), byChannel((c) => c.rate)],
           [say("maxRunning"), byChannel((c) => most(c.max_running))],
           [say("maxRunningPerKey"), byChannel((c) => most(c.max_running_per_key))],

@@ -14,7 +14,7 @@ import { Anomalies } from "../../parts/Anomalies";
 import { Count, Unseen, useFigure, useSum } from "../../parts/Count";
 import { Outlook } from "../../parts/Outlook";
 import { Facts, Panel } from "../../parts/Panel";
-import { SearchBox } from "../../parts/SearchBox";
+import { SearchBox, UniqueSearchBox } from "../../parts/SearchBox";
 import { Table, type Column } from "../../parts/Table";
 import { Tile, Tiles } from "../../parts/Tile";
 import { Time } from "../../parts/Time";
@@ -73,6 +73,7 @@ export function TopicPage({ topic, topics }: { topic: Topic; topics: Topic[] }) 
       <Table title={say("channels")} columns={columns} rows={topic.channels} id={(c) => c.name} sort="-waiting" question={topic.name} hold={desk.opened !== null} empty={say(holdsLetters(topic) ? "lettersStay" : "noChannels")} />
       <Panel title={say("searchTitle")}>
         <SearchBox />
+        {topic.declared?.unique_seconds !== undefined && <UniqueSearchBox topic={topic.name} isTopicFixed />}
       </Panel>
       {topic.declared !== undefined && <Declaration topic={topic} declared={topic.declared} />}
       <Panel title={say("about", { name: topic.name })}>
