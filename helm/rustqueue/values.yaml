@@ -150,7 +150,8 @@ queue:
   #   - {name: orders, maxBacklogBytes: 10GiB, keepFinishedSeconds: 24h, channels: [{name: billing, maxDeliveries: 5}, audit]}
   #   - {name: webhooks, home: 1, channels: [{name: send, rate: 600/m, maxRunning: 50}]}
   #   - {name: accounts, home: 1, channels: [{name: sync, maxRunningPerKey: 1}]}
-  #   - {name: nightly, home: 1, schedule: "30 2 * * *", channels: [report]}
+  #   - {name: payments, home: 1, uniqueSeconds: 24h, channels: [ledger]}
+  #   - {name: nightly, home: 1, schedule: "30 2 * * * Europe/Berlin", channels: [report]}
   #   - {name: "logs.*", maxBacklogBytes: 1GiB, overflow: drop_oldest}
   topics: []
   # Further keys of the Broker (docs/reference/configuration.md), such as {limits: {node_gap_bytes: 1GiB}}.

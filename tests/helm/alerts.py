@@ -132,6 +132,8 @@ TROUBLES = [
     Trouble("the extension has ended", broker("rustqueue_bootstrap_extension_ended", "1"), (("RustQueueBootstrapExtensionEnded", ONE),)),
     Trouble("many gaps", broker("rustqueue_channel_gap_percent", "50", MAIL), (("RustQueueChannelGapsFilling", MAIL_OF_ONE),)),
     Trouble("a blocked key", broker("rustqueue_channel_blocked_keys", "1", MAIL), (("RustQueueKeyBlocked", MAIL_OF_ONE),)),
+    Trouble("request IDs are not recorded", broker("rustqueue_unrecorded_requests_total", "0+1"), (("RustQueueUniqueIdsFilling", ONE),)),
+    Trouble("unique IDs are refused", broker("rustqueue_unique_ids_refused_total", "0+1"), (("RustQueueUniqueIdsFilling", ONE),)),
     Trouble("a blocked Channel", broker("rustqueue_channel_blocked", "1", MAIL), (("RustQueueChannelBlocked", MAIL_OF_ONE),)),
     Trouble("a storage failure", broker("rustqueue_storage_errors_total", "0+1"), (("RustQueueStorageErrors", ONE),)),
     Trouble("messages dropped for space", broker("rustqueue_protective_evicted_messages_total", "0+1"), (("RustQueueProtectiveEviction", ONE),)),

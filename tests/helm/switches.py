@@ -56,7 +56,7 @@ def queue(name: str, values: Object, **fields: object) -> Switch:
 
 TOLERATION = {"key": "dedicated", "operator": "Exists", "effect": "NoSchedule"}
 PEER = {"namespaceSelector": {"matchExpressions": [{"key": "team", "operator": "In", "values": ["a", "b"]}]}, "podSelector": {"matchLabels": {"app": "x"}}}
-ORDERS = {"name": "orders", "maxBacklogBytes": 10 << 30, "overflow": "drop_oldest", "keepFinishedSeconds": "24h", "ttlSeconds": 0, "maxDeferSeconds": "30d", "channels": [{"name": "billing", "maxDeliveries": 0}]}
+ORDERS = {"name": "orders", "maxBacklogBytes": 10 << 30, "overflow": "drop_oldest", "keepFinishedSeconds": "24h", "ttlSeconds": 0, "maxDeferSeconds": "30d", "home": 1, "uniqueSeconds": "1h", "channels": [{"name": "billing", "maxDeliveries": 0}]}
 PULLS_BY_VARIABLE = {"broker": {"env": [{"name": "RUSTQUEUE_QUEUE_HTTP_CONSUMERS", "value": "true"}]}}
 ZONES = {"topologyKey": "topology.kubernetes.io/zone", "whenUnsatisfiable": "ScheduleAnyway"}
 AFFINITY = {"nodeAffinity": {"preferredDuringSchedulingIgnoredDuringExecution": [{"weight": 1, "preference": {"matchExpressions": [{"key": "pool", "operator": "Exists"}]}}]}}

@@ -212,12 +212,15 @@ spec:
                       home:
                         type: integer
                         format: int32
-                        description: "The node ID of the only Broker that accepts the Topic's publishes, such as 1. Publishes wait while that Broker is away. A schedule and a Channel's limits need it."
+                        description: "The node ID of the only Broker that accepts the Topic's publishes, such as 1. Publishes wait while that Broker is away. A schedule, unique IDs and a Channel's limits need it."
                         minimum: 1
                         maximum: 65535
+                      uniqueSeconds:
+                        x-kubernetes-int-or-string: true
+                        description: "Lets publishes name their jobs with unique IDs. An ID is taken until its job is finished, and for at least this long after the publish, such as 0 or 24h. The Topic needs a home."
                       schedule:
                         type: string
-                        description: "A cron expression in UTC, such as @daily or 30 2 * * MON-FRI. The home publishes one message for each tick, with the tick's time as its body. A prefix cannot have it."
+                        description: "A cron expression such as @daily or 30 2 * * MON-FRI, in UTC unless a time zone such as Europe/Berlin follows it. The home publishes one message for each tick, with the tick's time as its body. A prefix cannot have it."
                       channels:
                         type: array
                         description: The Channels that every Broker creates with the Topic.

@@ -151,6 +151,12 @@
   annotations:
     summary: "Topic {{ $topic }} uses 80 % of its size limit on {{ $pod }}"
     description: At the limit it refuses publishes or drops its oldest messages. Find its slowest Channel with rustqueuectl topics, or raise maxBacklogBytes.
+- alert: RustQueueUniqueIdsFilling
+  expr: increase(rustqueue_unrecorded_requests_total{{ $brokers }}[15m]) > 0 or increase(rustqueue_unique_ids_refused_total{{ $brokers }}[15m]) > 0
+  labels: {severity: warning}
+  annotations:
+    summary: "{{ $pod }} is short of memory for unique IDs"
+    description: A retried publish can be stored twice, and at the limit new unique IDs are refused. Let the workers catch up, shorten uniqueSeconds, or raise limits.node_unique_bytes.
 - alert: RustQueueTopicDropsMessages
   expr: increase(rustqueue_topic_limit_dropped_messages_total{{ $brokers }}[5m]) > 0
   labels: {severity: warning}
