@@ -30,7 +30,9 @@ paths:
       operationId: publish
       tags: [publishing]
       summary: Publish one message
-      description: It creates a missing Topic, and responds once the message is durable.
+      description: >-
+        It creates a missing Topic, and responds once the message is durable. A unique ID gets 409 `E_NO_UNIQUE_IDS` unless the
+        Topic has `unique_seconds`, and 429 with the subcode `too_many_unique_ids` if the Broker has no room for a new one.
       x-tokens: [publish]
       security: [{bearer: []}, {header: []}, {}]
       parameters:
@@ -39,6 +41,12 @@ paths:
         - $ref: "#/components/parameters/Key"
         - $ref: "#/components/parameters/Traceparent"
         - $ref: "#/components/parameters/Ids"
+        - name: unique_id
+          in: query
+          description: Names the job, so that a repeat is not stored. It has the same form as a key.
+          schema: {$ref: "#/components/schemas/UniqueId"}
+        - $ref: "#/components/parameters/Replace"
+        - $ref: "#/components/parameters/RequestId"
       requestBody:
         description: The message, which must not be empty.
         required: true
@@ -63,11 +71,14 @@ paths:
           in: query
           description: >-
             With `true`, the body is a message count followed by each message's size and bytes. Counts and sizes are 32-bit
-            big-endian. With `attributes`, each message also has its own key. Otherwise each non-empty line is a message.
-          schema: {type: boolean}
+            big-endian. With `attributes`, each message also has its own key, and with `unique` its unique ID too. Otherwise each
+            non-empty line is a message.
+          schema: {type: string, enum: ["false", "true", attributes, unique]}
         - $ref: "#/components/parameters/Ids"
+        - $ref: "#/components/parameters/Replace"
+        - $ref: "#/components/parameters/RequestId"
       requestBody:
-        description: Each line that is not empty is a message, unless `binary` is true.
+        description: Each line that is not empty is a message, unless `binary` says otherwise.
         required: true
         content:
           application/octet-stream: {schema: {type: string, format: binary}}
@@ -330,14 +341,27 @@ paths:
           in: query
           description: Cancel only in this Channel. The default is all Channels.
           schema: {$ref: "#/components/schemas/Name"}
-        - $ref: "#/components/parameters/IdList"
+        - name: id
+          in: query
+          description: Up to 256 IDs, separated by commas. Give either this or `unique_id`.
+          schema: {type: string, pattern: "^[0-9a-f]{16}(,[0-9a-f]{16})*$"}
+        - name: unique_id
+          in: query
+          description: The unique ID of one job. Without `channel`, that ID is free afterwards.
+          schema: {$ref: "#/components/schemas/UniqueId"}
       responses:
         "200":
           description: The result of each ID. No crash undoes it.
+          headers:
+            X-RustQueue-Home: {$ref: "#/components/headers/Home"}
           content:
             application/json: {schema: {$ref: "#/components/schemas/Cancellation"}}
         default:
-          description: An error. With `E_MESSAGE_NOT_FOUND`, `E_UNRESOLVED` and `E_REFUSED`, it has the result of each ID too.
+          description: >-
+            An error. For `id`, `E_MESSAGE_NOT_FOUND`, `E_UNRESOLVED` and `E_REFUSED` come with the result of each ID. For
+            `unique_id`, the errors are those of `/v1/find`.
+          headers:
+            X-RustQueue-Home: {$ref: "#/components/headers/Home"}
           content:
             application/json: {schema: {$ref: "#/components/schemas/Cancellation"}}
   /v1/topics/policy:
@@ -473,24 +497,41 @@ paths:
         With `channel`, it admits whoever may receive from that Channel. The proxy asks the Broker that the ID names, and returns
         503 if that doesn't respond. It never shows the body. For that, call `/v1/peek` with `scope=log` and the same `id`.
         If the ID's Broker lacks the Topic or the Channel, the status is 404.
+
+        An unknown `unique_id` gets 404 `E_MESSAGE_NOT_FOUND` at the Topic's home, 429 with the subcode `not_home` at another
+        Broker, and 409 `E_NO_UNIQUE_IDS` if the Topic takes none. The proxy returns 503 `E_UNRESOLVED` while the home is silent.
       x-tokens: [admin, console]
       security: [{bearer: []}, {header: []}, {}]
       parameters:
         - name: topic
           in: query
-          description: Without it, search all Topics. It's required with `channel`.
+          description: Without it, search all Topics. It's required with `channel` or `unique_id`.
           schema: {$ref: "#/components/schemas/Name"}
         - name: channel
           in: query
           description: Show only this Channel. Without it, show all of them.
           schema: {$ref: "#/components/schemas/Name"}
-        - $ref: "#/components/parameters/Id"
+        - name: id
+          in: query
+          description: The ID of the message, or of its dead letter. Give either this or `unique_id`.
+          schema: {$ref: "#/components/schemas/MessageId"}
+        - name: unique_id
+          in: query
+          description: The unique ID that the job was published with.
+          schema: {$ref: "#/components/schemas/UniqueId"}
       responses:
         "200":
           description: What this Broker knows of the message.
+          headers:
+            X-RustQueue-Home: {$ref: "#/components/headers/Home"}
           content:
             application/json: {schema: {$ref: "#/components/schemas/Whereabouts"}}
-        default: {$ref: "#/components/responses/Refused"}
+        default:
+          description: The request was refused or has failed.
+          headers:
+            X-RustQueue-Home: {$ref: "#/components/headers/Home"}
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/Error"}}
   /v1/peek:
     get:
       operationId: peekMessages
@@ -940,6 +981,10 @@ components:
   securitySchemes:
     bearer: {type: http, scheme: bearer}
     header: {type: apiKey, in: header, name: X-RustQueue-Token}
+  headers:
+    Home:
+      description: With `unique_id`, the node ID of the Topic's home.
+      schema: {type: string, pattern: "^[0-9]+$", nullable: true}
   parameters:
     Topic:
       name: topic
@@ -993,8 +1038,20 @@ components:
     Ids:
       name: ids
       in: query
-      description: With `true`, the response is JSON with `count`, `first_id` and `last_id`.
+      description: With `true`, the response is JSON with `count`, `first_id` and `last_id`, and for a unique ID `duplicate`.
       schema: {type: boolean}
+    Replace:
+      name: replace
+      in: query
+      description: With `true`, the job that has this unique ID is cancelled, and this one is stored. It takes a single message.
+      schema: {type: boolean}
+    RequestId:
+      name: X-RustQueue-Request-Id
+      in: header
+      description: >-
+        A header that lets a Topic's home recognise a retry of this request. It has 16 to 64 characters from `A-Z a-z 0-9 _ -`,
+        such as a random UUID.
+      schema: {type: string, pattern: "^[A-Za-z0-9_-]{16,64}$"}
     Id:
       name: id
       in: query
@@ -1073,11 +1130,16 @@ components:
         text/plain: {schema: {type: string}}
         application/json: {schema: {$ref: "#/components/schemas/ReceiptResults"}}
     Published:
-      description: The messages are durable. The body is `OK`, or with `ids=true` a JSON object.
+      description: The messages are durable. The body is `OK`, or with `ids=true` or `binary=unique` a JSON object.
       headers:
         X-RustQueue-Message-Id:
-          description: The ID of the first message. The others count up from it. A batch without messages has none.
-          schema: {$ref: "#/components/schemas/MessageId"}
+          description: >-
+            The ID of the first message. The others count up from it. It is absent for a batch without messages, and with
+            `binary=unique`.
+          schema: {type: string, pattern: "^[0-9a-f]{16}$", nullable: true}
+        X-RustQueue-Duplicate:
+          description: It is `true` if `unique_id` was taken, and otherwise absent. The message ID is then that of the earlier job.
+          schema: {type: string, nullable: true}
       content:
         text/plain: {schema: {type: string}}
         application/json: {schema: {$ref: "#/components/schemas/PublishedIds"}}
@@ -1088,6 +1150,7 @@ components:
   schemas:
     Name: {type: string, maxLength: 64, pattern: "^[.a-zA-Z0-9_-]+(#ephemeral)?$"}
     MessageId: {type: string, pattern: "^[0-9a-f]{16}$"}
+    UniqueId: {type: string, minLength: 1, maxLength: 128, description: 1 to 128 bytes of UTF-8 without control characters.}
     Receipt: {type: string, pattern: "^[0-9a-f-]+$"}
     Digits: {type: string, pattern: "^[0-9]+$"}
     DeliveryMode: {type: string, enum: [RELIABLE, TTL_DISCARD]}
@@ -1144,6 +1207,15 @@ components:
         count: {type: integer, format: int64}
         first_id: {$ref: "#/components/schemas/MessageId"}
         last_id: {$ref: "#/components/schemas/MessageId"}
+        duplicate: {type: boolean, description: "With `unique_id`: it was taken by the job `first_id`, so nothing was stored."}
+        ids:
+          type: array
+          description: With `binary=unique`, the ID of each message, or of the job that already had its unique ID.
+          items: {$ref: "#/components/schemas/MessageId"}
+        duplicates:
+          type: array
+          description: With `binary=unique`, the indexes of the messages that were not stored, counting from 0.
+          items: {type: integer}
     PolicyChange:
       type: object
       required: [changed]
@@ -1193,6 +1265,8 @@ components:
       properties:
         message: {type: string, description: The code of an error.}
         detail: {type: string, description: An explanation of that error for people.}
+        subcode: {type: string, description: "With a few errors, a stable name for the case, such as `not_home`."}
+        home: {type: integer, format: int64, description: "With the subcode `not_home`, the node ID of the Topic's home."}
         https_port: {type: integer, format: int64, description: "With `TLS_REQUIRED`, the port to use."}
         node_id: {type: integer, format: int64, description: The Broker that responds. The proxy leaves it out.}
         results: {type: array, items: {$ref: "#/components/schemas/CancelResult"}}
@@ -1365,6 +1439,11 @@ components:
         schedule: {type: string}
         next_tick_at_ms: {type: integer, format: int64, description: 'The first tick that is not stored yet, only at its home.'}
         last_timestamp_ms: {type: integer, format: int64, description: 'Of a scheduled Topic''s newest message, only at its home.'}
+        time_zone: {type: string, description: "Of the schedule, if it names one."}
+        unique_seconds: {type: integer, format: int64, description: Absent if the Topic takes no unique IDs.}
+        unique_bytes: {type: integer, format: int64, description: The memory that its unique IDs and request IDs take.}
+        duplicate_messages: {type: integer, format: int64, description: Messages whose unique ID was taken.}
+        replaced_messages: {type: integer, format: int64, description: Jobs that a publish with `replace` has cancelled.}
     ChannelStatistics:
       type: object
       required: [name, depth, message_count, in_flight_count, deferred_count, requeue_count, timeout_count, paused, ephemeral,

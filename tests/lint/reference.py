@@ -117,6 +117,8 @@ def routes():
 
 def error_codes():
     sources = "".join(text(name) for name in cpp("core") if re.match(r"core/broker/http/(http_|json_body|native_json)", name))
+    for constant, code in re.findall(r'(k\w+) = ("E_[A-Z_]+")', "".join(text(name) for name in cpp("core") if name.startswith("core/wire/"))):
+        sources = sources.replace("wire::" + constant, code)
     actual = set(re.findall(r'(?:error_response|_refused)\([^"()]*(?:\(\)[^"()]*)?"([A-Z_]+)"(?: : "([A-Z_]+)")?', sources))
     actual = {code for pair in actual for code in pair if code}
     documented = set(re.findall(r"`([A-Z][A-Z_]+)`", http_pages()))

@@ -55,9 +55,10 @@ class Judge:
             OAS30Validator(described[key]["schema"]).validate(value)
         query = {key: json.dumps(value).strip('"') for key, value in arguments.items() if described[key]["in"] == "query"}
         target = operation["path"].format(**arguments) + ("?" + urllib.parse.urlencode(query) if query else "")
+        sent = {key: value for key, value in arguments.items() if described[key]["in"] == "header"}
         if headers is None:
             headers = {"Authorization": "Bearer " + self.tokens[operation["x-tokens"][0]]} if "x-tokens" in operation else {}
-        status, answer, fields = exchange(self.address, operation["method"], target, body, {**self.headers, **headers})
+        status, answer, fields = exchange(self.address, operation["method"], target, body, {**self.headers, **sent, **headers})
         self.headers_seen = fields
         assert want in (None, status), (target, status, answer)
         assert not (wrong := list(faults(operation, status, answer, fields))), (target, wrong)

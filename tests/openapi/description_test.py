@@ -1,5 +1,5 @@
 """The OpenAPI description against the code's tables, the HTTP reference, and what a real Broker responds."""
-import hashlib, re
+import hashlib, re, uuid
 
 import pytest
 from openapi_spec_validator import validate
@@ -13,6 +13,7 @@ from tests.support.web import exchange
 TOKENS = {name: name + "-secret" for name in ("admin", "publish", "registry", "console")}
 TOPICS = ('[[topics]]\nname = "orders"\nmax_backlog_bytes = "1GiB"\nkeep_finished_seconds = 600\n'
           '[[topics]]\nname = "ordered"\nhome = 1\nchannels = [{ name = "c", max_running_per_key = 1 }]\n')
+NAMED = '[[topics]]\nname = "named"\nhome = 1\nunique_seconds = 60\nschedule = "0 0 29 2 * Asia/Tokyo"\nchannels = ["c"]\n'
 ORDERS, BILLING = {"topic": "orders"}, {"topic": "orders", "channel": "billing"}
 UPGRADE = {"Connection": "Upgrade", "Upgrade": "websocket", "Sec-WebSocket-Version": "13",
            "Sec-WebSocket-Key": "MDEyMzQ1Njc4OWFiY2RlZg==", "Sec-WebSocket-Protocol": "rustqueue.live.v1"}
@@ -54,7 +55,7 @@ def test_it_has_the_keys_of_each_table_of_fields(table, schema):
 def broker(workspace):
     security = {name + "_token_file": workspace.file(name + ".token", token) for name, token in TOKENS.items()}
     return workspace.broker({"security": security, "websocket": {"enabled": True}, "metrics": {"latency_quantiles": [0.5]},
-                             "queue": {"topics_file": workspace.file("topics.toml", TOPICS), "http_consumers": True}}).wait_ready()
+                             "queue": {"topics_file": workspace.file("topics.toml", TOPICS + NAMED), "http_consumers": True}}).wait_ready()
 
 
 def use_topics(call):
@@ -112,13 +113,38 @@ def use_a_blocked_key(call):
     assert call("moveToDeadLetters", id=job["id"], blocking=True, **names)["moved"] == 1
 
 
+def unique_batch(*unique_ids):
+    messages = [b"\0\0" + bytes([len(each)]) + each + b"job" for each in unique_ids]
+    return bytes(4) + len(messages).to_bytes(4) + b"".join(len(each).to_bytes(4) + each for each in messages)
+
+
+def use_unique_ids(call):
+    named = {"topic": "named", "unique_id": "reminder-7"}
+    first = call("publish", b"job", ids=True, **named)
+    assert first["duplicate"] is False and "X-RustQueue-Duplicate" not in call.headers_seen
+    assert call("publish", b"again", ids=True, **named) == first | {"duplicate": True}
+    assert call.headers_seen["X-RustQueue-Duplicate"] == "true"
+    batch = call("publishBatch", unique_batch(b"new", b"reminder-7", b"", b"new"), topic="named", binary="unique")
+    assert (batch["duplicates"], batch["ids"][1], batch["ids"][3]) == ([1, 3], first["first_id"], batch["ids"][0])
+    call("publish", b"moved", replace=True, **named)
+    [last] = call("publishBatch", unique_batch(b"reminder-7"), topic="named", binary="unique", replace=True)["ids"]
+    assert call("findMessage", **named)["id"] == last and call.headers_seen["X-RustQueue-Home"] == "1"
+    declared = call("getStatistics", topic="named")["topics"][0]["declared"]
+    figures = ("time_zone", "unique_seconds", "unique_bytes", "duplicate_messages", "replaced_messages")
+    assert [declared[key] for key in figures] == ["Asia/Tokyo", 60, 128, 3, 2]
+    assert [(each["id"], each["result"]) for each in call("cancelMessages", **named)["results"]] == [(last, "cancelled")]
+    for name in ("publish", "publishBatch"):
+        request = {"topic": "named", "ids": True, "X-RustQueue-Request-Id": str(uuid.uuid4())}
+        assert call(name, b"retried", **request) == call(name, b"retried", **request)
+
+
 def use_messages(call, client):
     """Leaves a message in flight, a deferred one, and a consumer."""
     call("createTopic", **ORDERS)
     call("createChannel", **BILLING)
     assert call("publish", b"first", **ORDERS) == b"OK"
     assert call("publish", b"later", defer=600_000, ids=True, **ORDERS)["count"] == 1
-    call("publishBatch", b"\0\0\0\1\0\0\0\1x", binary=True, **ORDERS)
+    call("publishBatch", b"\0\0\0\1\0\0\0\1x", binary="true", **ORDERS)
     batch = call("publishBatch", b"a\nb\nc", ids=True, **ORDERS)
     client.pub("orders", b"over NSQ")
     client.subscribe("orders", "billing", 1)
@@ -176,6 +202,7 @@ def test_every_operation_and_parameter_works_as_described(broker):
     use_topics(call)
     use_a_worker(call)
     use_a_blocked_key(call)
+    use_unique_ids(call)
     with broker.connect() as client:
         use_dead_letters(call, use_messages(call, client))
         use_the_broker(call)
@@ -188,12 +215,33 @@ def test_refusals_are_as_described(broker):
     call = Judge(broker.address, TOKENS)
     for name, operation in OPERATIONS.items():
         required = [each for each in operation.get("parameters", []) if each.get("required") and each["name"] != "format"]
+        needs_more = required or "requestBody" in operation or name == "findMessage"  # That takes either of two IDs.
         if name in ("getNsqStatistics", "openLiveFeed"):
             continue
         arguments = {each["name"]: "x" for each in required if each["in"] == "path"}
-        assert call(name, want=None, **arguments) in ((400, 413, 415) if required or "requestBody" in operation else (200,)), name
+        assert call(name, want=None, **arguments) in ((400, 413, 415) if needs_more else (200,)), name
         accepted = {token for token, secret in TOKENS.items() if call(name, want=None, headers={"X-RustQueue-Token": secret}, **arguments) != 401}
         assert accepted == set(operation.get("x-tokens", TOKENS)), name
+
+
+def test_refusals_of_unique_ids_are_as_described(workspace):
+    config = {"queue": {"topics_file": workspace.file("topics.toml", NAMED)}, "limits": {"node_unique_bytes": 64}}
+    cluster = Cluster(workspace, config, brokers=2).complete()
+    home, other, proxy = (Judge(each.address, TOKENS, {"Accept": "application/json"})
+                          for each in (*cluster.brokers, cluster.proxy))
+    unknown, lookups = {"topic": "named", "unique_id": "unknown"}, ("findMessage", "cancelMessages")
+    home("publish", b"job", topic="named", unique_id="the only one")
+    assert home("publish", b"job", want=429, **unknown)["subcode"] == "too_many_unique_ids"
+    for call in (home, proxy):
+        for name, body in (("publish", b"job"), *((name, None) for name in lookups)):
+            assert call(name, body, want=409, unique_id="x", **ORDERS)["message"] == "E_NO_UNIQUE_IDS"
+        for name in lookups:
+            assert call(name, want=404, **unknown)["message"] == "E_MESSAGE_NOT_FOUND"
+    for name in lookups:
+        assert other(name, want=429, **unknown)["subcode"] == "not_home" and other.headers_seen["X-RustQueue-Home"] == "1"
+    cluster.brokers[0].kill()
+    for name in lookups:
+        assert proxy(name, want=503, **unknown)["message"] == "E_UNRESOLVED"
 
 
 def test_users_are_as_described(workspace):
