@@ -11,8 +11,8 @@ from tests.support.web import Site
 pytestmark = pytest.mark.namespaces(*sandbox.NAMESPACES)
 
 BROKER = {"RUSTQUEUE_BROKERS": "127.0.0.1:4151"}
-# These pages print programs of their own, which guides_test.py, first_worker_test.py and a test below run.
-OWN_PROGRAMS = {"consume.md", "nsq-clients.md", "schedules.md"}
+# These pages print programs of their own, which guides_test.py, first_worker_test.py, unique_ids_test.py and a test below run.
+OWN_PROGRAMS = {"consume.md", "nsq-clients.md", "schedules.md", "unique-ids.md"}
 
 
 @pytest.fixture(scope="module")
@@ -44,8 +44,17 @@ def test_the_shop_runs_as_its_page_says(tree):
 def test_the_guides_quote_the_examples():
     source = "".join(path.read_text() for folder in ("shop", "recipes") for path in (ROOT / "examples" / folder).glob("*.py"))
     quotes = [part for page in (ROOT / "docs/guides").glob("*.md") if page.name not in OWN_PROGRAMS
-              for part in re.findall(r"(?ms)^```python\n(.*?)^```$", page.read_text())]
+              for part in re.findall(r"(?ms)^```python\n(.*?)^```$", page.read_text()) if "message_id" not in part]  # The next test runs those.
     assert quotes and [quote for quote in quotes if not any(textwrap.indent(quote, " " * depth) in source for depth in (0, 4, 8))] == []
+
+
+def test_a_job_is_published_and_cancelled_by_its_message_id(tree, queue):
+    calls = [sandbox.listing("docs/guides/publishing.md", "python", "message_id"),
+             *(sandbox.listing("docs/guides/delayed-jobs.md", "python", words) for words in ("queue.publish", "queue.cancel"))]
+    start = 'import time, rustqueue\nqueue, body, due_at = rustqueue.Client(), "reminder", time.time() + 600\n'
+    (tree / "calls.py").write_text(start + "".join(calls) + "print(result)")
+    assert sandbox.paste("python3 calls.py", tree, PYTHONPATH="clients/python") == "cancelled\n"
+    assert [each["state"] for each in messages(tree, "peek emails sender")] == ["deferred"]
 
 
 def test_the_scheduled_worker_reads_the_day_from_its_job(tree, queue):
