@@ -29,7 +29,7 @@ type Config struct {
 // Client is a connection to a queue. Make one and share it between goroutines.
 //
 // Its calls retry network errors and overload for 70 seconds, or until their context ends. A job can
-// therefore be stored twice.
+// therefore be stored twice, unless its Topic has a home.
 type Client struct {
 	transport *transport
 	logger    *logger

@@ -58,7 +58,7 @@ const (
 	StateSkipped JobState = "skipped"
 )
 
-// CancelOption is an option of [Client.Cancel] and [Client.Status].
+// CancelOption is an option of [Client.Cancel], [Client.Status] and their variants.
 type CancelOption struct{ channel string }
 
 // InChannel limits the call to one Channel. A user's token needs this.
@@ -66,12 +66,24 @@ func InChannel(channel string) CancelOption { return CancelOption{channel} }
 
 // Cancel cancels a job in all Channels of its Topic, unless [InChannel] names one.
 func (c *Client) Cancel(ctx context.Context, topic, id string, options ...CancelOption) (CancelResult, error) {
+	return c.cancel(ctx, about(topic, "id", id, options))
+}
+
+// CancelUnique is like [Client.Cancel], but names the job by its [UniqueID]. Without [InChannel], it frees that ID at once.
+func (c *Client) CancelUnique(ctx context.Context, topic, uniqueID string, options ...CancelOption) (CancelResult, error) {
+	if uniqueID == "" || len(uniqueID) > attributeBytes {
+		return "", errUniqueIDLength
+	}
+	return c.cancel(ctx, about(topic, "unique_id", uniqueID, options))
+}
+
+func (c *Client) cancel(ctx context.Context, query url.Values) (CancelResult, error) {
 	var body struct {
 		Results []struct{ Result CancelResult }
 	}
-	err := c.ask(ctx, request{path: "/topic/cancel", query: about(topic, id, options)}, &body)
+	err := c.ask(ctx, request{path: "/topic/cancel", query: query}, &body)
 	switch {
-	case requestError(err).Code == "E_MESSAGE_NOT_FOUND":
+	case isUnknownJob(err):
 		return Unknown, nil
 	case err != nil:
 		return "", err
@@ -87,6 +99,18 @@ func (c *Client) Cancel(ctx context.Context, topic, id string, options ...Cancel
 // The result is empty if the Topic doesn't store the job, which is normal a few minutes after it has finished. While the
 // Topic has no Channel, the state is under the name "". An unknown Topic or Channel is an error.
 func (c *Client) Status(ctx context.Context, topic, id string, options ...CancelOption) (map[string]JobState, error) {
+	return c.status(ctx, about(topic, "id", id, options))
+}
+
+// StatusUnique is like [Client.Status], but names the job by its [UniqueID].
+func (c *Client) StatusUnique(ctx context.Context, topic, uniqueID string, options ...CancelOption) (map[string]JobState, error) {
+	if uniqueID == "" || len(uniqueID) > attributeBytes {
+		return nil, errUniqueIDLength
+	}
+	return c.status(ctx, about(topic, "unique_id", uniqueID, options))
+}
+
+func (c *Client) status(ctx context.Context, query url.Values) (map[string]JobState, error) {
 	var body struct {
 		Status   string
 		Channels []struct {
@@ -96,7 +120,7 @@ func (c *Client) Status(ctx context.Context, topic, id string, options ...Cancel
 			Cancelled     bool
 		}
 	}
-	if err := c.ask(ctx, request{method: http.MethodGet, path: "/v1/find", query: about(topic, id, options)}, &body); err != nil {
+	if err := c.ask(ctx, request{method: http.MethodGet, path: "/v1/find", query: query}, &body); err != nil && !isUnknownJob(err) {
 		return nil, err
 	}
 	if body.Status == "elsewhere" {
@@ -112,8 +136,10 @@ func (c *Client) Status(ctx context.Context, topic, id string, options ...Cancel
 	return states, nil
 }
 
-func about(topic, id string, options []CancelOption) url.Values {
-	query := url.Values{"topic": {topic}, "id": {id}}
+func isUnknownJob(err error) bool { return requestError(err).Code == "E_MESSAGE_NOT_FOUND" }
+
+func about(topic, parameter, id string, options []CancelOption) url.Values {
+	query := url.Values{"topic": {topic}, parameter: {id}}
 	for _, option := range options {
 		query.Set("channel", option.channel)
 	}

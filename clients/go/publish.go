@@ -1,22 +1,11 @@
 package rustqueue
 
 import (
-	"bytes"
 	"context"
-	"encoding/binary"
 	"encoding/json"
+	"errors"
 	"fmt"
-	"net/url"
-	"strconv"
 	"time"
-)
-
-// With its framing, a request fits the default limit of nginx, and stays well below those of a Broker.
-const (
-	requestBytes   = 1 << 20
-	requestJobs    = 10_000
-	headerBytes    = 8
-	attributeBytes = 128
 )
 
 // Message is a job for [Client.PublishMessages].
@@ -27,15 +16,16 @@ type Message struct {
 	Key string
 	// Traceparent is optional. See [Traceparent].
 	Traceparent string
+	// UniqueID is optional. See [UniqueID].
+	UniqueID string
 }
-
-func (m *Message) isPlain() bool    { return m.Key == "" && m.Traceparent == "" }
-func (m *Message) framedBytes() int { return 6 + len(m.Key) + len(m.Traceparent) + len(m.Body) }
 
 // PublishOption is an option of [Client.Publish] and its variants.
 type PublishOption struct {
-	delay            time.Duration
-	key, traceparent string
+	delay                      time.Duration
+	key, traceparent, uniqueID string
+	replaces                   bool
+	onDuplicate                *func(id string, index int) // A pointer keeps options comparable.
 }
 
 // Delay keeps the job from workers for that long. A negative delay means now, as for a job that is overdue.
@@ -48,9 +38,33 @@ func Key(key string) PublishOption { return PublishOption{key: key} }
 // an invalid one.
 func Traceparent(traceparent string) PublishOption { return PublishOption{traceparent: traceparent} }
 
+// UniqueID is your own name for the job. It's taken until the job is finished, and for at least the Topic's
+// unique_seconds. Meanwhile, a publish with that name stores nothing, and returns the first job's ID. An empty one means
+// none. In a batch, set [Message.UniqueID] instead.
+func UniqueID(uniqueID string) PublishOption { return PublishOption{uniqueID: uniqueID} }
+
+// Replace stores the job even if its [UniqueID] is taken, and cancels the job that had it. A batch can't use it.
+func Replace() PublishOption { return PublishOption{replaces: true} }
+
+// OnDuplicate calls the function before the publish returns, for each job whose [UniqueID] was already taken. The index is
+// the job's position in its batch, or 0.
+func OnDuplicate(report func(id string, index int)) PublishOption {
+	if report == nil {
+		return PublishOption{}
+	}
+	return PublishOption{onDuplicate: &report}
+}
+
 func merged(options []PublishOption) (all PublishOption) {
 	for _, one := range options {
-		all = PublishOption{firstOf(one.delay, all.delay), firstOf(one.key, all.key), firstOf(one.traceparent, all.traceparent)}
+		all = PublishOption{
+			delay:       firstOf(one.delay, all.delay),
+			key:         firstOf(one.key, all.key),
+			traceparent: firstOf(one.traceparent, all.traceparent),
+			uniqueID:    firstOf(one.uniqueID, all.uniqueID),
+			replaces:    one.replaces || all.replaces,
+			onDuplicate: firstOf(one.onDuplicate, all.onDuplicate),
+		}
 	}
 	return all
 }
@@ -61,26 +75,46 @@ func (o PublishOption) apply(m Message) (*Message, error) {
 	if len(m.Key) > attributeBytes {
 		return nil, fmt.Errorf("a key must have 1 to %d bytes", attributeBytes)
 	}
+	if len(m.UniqueID) > attributeBytes {
+		return nil, errUniqueIDLength
+	}
 	m.Traceparent = m.Traceparent[:min(len(m.Traceparent), attributeBytes)] // A trace context never costs a job.
 	return &m, nil
+}
+
+var errUniqueIDLength = fmt.Errorf("a unique ID must have 1 to %d bytes", attributeBytes)
+
+// report returns the ID of the job that is at this index of the caller's input.
+func (o PublishOption) report(job storedJob, index int) string {
+	if job.isDuplicate && o.onDuplicate != nil {
+		(*o.onDuplicate)(job.id, index)
+	}
+	return job.id
 }
 
 // Publish stores a job, and returns its ID once it's on disk. Concurrent calls share their requests.
 func (c *Client) Publish(ctx context.Context, topic string, body []byte, options ...PublishOption) (string, error) {
 	all := merged(options)
-	job, err := all.apply(Message{Body: body})
+	job, err := all.apply(Message{Body: body, UniqueID: all.uniqueID})
 	if err != nil {
 		return "", err
 	}
-	call := &pending{topic: topic, request: func() request { return publishRequest(topic, []*Message{job}, all.delay) }}
-	if all.delay <= 0 { // One delay applies to a whole request, so a delayed job goes alone.
-		call.job, call.keys = job, keysOf([]*Message{job})
+	if all.replaces && job.UniqueID == "" {
+		return "", errors.New("Replace needs a UniqueID")
 	}
-	first, err := c.store(ctx, call)
-	if err != nil {
+	call := &pending{topic: topic, request: func() request { return publishRequest(topic, []*Message{job}, all) }}
+	if all.delay <= 0 { // A delayed job joins its key's order only when it's due.
+		call.keys = keysOf([]*Message{job})
+	}
+	if all.replaces {
+		call.keys = append(call.keys, "\x00"+job.UniqueID) // No valid key begins like that.
+	} else if all.delay <= 0 { // A delay or a replacement applies to a whole request, so such a job goes alone.
+		call.job = job
+	}
+	if err := c.sender.send(ctx, call); err != nil {
 		return "", err
 	}
-	return formatID(first), nil
+	return all.report(call.reply.stored.job(call.index), 0), nil
 }
 
 // PublishJSON is like [Client.Publish], but encodes the value as JSON.
@@ -103,10 +137,13 @@ func (c *Client) PublishMany(ctx context.Context, topic string, bodies [][]byte,
 	return c.PublishMessages(ctx, topic, messages, options...)
 }
 
-// PublishMessages is like [Client.PublishMany], but each job can have a key and a trace context of its own.
+// PublishMessages is like [Client.PublishMany], but each job can have a key, a trace context and a unique ID of its own.
 func (c *Client) PublishMessages(ctx context.Context, topic string, messages []Message, options ...PublishOption) ([]string, error) {
 	all := merged(options)
 	ids := make([]string, 0, len(messages))
+	if all.uniqueID != "" || all.replaces {
+		return ids, errors.New("UniqueID and Replace take a single job. In a batch, set each Message's UniqueID")
+	}
 	jobs := make([]*Message, len(messages))
 	for i, message := range messages {
 		var err error
@@ -120,17 +157,16 @@ func (c *Client) PublishMessages(ctx context.Context, topic string, messages []M
 		for room.jobs < len(jobs) && room.takes(jobs[room.jobs]) {
 		}
 		chunk := jobs[:room.jobs]
-		call := &pending{topic: topic, request: func() request { return publishRequest(topic, chunk, all.delay) }}
+		call := &pending{topic: topic, request: func() request { return publishRequest(topic, chunk, all) }}
 		if len(ids) == 0 && all.delay <= 0 { // A later publish of these keys mustn't get between the requests.
 			call.keys, call.keepsKeys = keys, true
 			defer c.sender.freeKeys(call)
 		}
-		first, err := c.store(ctx, call)
-		if err != nil {
+		if err := c.sender.send(ctx, call); err != nil {
 			return ids, err
 		}
 		for i := range chunk {
-			ids = append(ids, formatID(first+uint64(i)))
+			ids = append(ids, all.report(call.reply.stored.job(i), len(ids)))
 		}
 		jobs = jobs[len(chunk):]
 	}
@@ -144,61 +180,4 @@ func keysOf(jobs []*Message) (keys []string) {
 		}
 	}
 	return keys
-}
-
-// store returns the ID of the call's first job. The response names the request's first, and the others count up from it.
-func (c *Client) store(ctx context.Context, call *pending) (uint64, error) {
-	if err := c.sender.send(ctx, call); err != nil {
-		return 0, err
-	}
-	first, err := strconv.ParseUint(call.reply.header.Get("X-Rustqueue-Message-Id"), 16, 64)
-	if err != nil {
-		return 0, c.transport.unexpected(fmt.Errorf("it has no message ID: %w", err))
-	}
-	return first + uint64(call.index), nil
-}
-
-func formatID(id uint64) string { return fmt.Sprintf("%016x", id) }
-
-// setDelay rounds up, so that no job runs early.
-func setDelay(query url.Values, delay time.Duration) {
-	if delay > 0 {
-		query.Set("defer", strconv.FormatInt((delay-1).Milliseconds()+1, 10))
-	}
-}
-
-// room counts what a request holds.
-type room struct{ jobs, bytes int }
-
-// takes adds the job if it fits, which the first one always does.
-func (r *room) takes(job *Message) bool {
-	if r.jobs == requestJobs || (r.jobs > 0 && headerBytes+r.bytes+job.framedBytes() > requestBytes) {
-		return false
-	}
-	r.jobs++
-	r.bytes += job.framedBytes()
-	return true
-}
-
-// publishRequest copies the bodies, because a caller whose context has ended may reuse its own.
-// A key goes into the body even for a single job, because URLs end up in logs.
-func publishRequest(topic string, jobs []*Message, delay time.Duration) request {
-	query := url.Values{"topic": {topic}}
-	setDelay(query, delay)
-	if len(jobs) == 1 && jobs[0].isPlain() {
-		return request{path: "/pub", query: query, body: bytes.Clone(jobs[0].Body)}
-	}
-	query.Set("binary", "attributes")
-	size := headerBytes
-	for _, job := range jobs {
-		size += job.framedBytes()
-	}
-	out := binary.BigEndian.AppendUint32(make([]byte, 4, size), uint32(len(jobs)))
-	for _, job := range jobs {
-		out = binary.BigEndian.AppendUint32(out, uint32(job.framedBytes()-4))
-		out = append(append(out, byte(len(job.Key))), job.Key...)
-		out = append(append(out, byte(len(job.Traceparent))), job.Traceparent...)
-		out = append(out, job.Body...)
-	}
-	return request{path: "/mpub", query: query, body: out}
 }

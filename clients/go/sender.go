@@ -25,9 +25,12 @@ const (
 
 // sender sends a client's requests and retries them. Publishes that would have to wait anyway share a request.
 //
-// Each Topic has a line for plain jobs, one for jobs with keys, one for other jobs with attributes, and one for calls that go
-// alone. A lone caller sends its own request. Others wait in their line, and a goroutine sends as many of them as fit. A key
-// is in one open request at most, so its jobs are stored in the order of their calls.
+// Each Topic has a line for plain jobs, one for those whose order matters, one for those with unique IDs, one for those with
+// only a trace context, and one for calls that go alone. A lone caller sends its own request. Others wait in their line, and a
+// goroutine sends as many of them as fit. A key is in one open request at most, so its jobs are stored in the order of their
+// calls. A replacement claims its unique ID in the same way.
+//
+// Once a try may have stored its jobs, all later ones repeat it exactly, so that the Topic's home can recognise them.
 type sender struct {
 	transport   *transport
 	logger      *logger
@@ -65,6 +68,10 @@ type flight struct {
 	keys    []string // It frees them when it ends.
 	began   time.Time
 	abort   context.CancelFunc
+
+	request request
+	members []*pending // the calls that the request was made for
+	inDoubt int        // See [request].
 }
 
 type lineKey struct{ topic, kind string }
@@ -211,6 +218,8 @@ func (s *sender) enter(call *pending) *line {
 		key.kind = "alone"
 	case call.job.isPlain():
 		key.kind = "plain"
+	case call.job.hasUniqueID():
+		key.kind = "unique"
 	}
 	if call.line = s.lines[key]; call.line == nil {
 		call.line = &line{lineKey: key, claimed: map[string]bool{}}
@@ -219,7 +228,7 @@ func (s *sender) enter(call *pending) *line {
 	return call.line
 }
 
-// leave returns the call's result. A caller that has none yet is left out of all further tries.
+// leave returns the call's result. A caller that has none yet is left out of all further tries, unless they must repeat one.
 func (s *sender) leave(ctx context.Context, call *pending) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -352,27 +361,33 @@ func (s *sender) try(ctx context.Context, l *line, f *flight, pause time.Duratio
 	return again
 }
 
-// build makes a request for the callers who still wait.
-func (s *sender) build(l *line, f *flight) (calls []*pending, r request) {
+// build returns the next try's request and the calls that it's for, or none if nobody waits for it any more.
+func (s *sender) build(l *line, f *flight) ([]*pending, request) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	var jobs []*Message
-	for _, call := range f.calls {
-		if call.flight == f {
-			calls, jobs = append(calls, call), append(jobs, call.job)
-		}
+	if f.waiting == 0 {
+		return nil, request{}
 	}
-	switch len(calls) {
-	case 0:
-		return nil, r
-	case 1:
-		r = calls[0].request()
-	default:
-		r = publishRequest(l.topic, jobs, 0)
-		r.shared = true
+	if f.members == nil || (f.waiting < len(f.members) && f.inDoubt == 0) {
+		f.members = slices.DeleteFunc(slices.Clone(f.calls), func(call *pending) bool { return call.flight != f })
+		f.request = requestFor(l.topic, f.members)
+		f.request.inDoubt = &f.inDoubt
 	}
-	r.timeout = time.Until(calls[len(calls)-1].deadline)
-	return calls, r
+	f.request.timeout = time.Until(f.members[len(f.members)-1].deadline)
+	return f.members, f.request
+}
+
+func requestFor(topic string, calls []*pending) request {
+	if len(calls) == 1 {
+		return calls[0].request()
+	}
+	jobs := make([]*Message, len(calls))
+	for i, call := range calls {
+		jobs[i] = call.job
+	}
+	r := publishRequest(topic, jobs, PublishOption{})
+	r.shared = true
+	return r
 }
 
 func firstError(a, b error) error {

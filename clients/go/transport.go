@@ -8,10 +8,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
+	"net/http/httptrace"
 	"net/url"
 	"os"
 	"path"
+	"slices"
 	"strings"
 	"time"
 )
@@ -23,7 +26,11 @@ const (
 		"Run rustqueuectl doctor to find out. The request may still have succeeded"
 	delayAdvice = "For longer delays, raise the Topic's max_defer_seconds"
 	sizeAdvice  = "Raise the size limit of what is in front of the queue, such as nginx's client_max_body_size"
+	ageAdvice   = "The server is too old for unique IDs. Upgrade the Brokers and the proxy to 0.18.0 or later"
 )
+
+// After any other 5xx, the request may have had its effect.
+var untouched = []string{"E_NO_BROKER", "E_DRAINING", "E_CONNECTION_LIMIT", "E_AUTH_UNAVAILABLE"}
 
 // The server sends these codes without an explanation.
 var adviceFor = map[string]string{
@@ -50,12 +57,18 @@ type request struct {
 	body    []byte
 	timeout time.Duration // how long the server may be silent
 	shared  bool          // Any of its callers may cancel, so it must wait for a Broker here, and not in the proxy.
+
+	// Only a publish has these.
+	id      string // It lets the Topic's home recognise a retry.
+	jobs    int
+	inDoubt *int // counts the tries that were sent, and not clearly refused
 }
 
 type response struct {
 	status int
 	header http.Header
 	body   []byte
+	stored storedJobs // after a publish
 }
 
 func newTransport(address, token, caFile, name string) (*transport, error) {
@@ -108,12 +121,19 @@ func (t *transport) send(ctx context.Context, r request) (*response, error) {
 		}
 		return nil, t.unreachable(r, err)
 	}
-	switch reply.status {
-	case http.StatusOK, http.StatusNoContent:
-		return reply, nil
-	default:
-		return nil, refusal(r, reply)
+	if reply.status != http.StatusOK && reply.status != http.StatusNoContent {
+		failure := refusal(r, reply)
+		if r.id != "" && (reply.status < 500 || slices.Contains(untouched, failure.Code)) {
+			*r.inDoubt--
+		}
+		return nil, failure
 	}
+	if r.id != "" {
+		if reply.stored, err = readStored(r, reply); err != nil {
+			return nil, t.unexpected(err)
+		}
+	}
+	return reply, nil
 }
 
 func (t *transport) exchange(parent context.Context, r request) (*response, error) {
@@ -142,9 +162,16 @@ func (t *transport) roundTrip(ctx context.Context, r request, onProgress func())
 		return nil, err
 	}
 	post.Header = t.header
-	if r.shared {
-		post.Header = t.header.Clone()
-		post.Header.Set("Prefer", "wait=0")
+	if r.id != "" {
+		post.Header = maps.Clone(t.header)
+		post.Header["X-Rustqueue-Request-Id"] = []string{r.id}
+		if r.shared {
+			post.Header["Prefer"] = []string{"wait=0"}
+		}
+		// This also sees the tries that net/http repeats on its own.
+		post = post.WithContext(httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
+			GotConn: func(httptrace.GotConnInfo) { *r.inDoubt++ },
+		}))
 	}
 	reply, err := t.pool.RoundTrip(post)
 	if err != nil {
@@ -208,10 +235,20 @@ func refusal(r request, reply *response) *Error {
 		message += ". Check Token or RUSTQUEUE_TOKEN"
 	case status == http.StatusRequestEntityTooLarge && code == "":
 		message += ". " + sizeAdvice
+	case predatesUniqueIDs(r, code, body.Detail):
+		message += ". " + ageAdvice
 	case adviceFor[code] != "" && body.Detail == "":
 		message += ". " + adviceFor[code]
 	case !retryable && (code == "" || code == "NOT_FOUND" || code == "METHOD_NOT_ALLOWED"):
 		message += ". " + urlAdvice
 	}
 	return &Error{Status: status, Code: code, Retryable: retryable, message: message}
+}
+
+// An old Broker takes such a publish for an empty batch, and misses the message ID in any other request.
+func predatesUniqueIDs(r request, code, detail string) bool {
+	if r.publishesUniqueIDs() {
+		return code == "BAD_BODY" && detail == ""
+	}
+	return r.query.Has("unique_id") && strings.HasPrefix(detail, "id must name")
 }

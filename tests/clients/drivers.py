@@ -9,6 +9,7 @@ LANGUAGES = ("python", "typescript", "golang")
 # Python's calls wait on a thread or on an event loop. Its handlers run on a thread, on the worker's loop or on the caller's.
 CLIENT_KINDS = (*LANGUAGES, "python-asyncio")
 HANDLER_KINDS = (*CLIENT_KINDS, "python-async")
+UNAWAITED = ("typescript", "python-asyncio")  # Elsewhere, calls that run at once have no order.
 DRIVERS = ROOT / "tests/clients/drivers"
 ENVIRONMENT = {"PYTHONPATH": str(ROOT / "clients/python"), "RUSTQUEUE_URL": "", "RUSTQUEUE_TOKEN": "", "RUSTQUEUE_CA_FILE": ""}
 
@@ -58,7 +59,7 @@ class Driver(Program):
         return self.output().rpartition("fatal: ")[2]
 
     def call(self, op, topic="jobs", bodies=(), **more):
-        """Returns `value`, and for a failure also `error`, `status` and `code`."""
+        """Returns `value`, with the index and ID of each of its `duplicates`, or for a failure with `error`, `status` and `code`."""
         earlier = len(self.events("result"))
         self.send(op, topic, bodies, **more)
         return self.wait_for("result", earlier + 1)[-1]

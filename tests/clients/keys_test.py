@@ -3,7 +3,7 @@ import base64, json, time
 
 import pytest
 
-from tests.clients.drivers import CLIENT_KINDS
+from tests.clients.drivers import CLIENT_KINDS, UNAWAITED
 from tests.clients.order_trial import OrderTrial
 from tests.clients.relay import CUT
 from tests.clients.rig import NAMES, numbered
@@ -11,7 +11,6 @@ from tests.pull.attributes import Sent, publish_batch
 from tests.support.waiting import until
 
 pytestmark = pytest.mark.side_by_side(4)
-UNAWAITED = ("typescript", "python-asyncio")  # Elsewhere, calls that run at once have no order.
 
 
 @pytest.fixture

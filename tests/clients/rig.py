@@ -67,6 +67,11 @@ class Rig(Cluster):
     def total(self, field, topic="jobs"):
         return sum(broker.channel(topic, "workers")[field] for broker in self.brokers)
 
+    def waiting(self):
+        """The bodies of the first 100 unfinished jobs on `broker`, by their IDs."""
+        messages = json.loads(self.broker.get("/v1/peek" + NAMES + "&limit=100")[1])["messages"]
+        return {each["id"]: base64.b64decode(each["body_base64"]).decode() for each in messages}
+
     def wait_until_empty(self, topic="jobs"):
         until("every job is finished", lambda: self.total("depth", topic) == 0)
 

@@ -1,10 +1,13 @@
-"""The previous release's three libraries, driven by its own drivers, publish and work through today's proxy and Brokers."""
+"""The previous release's three libraries, driven by its own drivers, publish and work through today's proxy and Brokers.
+
+In the other direction, today's libraries never let that release's servers ignore a unique ID.
+"""
 import json, subprocess, sys
 
 import pytest
 
 from tests.clients.drivers import ENVIRONMENT, LANGUAGES, Driver
-from tests.clients.rig import CONFIG, NAMES, numbered, once_each
+from tests.clients.rig import CONFIG, NAMES, Rig, numbered, once_each
 from tests.compat import build
 from tests.support.broker import merge
 from tests.support.cluster import Cluster
@@ -51,3 +54,17 @@ def test_a_released_library_works_against_the_new_servers(source, workspace, lan
     assert [letter["cause"] for broker in cluster.brokers if broker.topic("jobs.workers.DLQ")
             for letter in get(broker.address, "/v1/dead-letters" + NAMES)["messages"]] == ["rejected"]
     worker.stop()
+
+
+@pytest.mark.parametrize("proxy", [True, False], ids=["proxy", "broker"])
+@pytest.mark.parametrize("language", LANGUAGES)
+def test_the_released_servers_never_ignore_a_unique_id(versions, workspace, language, proxy):
+    workspace.programs = versions.old
+    rig = Rig(workspace, language, proxy=proxy)
+    producer = rig.producer()
+    refused = [producer.call("publish", bodies=[b"x"], unique_id="a"), producer.call("publish", bodies=[b"x"], unique_id="a", replace=True),
+               producer.call("publish_many", bodies=[b"x", b"y"], unique_ids=[None, "b"]),
+               producer.call("cancel", unique_id="a"), producer.call("status", unique_id="a")]
+    assert [each for each in refused if "too old for unique IDs" not in each.get("error", "")] == []
+    assert rig.total("depth") == 0
+    assert producer.value("status", id=producer.value("publish", bodies=[b"plain"])) == {"workers": "waiting"}

@@ -7,7 +7,7 @@
 
 from ._client import AsyncClient, Client
 from ._errors import Error, PartialPublish, Permanent, RetryAfter, Snooze
-from ._job import Job, Message
+from ._job import Job, JobId, Message
 from ._requests import CancelResult, JobState
 from ._worker import AsyncWorker, Worker
 
@@ -18,6 +18,7 @@ __all__ = [
     "Client",
     "Error",
     "Job",
+    "JobId",
     "JobState",
     "Message",
     "PartialPublish",

@@ -8,7 +8,7 @@ from collections.abc import Awaitable, Callable, Iterable, Iterator, Mapping, Se
 
 from . import _requests
 from ._errors import Error, PartialPublish, require_seconds
-from ._job import Job, Key, Message, Traceparent
+from ._job import Job, JobId, Key, Message, Traceparent, UniqueId
 from ._requests import CancelResult, Encoded, JobState
 from ._sender import Call, Sender
 from ._settings import ErrorHook, Settings
@@ -134,11 +134,19 @@ class Client(_BaseClient[Worker]):
         self.close()
 
     def publish(
-        self, topic: str, body: bytes | str, *, delay: float = 0, key: Key = None, traceparent: Traceparent = None
-    ) -> str:
+        self,
+        topic: str,
+        body: bytes | str,
+        *,
+        delay: float = 0,
+        key: Key = None,
+        traceparent: Traceparent = None,
+        unique_id: UniqueId = None,
+        replace: bool = False,
+    ) -> JobId:
         """Stores a job, and returns its ID once it's on disk. Concurrent calls share their requests.
 
-        Network errors and overload are retried, so the job can be stored twice.
+        Network errors and overload are retried. That can store the job twice, unless its Topic has a home.
 
         Args:
             topic: Where the job goes.
@@ -146,21 +154,37 @@ class Client(_BaseClient[Worker]):
             delay: For how many seconds no worker gets it. A negative delay means now, as for a job that is overdue.
             key: What a Channel's `max_running_per_key` counts it under, such as a customer's ID.
             traceparent: The W3C trace context to pass to its handler. The Broker drops an invalid one.
+            unique_id: Your own name for the job. It's taken until the job is finished, and for at least the Topic's
+                `unique_seconds`. Meanwhile, a repeat stores nothing, and returns the first ID with `duplicate` set.
+            replace: Stores this job even if `unique_id` is taken, and cancels the one that had it.
         """
-        return self._sender.wait(_publishing(topic, _requests.encode(body, key, traceparent), delay))
+        job = _requests.encode(body, key, traceparent, unique_id)
+        return self._sender.wait(_publishing(topic, job, delay, replace))
 
     def publish_json(
-        self, topic: str, value: object, *, delay: float = 0, key: Key = None, traceparent: Traceparent = None
-    ) -> str:
+        self,
+        topic: str,
+        value: object,
+        *,
+        delay: float = 0,
+        key: Key = None,
+        traceparent: Traceparent = None,
+        unique_id: UniqueId = None,
+        replace: bool = False,
+    ) -> JobId:
         """Like `publish`, but encodes `value` as JSON."""
-        return self.publish(topic, _requests.encode_json(value), delay=delay, key=key, traceparent=traceparent)
+        body = _requests.encode_json(value)
+        return self.publish(
+            topic, body, delay=delay, key=key, traceparent=traceparent, unique_id=unique_id, replace=replace
+        )
 
     def publish_many(
         self, topic: str, bodies: Bodies, *, delay: float = 0, key: Key = None, traceparent: Traceparent = None
-    ) -> list[str]:
+    ) -> list[JobId]:
         """Stores many jobs in order, and returns their IDs. The options apply to all, unless a `Message` has its own.
 
-        A large input takes several requests. If one fails after the first, `PartialPublish` has the IDs so far.
+        To give a job a unique ID, make it a `Message`. A large input takes several requests. If one fails after the
+        first, `PartialPublish` has the IDs so far.
         """
         calls = _publishing_many(topic, _requests.encode_many(bodies, key, traceparent), delay)
         with _collecting() as ids, self._sender.keeping_keys(calls):
@@ -168,20 +192,29 @@ class Client(_BaseClient[Worker]):
                 ids += self._sender.wait(call)
         return ids
 
-    def cancel(self, topic: str, id: str, *, channel: str | None = None) -> CancelResult:
-        """Cancels a job in one Channel, or in all of them. A user's token needs `channel`."""
+    def cancel(
+        self, topic: str, id: str | None = None, *, unique_id: UniqueId = None, channel: str | None = None
+    ) -> CancelResult:
+        """Cancels a job in one Channel, or in all of them. A user's token needs `channel`.
+
+        Name the job with either `id` or `unique_id`. Cancelling by `unique_id` in all Channels frees that ID at once.
+        """
         with _unless_unknown():
-            return self._sender.wait(_cancelling(topic, id, channel))
+            return self._sender.wait(_cancelling(_requests.about(topic, id, unique_id, channel)))
         return CancelResult.UNKNOWN
 
-    def status(self, topic: str, id: str, *, channel: str | None = None) -> dict[str, JobState]:
+    def status(
+        self, topic: str, id: str | None = None, *, unique_id: UniqueId = None, channel: str | None = None
+    ) -> dict[str, JobState]:
         """Returns the job's state by Channel, for one Channel or for all of them. A user's token needs `channel`.
 
-        The result is empty if the Topic doesn't store the job, which is normal a few minutes after it has finished.
-        An unknown Topic or Channel is an error.
+        Name the job with either `id` or `unique_id`. The result is empty if the Topic doesn't store the job, which is
+        normal a few minutes after it has finished. An unknown Topic or Channel is an error.
         While the Topic has no Channel, the state is under the name "".
         """
-        return self._sender.wait(_finding(topic, id, channel))
+        with _unless_unknown():
+            return self._sender.wait(_finding(_requests.about(topic, id, unique_id, channel)))
+        return {}
 
 
 class AsyncClient(_BaseClient[AsyncWorker]):
@@ -196,20 +229,40 @@ class AsyncClient(_BaseClient[AsyncWorker]):
         self.close()
 
     async def publish(
-        self, topic: str, body: bytes | str, *, delay: float = 0, key: Key = None, traceparent: Traceparent = None
-    ) -> str:
-        """See `Client.publish`. Once cancelled, it isn't sent again, but an open request may still store the job."""
-        return await self._sender.wait_async(_publishing(topic, _requests.encode(body, key, traceparent), delay))
+        self,
+        topic: str,
+        body: bytes | str,
+        *,
+        delay: float = 0,
+        key: Key = None,
+        traceparent: Traceparent = None,
+        unique_id: UniqueId = None,
+        replace: bool = False,
+    ) -> JobId:
+        """See `Client.publish`. If you cancel it, the job is stored only if it may already have reached a Broker."""
+        job = _requests.encode(body, key, traceparent, unique_id)
+        return await self._sender.wait_async(_publishing(topic, job, delay, replace))
 
     async def publish_json(
-        self, topic: str, value: object, *, delay: float = 0, key: Key = None, traceparent: Traceparent = None
-    ) -> str:
+        self,
+        topic: str,
+        value: object,
+        *,
+        delay: float = 0,
+        key: Key = None,
+        traceparent: Traceparent = None,
+        unique_id: UniqueId = None,
+        replace: bool = False,
+    ) -> JobId:
         """See `Client.publish_json`."""
-        return await self.publish(topic, _requests.encode_json(value), delay=delay, key=key, traceparent=traceparent)
+        body = _requests.encode_json(value)
+        return await self.publish(
+            topic, body, delay=delay, key=key, traceparent=traceparent, unique_id=unique_id, replace=replace
+        )
 
     async def publish_many(
         self, topic: str, bodies: Bodies, *, delay: float = 0, key: Key = None, traceparent: Traceparent = None
-    ) -> list[str]:
+    ) -> list[JobId]:
         """See `Client.publish_many`."""
         calls = _publishing_many(topic, _requests.encode_many(bodies, key, traceparent), delay)
         with _collecting() as ids, self._sender.keeping_keys(calls):
@@ -217,39 +270,49 @@ class AsyncClient(_BaseClient[AsyncWorker]):
                 ids += await self._sender.wait_async(call)
         return ids
 
-    async def cancel(self, topic: str, id: str, *, channel: str | None = None) -> CancelResult:
+    async def cancel(
+        self, topic: str, id: str | None = None, *, unique_id: UniqueId = None, channel: str | None = None
+    ) -> CancelResult:
         """See `Client.cancel`."""
         with _unless_unknown():
-            return await self._sender.wait_async(_cancelling(topic, id, channel))
+            return await self._sender.wait_async(_cancelling(_requests.about(topic, id, unique_id, channel)))
         return CancelResult.UNKNOWN
 
-    async def status(self, topic: str, id: str, *, channel: str | None = None) -> dict[str, JobState]:
+    async def status(
+        self, topic: str, id: str | None = None, *, unique_id: UniqueId = None, channel: str | None = None
+    ) -> dict[str, JobState]:
         """See `Client.status`."""
-        return await self._sender.wait_async(_finding(topic, id, channel))
+        with _unless_unknown():
+            return await self._sender.wait_async(_finding(_requests.about(topic, id, unique_id, channel)))
+        return {}
 
 
 def _names(topics: str | Sequence[str]) -> tuple[str, ...]:
     return (topics,) if isinstance(topics, str) else tuple(topics)
 
 
-def _publishing(topic: str, job: Encoded, delay: float) -> Call[str]:
-    """One delay applies to a whole request, so a delayed job goes alone."""
+def _publishing(topic: str, job: Encoded, delay: float, replace: bool) -> Call[JobId]:
+    """A delay or a replacement applies to a whole request, so such a job goes alone."""
+    if replace and not job.unique_id:
+        raise ValueError("replace needs a unique_id")
     defer_ms = _requests.delay_ms(delay)
-    request = functools.partial(_requests.publish, topic, [job], defer_ms)
-    call = Call(topic, request, lambda response: _requests.ids(response, 1)[0])
-    if (
-        not defer_ms
-    ):  # One delay applies to a whole request, and a delayed job joins its key's order only when it's due.
-        call.job, call.keys = job, _keys_of([job])
+    request = functools.partial(_requests.publish, topic, [job], defer_ms, replace)
+    call = Call(topic, request, lambda response: _requests.ids(response, [job])[0])
+    if not defer_ms:  # A delayed job joins its key's order only when it's due.
+        call.keys = _keys_of([job])
+    if replace:
+        call.keys |= {b"\0" + job.unique_id}  # No valid key begins like that.
+    elif not defer_ms:
+        call.job = job
     return call
 
 
-def _publishing_many(topic: str, jobs: list[Encoded], delay: float) -> list[Call[list[str]]]:
+def _publishing_many(topic: str, jobs: list[Encoded], delay: float) -> list[Call[list[JobId]]]:
     defer_ms = _requests.delay_ms(delay)
 
-    def publishing(chunk: list[Encoded]) -> Call[list[str]]:
+    def publishing(chunk: list[Encoded]) -> Call[list[JobId]]:
         request = functools.partial(_requests.publish, topic, chunk, defer_ms)
-        return Call(topic, request, functools.partial(_requests.ids, count=len(chunk)))
+        return Call(topic, request, functools.partial(_requests.ids, jobs=chunk))
 
     calls = [publishing(chunk) for chunk in _requests.chunks(jobs)]
     if calls and not defer_ms:
@@ -261,18 +324,18 @@ def _keys_of(jobs: list[Encoded]) -> frozenset[bytes]:
     return frozenset(key for job in jobs if (key := job.key))
 
 
-def _cancelling(topic: str, id: str, channel: str | None) -> Call[CancelResult]:
-    return Call(topic, functools.partial(_requests.cancel, topic, id, channel), _requests.cancel_result)
+def _cancelling(query: Mapping[str, str]) -> Call[CancelResult]:
+    return Call(query["topic"], functools.partial(_requests.cancel, query), _requests.cancel_result)
 
 
-def _finding(topic: str, id: str, channel: str | None) -> Call[dict[str, JobState]]:
-    return Call(topic, functools.partial(_requests.find, topic, id, channel), _requests.states)
+def _finding(query: Mapping[str, str]) -> Call[dict[str, JobState]]:
+    return Call(query["topic"], functools.partial(_requests.find, query), _requests.states)
 
 
 @contextlib.contextmanager
-def _collecting() -> Iterator[list[str]]:
+def _collecting() -> Iterator[list[JobId]]:
     """Gives a list for the IDs of stored jobs, and adds them to an Error."""
-    ids: list[str] = []
+    ids: list[JobId] = []
     try:
         yield ids
     except Error as error:

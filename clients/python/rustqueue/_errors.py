@@ -2,6 +2,10 @@
 
 import math
 from collections.abc import Sequence
+from typing import TYPE_CHECKING
+
+if TYPE_CHECKING:
+    from ._job import JobId
 
 
 class Error(Exception):
@@ -27,7 +31,7 @@ class PartialPublish(Error):
         ids: The IDs of the stored jobs, which are the first `len(ids)` of the input.
     """
 
-    ids: Sequence[str] = ()
+    ids: Sequence[JobId] = ()
 
 
 class Permanent(Exception):

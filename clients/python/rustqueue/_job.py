@@ -12,16 +12,35 @@ from typing import Any
 from ._errors import Permanent
 
 Key = str | int | uuid.UUID | None
+UniqueId = Key
 Traceparent = str | bytes | list[str] | None  # whatever a web framework makes of the header
 
 
 @dataclass(frozen=True, slots=True)
 class Message:
-    """A body for `publish_many` with a key or a trace context of its own."""
+    """A body for `publish_many` with a key, a trace context or a unique ID of its own."""
 
     body: bytes | str = field(repr=False)
     key: Key = field(default=None, repr=False)
     traceparent: Traceparent = None
+    unique_id: UniqueId = field(default=None, repr=False)
+
+
+class JobId(str):
+    """The message ID that a publish returns. Use it like any other string."""
+
+    __slots__ = ()
+
+    @property
+    def duplicate(self) -> bool:
+        """Whether the unique ID was already taken. The publish then stored nothing, and this is the first job's ID."""
+        return isinstance(self, DuplicateId)
+
+
+class DuplicateId(JobId):
+    """The class carries the flag, so that no ID needs a dict of its own."""
+
+    __slots__ = ()
 
 
 @dataclass(frozen=True, kw_only=True, slots=True)

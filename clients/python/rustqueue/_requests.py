@@ -3,13 +3,15 @@
 import enum
 import json
 import math
+import operator
+import os
 import struct
 import uuid
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any, NamedTuple
 
 from ._errors import Error, checked_delay
-from ._job import Key, Message, Traceparent
+from ._job import DuplicateId, JobId, Key, Message, Traceparent, UniqueId
 from ._transport import Request, Response
 
 # With its framing, a request fits the default limit of nginx, and stays well below those of a Broker.
@@ -71,25 +73,27 @@ class JobState(enum.StrEnum):
 class Encoded(NamedTuple):
     body: bytes
     attributes: bytes  # The key and the trace context, each after its length.
+    unique_id: bytes = b""
 
     @property
     def framed_bytes(self) -> int:
-        return 4 + len(self.attributes) + len(self.body)
+        """This counts the length byte of a unique ID too, because a neighbour in the request may have one."""
+        return 5 + len(self.attributes) + len(self.unique_id) + len(self.body)
 
     @property
     def key(self) -> bytes:
         return self.attributes[1 : 1 + self.attributes[0]]
 
 
-def encode(body: bytes | str, key: Key, traceparent: Traceparent) -> Encoded:
+def encode(body: bytes | str, key: Key, traceparent: Traceparent, unique_id: UniqueId = None) -> Encoded:
     if isinstance(body, str):
         body = body.encode()
     elif not isinstance(body, bytes | bytearray | memoryview):
         raise TypeError(f"a body must be bytes or str, not {type(body).__name__}. Use publish_json for other values")
-    if key is None and traceparent is None:
-        return Encoded(bytes(body), NO_ATTRIBUTES)
-    key_text = str(key) if isinstance(key, int | uuid.UUID) else key
-    return Encoded(bytes(body), _key(key_text) + _traceparent(traceparent))
+    attributes = NO_ATTRIBUTES
+    if key is not None or traceparent is not None:
+        attributes = _with_length(b"" if key is None else _name("key", key)) + _traceparent(traceparent)
+    return Encoded(bytes(body), attributes, b"" if unique_id is None else _name("unique_id", unique_id))
 
 
 def encode_json(value: object) -> str:
@@ -99,14 +103,17 @@ def encode_json(value: object) -> str:
 _JSON = json.JSONEncoder(separators=(",", ":"), allow_nan=False)
 
 
-def _key(text: str | None) -> bytes:
-    if text is None:
-        return b"\0"
-    if not isinstance(text, str):
-        raise TypeError(f"key must be a string, not {type(text).__name__}")
-    if not 1 <= len(raw := text.encode()) <= ATTRIBUTE_BYTES:
-        raise ValueError(f"key must have 1 to {ATTRIBUTE_BYTES} bytes, not {len(raw)}")
-    return bytes([len(raw)]) + raw
+def _name(argument: str, value: Key) -> bytes:
+    """Encodes a key or a unique ID. The Broker checks all but its length, which has to fit a byte."""
+    if not isinstance(value, str | int | uuid.UUID):
+        raise TypeError(f"{argument} must be a string, not {type(value).__name__}")
+    if not 1 <= len(raw := (value if isinstance(value, str) else str(value)).encode()) <= ATTRIBUTE_BYTES:
+        raise ValueError(f"{argument} must have 1 to {ATTRIBUTE_BYTES} bytes, not {len(raw)}")
+    return raw
+
+
+def _with_length(raw: bytes) -> bytes:
+    return len(raw).to_bytes() + raw
 
 
 def _traceparent(value: object) -> bytes:
@@ -114,14 +121,14 @@ def _traceparent(value: object) -> bytes:
     if isinstance(value, list | tuple):
         value = ",".join(str(each) for each in value if each)
     raw = (value if isinstance(value, bytes) else str(value or "").encode(errors="replace"))[:ATTRIBUTE_BYTES]
-    return bytes([len(raw)]) + raw
+    return _with_length(raw)
 
 
 def encode_many(bodies: Iterable[bytes | str | Message], key: Key, traceparent: Traceparent) -> list[Encoded]:
     if isinstance(bodies, str | bytes | Mapping):
         raise TypeError("publish_many takes a list of bodies. Use publish or publish_json for a single one")
     return [
-        encode(one.body, key if one.key is None else one.key, one.traceparent or traceparent)
+        encode(one.body, key if one.key is None else one.key, one.traceparent or traceparent, one.unique_id)
         if isinstance(one, Message)
         else encode(one, key, traceparent)
         for one in bodies
@@ -153,33 +160,52 @@ def delay_ms(delay: float) -> int:
     return math.ceil(checked_delay(delay) * 1000)
 
 
-def publish(topic: str, jobs: Sequence[Encoded], defer_ms: int = 0) -> Request:
-    """A key goes into the body even for a single job, because URLs end up in logs."""
+def publish(topic: str, jobs: Sequence[Encoded], defer_ms: int = 0, replace: bool = False) -> Request:
+    """Even a single job has its key and its unique ID in the body.
+
+    URLs end up in logs, and an old Broker would ignore a unique ID in the query, whereas it refuses this form.
+    """
     query: dict[str, str | int] = {"topic": topic, "defer": defer_ms} if defer_ms else {"topic": topic}
-    if len(jobs) == 1 and jobs[0].attributes == NO_ATTRIBUTES:
-        return Request("/pub", query, jobs[0].body)
-    query["binary"], parts = "attributes", [struct.pack(">II", 0, len(jobs))]
-    for body, attributes in jobs:
-        parts += (len(attributes) + len(body)).to_bytes(4, "big"), attributes, body
-    return Request("/mpub", query, b"".join(parts))
+    request_id, has_unique_ids = os.urandom(16).hex(), _has_unique_ids(jobs)
+    if len(jobs) == 1 and jobs[0].attributes == NO_ATTRIBUTES and not has_unique_ids:
+        return Request("/pub", query, jobs[0].body, id=request_id)
+    query["binary"], parts = "unique" if has_unique_ids else "attributes", [struct.pack(">II", 0, len(jobs))]
+    if replace:
+        query["replace"] = "true"
+    for body, attributes, unique_id in jobs:
+        head = attributes + _with_length(unique_id) if has_unique_ids else attributes
+        parts += (len(head) + len(body)).to_bytes(4, "big"), head, body
+    return Request("/mpub", query, b"".join(parts), id=request_id)
 
 
-def ids(response: Response, count: int) -> list[str]:
-    """The response names the first ID, and the others count up from it."""
-    first = int(response.headers["X-RustQueue-Message-Id"], 16)
-    return [f"{number:016x}" for number in range(first, first + count)]
+def _has_unique_ids(jobs: Sequence[Encoded]) -> bool:
+    return any(map(operator.attrgetter("unique_id"), jobs))
 
 
-def cancel(topic: str, id: str, channel: str | None) -> Request:
-    return Request("/topic/cancel", _about(topic, id, channel))
+def ids(response: Response, jobs: Sequence[Encoded]) -> list[JobId]:
+    """Without unique IDs, the response names the first ID, and the others count up from it."""
+    if not _has_unique_ids(jobs):
+        first = int(response.headers["X-RustQueue-Message-Id"], 16)
+        return [JobId(f"{number:016x}") for number in range(first, first + len(jobs))]
+    listed = json.loads(response.body)
+    found = list(map(JobId, listed["ids"]))
+    if len(found) != len(jobs):
+        raise ValueError(f"it has {len(found)} IDs for {len(jobs)} jobs")
+    for index in listed["duplicates"]:
+        found[index] = DuplicateId(found[index])
+    return found
+
+
+def cancel(query: Mapping[str, str]) -> Request:
+    return Request("/topic/cancel", query)
 
 
 def cancel_result(response: Response) -> CancelResult:
     return CancelResult(json.loads(response.body)["results"][0]["result"])
 
 
-def find(topic: str, id: str, channel: str | None) -> Request:
-    return Request("/v1/find", _about(topic, id, channel), method="GET")
+def find(query: Mapping[str, str]) -> Request:
+    return Request("/v1/find", query, method="GET")
 
 
 def states(response: Response) -> dict[str, JobState]:
@@ -193,5 +219,12 @@ def _state(channel: dict[str, Any]) -> JobState:
     return JobState("cancelled" if channel.get("cancelled") else channel.get("redriven_state", channel["state"]))
 
 
-def _about(topic: str, id: str, channel: str | None) -> dict[str, str]:
-    return {"topic": topic, "id": id} | ({} if channel is None else {"channel": channel})
+def about(topic: str, id: str | None, unique_id: UniqueId, channel: str | None) -> dict[str, str]:
+    """The query of a cancellation or a lookup."""
+    if id is not None and unique_id is None:
+        query = {"topic": topic, "id": id}
+    elif id is None and unique_id is not None:
+        query = {"topic": topic, "unique_id": _name("unique_id", unique_id).decode()}
+    else:
+        raise TypeError("name the job with either id or unique_id")
+    return query if channel is None else query | {"channel": channel}

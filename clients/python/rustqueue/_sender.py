@@ -1,8 +1,11 @@
 """Sends a client's requests and retries them. Publishes that would have to wait anyway share a request.
 
-Each Topic has a lane for plain jobs, one for jobs with keys, one for other jobs with attributes, and one for calls that
-go alone. A caller that finds its lane free sends its own request. The others wait in the lane, and a thread sends as
-many of them as fit. A key is in one open request at most, so its jobs are stored in the order of their calls.
+Each Topic has a lane for plain jobs, one for those whose order matters, one for those with unique IDs, one for those
+with only a trace context, and one for calls that go alone. A caller that finds its lane free sends its own request. The
+others wait in the lane, and a thread sends as many of them as fit. A key is in one open request at most, so its jobs
+are stored in the order of their calls. A replacement claims its unique ID in the same way.
+
+Once a try may have stored its jobs, all later ones repeat it exactly, so that the Topic's home can recognise them.
 """
 
 import asyncio
@@ -23,7 +26,7 @@ from ._errors import Error
 from ._requests import NO_ATTRIBUTES, REQUEST_BYTES, Encoded
 from ._retry import Backoff, Warnings
 from ._threads import spawn
-from ._transport import TIMEOUT_ADVICE, Abort, Request, Response, Transport
+from ._transport import TIMEOUT_ADVICE, Request, Response, Transport, Tries
 
 OPEN_SECONDS = 0.1  # An older request no longer makes publishes wait.
 MOST_REQUESTS = 32  # This bounds the memory and the threads of a lane.
@@ -65,7 +68,9 @@ class Flight:
     calls: dict[Call[Any], None]  # Those who still wait for it.
     began: float
     keys: set[bytes]  # It frees them when it ends.
-    abort: Abort = field(default_factory=Abort)
+    tries: Tries = field(default_factory=Tries)
+    request: Request | None = None
+    members: Sequence[Call[Any]] = ()  # The calls that `request` was made for.
 
 
 @dataclass(eq=False, slots=True)
@@ -183,20 +188,19 @@ class Sender:
                 self._tend(call.lane)
 
     def _enter(self, call: Call[Any]) -> Lane:
-        kind = "alone" if not call.job else "plain" if call.job.attributes == NO_ATTRIBUTES else "attributes"
-        key = (call.topic, "keyed" if call.keys else kind)
+        key = (call.topic, _kind_of(call))
         call.lane = self._lanes.get(key) or self._lanes.setdefault(key, Lane(key))
         return call.lane
 
     def _leave(self, call: Call[Any]) -> None:
-        """A caller that has no response yet is left out of all further tries."""
+        """A caller that has no response yet is left out of all further tries, unless they must repeat one."""
         if call.done:  # Many callers wake at once, and would all queue for the lock.
             return
         with self._lock:
             if call.flight:
                 del call.flight.calls[call]
                 if not call.flight.calls:
-                    call.flight.abort.set()
+                    call.flight.tries.abort()
             elif call in call.lane.waiting:
                 call.lane.remove(call)
                 self._tend(call.lane)
@@ -250,16 +254,15 @@ class Sender:
         return 0
 
     def _exchange(self, lane: Lane, flight: Flight, calls: list[Call[Any]]) -> None:
-        jobs = [call.job for call in calls if call.job]
-        request = _requests.publish(calls[0].topic, jobs) if jobs else calls[0].request()
-        if len(calls) > 1:
-            request = request._replace(shared=True)
+        if not flight.request or (len(calls) < len(flight.members) and not flight.tries.in_doubt):
+            flight.request, flight.members = _request_for(calls), calls
         timeout = max(max(call.deadline for call in calls) - time.monotonic(), 0.001)
-        response = self._transport.send(request, timeout, flight.abort)
+        response = self._transport.send(flight.request, timeout, flight.tries)
+        jobs = [call.job for call in flight.members if call.job]
         with self._transport.decoding():
-            results = _requests.ids(response, len(jobs)) if jobs else [calls[0].decode(response)]
+            results = _requests.ids(response, jobs) if jobs else [calls[0].decode(response)]
         lane.error = None
-        for call, result in zip(calls, results, strict=True):
+        for call, result in zip(flight.members, results, strict=True):
             call.result = result
         self._complete(flight, calls, None)
 
@@ -281,7 +284,7 @@ class Sender:
             if not unrouted:
                 self._warnings.retrying(lane.key[1], error)
             return pause
-        if len(calls) > 1 and error.status:
+        if len(flight.members) > 1 and error.status:
             self._send_singly(flight)  # The refusal may be the fault of one job.
         else:
             self._complete(flight, calls, error)
@@ -312,6 +315,22 @@ class Sender:
         for loop, of_loop in futures.items():
             with contextlib.suppress(RuntimeError):  # The loop is closed.
                 loop.call_soon_threadsafe(_resolve, of_loop)
+
+
+def _kind_of(call: Call[Any]) -> str:
+    if call.keys:
+        return "keyed"
+    if not call.job:
+        return "alone"
+    if call.job.unique_id:
+        return "unique"
+    return "plain" if call.job.attributes == NO_ATTRIBUTES else "attributes"
+
+
+def _request_for(calls: Sequence[Call[Any]]) -> Request:
+    if len(calls) == 1:
+        return calls[0].request()
+    return _requests.publish(calls[0].topic, [call.job for call in calls if call.job])._replace(shared=True)
 
 
 def _resolve(futures: Sequence[asyncio.Future[None]]) -> None:

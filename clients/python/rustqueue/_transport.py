@@ -34,6 +34,9 @@ ADVICE = {
     "MSG_EMPTY": "A body must not be empty",
     "MSG_TOO_BIG": "A body must not exceed the Broker's queue.max_message_bytes",
 }
+AGE_ADVICE = "The server is too old for unique IDs. Upgrade the Brokers and the proxy to 0.18.0 or later"
+# After any other 5xx, the request may have had its effect.
+UNTOUCHED = {"E_NO_BROKER", "E_DRAINING", "E_CONNECTION_LIMIT", "E_AUTH_UNAVAILABLE"}
 CLOSED = (ConnectionError, ssl.SSLEOFError, ssl.SSLZeroReturnError)
 
 
@@ -43,6 +46,7 @@ class Request(NamedTuple):
     body: bytes = b""
     method: str = "POST"
     shared: bool = False  # Any of its callers may cancel, so it must wait for a Broker here, and not in the proxy.
+    id: str = ""  # That of a publish. It lets the Topic's home recognise a retry.
 
     def failed(self) -> str:
         return f'{self.path.rpartition("/")[2]} failed for the Topic "{self.query["topic"]}"'
@@ -58,24 +62,26 @@ class Timeout(Error):
     """The server stayed silent for too long."""
 
 
-class Abort:
-    """Lets another thread end a request, so that the proxy doesn't store it once a Broker is back."""
+class Tries:
+    """Follows one request through all its tries."""
 
     def __init__(self) -> None:
+        self.in_doubt = 0  # How many were sent, and not clearly refused.
         self._lock = threading.Lock()
         self._socket: socket.socket | None = None
-        self._is_set = False
+        self._is_aborted = False
 
-    def set(self) -> None:
+    def abort(self) -> None:
+        """Ends the request from another thread, so that the proxy doesn't store it once a Broker is back."""
         with self._lock, contextlib.suppress(OSError):
-            self._is_set = True
+            self._is_aborted = True
             if self._socket:
                 socket.socket.shutdown(self._socket, socket.SHUT_RDWR)  # SSLSocket's own method isn't thread-safe.
 
     def watch(self, used: socket.socket | None) -> None:
         with self._lock:
             self._socket = used
-            if self._is_set:
+            if self._is_aborted:
                 raise OSError("nobody waits for the response")
 
 
@@ -96,10 +102,11 @@ class Transport:
         self._authorization = {"Authorization": f"Bearer {token}"} if token else {}
         self._name = name
 
-    def send(self, request: Request, timeout: float, abort: Abort | None = None) -> Response:
+    def send(self, request: Request, timeout: float, tries: Tries | None = None) -> Response:
         """Raises Error unless the status is 200 or 204. `timeout` limits how long the server may be silent."""
+        tries = tries or Tries()
         try:
-            response = self._send(request, timeout, abort or Abort())
+            response = self._send(request, timeout, tries)
         except ssl.SSLCertVerificationError as error:
             raise Error(
                 f"{request.failed()}: cannot verify the certificate of {self.url} ({error.verify_message}). "
@@ -111,7 +118,10 @@ class Transport:
             message = f"{request.failed()}: no response from {self.url} ({error!r}). {advice}"
             raise kind(message, retryable=True) from error
         if response.status not in (200, 204):
-            raise _refusal(request, response)
+            refusal = _refusal(request, response)
+            if response.status < 500 or refusal.code in UNTOUCHED:
+                tries.in_doubt -= 1
+            raise refusal
         return response
 
     @contextlib.contextmanager
@@ -126,29 +136,32 @@ class Transport:
         """Closes the idle connections."""
         self._connections.close()
 
-    def _send(self, request: Request, timeout: float, abort: Abort) -> Response:
+    def _send(self, request: Request, timeout: float, tries: Tries) -> Response:
         if connection := self._connections.take_idle():
             # The server may have closed the connection while it was idle.
             with contextlib.suppress(*CLOSED):
-                return self._exchange(connection, request, timeout, abort)
-        return self._exchange(self._connections.open(timeout), request, timeout, abort)
+                return self._exchange(connection, request, timeout, tries)
+        return self._exchange(self._connections.open(timeout), request, timeout, tries)
 
     def _exchange(
-        self, connection: http.client.HTTPConnection, request: Request, timeout: float, abort: Abort
+        self, connection: http.client.HTTPConnection, request: Request, timeout: float, tries: Tries
     ) -> Response:
         target = f"{self._prefix}{request.path}?{urllib.parse.urlencode(request.query, safe=',')}"
         headers = {"User-Agent": _user_agent(self._name, os.getpid()), "Accept": "application/json"}
         if request.shared:
             headers["Prefer"] = "wait=0"
+        if request.id:
+            headers["X-RustQueue-Request-Id"] = request.id
         try:
-            abort.watch(connection.sock)
+            tries.watch(connection.sock)
+            tries.in_doubt += 1
             connection.sock.settimeout(timeout)
             # A server can refuse a large body before it has read it all, and its response then says why.
             with contextlib.suppress(*CLOSED):
                 connection.request(request.method, target, request.body, headers | self._authorization)
             reply = connection.getresponse()
             response = Response(reply.status, reply.headers, reply.read())
-            abort.watch(None)
+            tries.watch(None)
         except BaseException:
             connection.close()
             raise
@@ -189,8 +202,17 @@ def _refusal(request: Request, response: Response) -> Error:
         message += ". Check token or RUSTQUEUE_TOKEN"
     elif status == 413 and not code:
         message += f". {SIZE_ADVICE}"
+    elif _predates_unique_ids(request, code, str(detail)):
+        message += f". {AGE_ADVICE}"
     elif code in ADVICE and not detail:
         message += f". {ADVICE[code]}"
     elif code in ("", "NOT_FOUND", "METHOD_NOT_ALLOWED") and not retryable:
         message += f". {URL_ADVICE}"
     return Error(message, status=status, code=code, retryable=retryable)
+
+
+def _predates_unique_ids(request: Request, code: str, detail: str) -> bool:
+    """An old Broker takes such a publish for an empty batch, and misses the message ID in any other request."""
+    if request.query.get("binary") == "unique":
+        return code == "BAD_BODY" and not detail
+    return "unique_id" in request.query and detail.startswith("id must name")

@@ -30,15 +30,31 @@
  */
 
 /**
- * No worker gets the job for `delayMs`. A negative delay means now.
+ * Your own name for a job. It's taken until the job is finished, and for at least the Topic's `unique_seconds`.
+ * Meanwhile, a publish with that name stores nothing, and returns the first job's ID.
  *
- * @typedef {Attributes & { delayMs?: number }} PublishOptions
+ * @typedef {string | number | bigint} UniqueId
  */
 
 /**
- * A body for `publishMany` with a key or a trace context of its own.
+ * @typedef {object} RequestOptions
+ * @property {number} [delayMs] How long no worker gets the job. A negative delay means now.
+ * @property {((id: string, index: number) => void) | undefined} [onDuplicate] Is called before the publish returns, for
+ *   each job whose unique ID was already taken. `index` is its position in the input of `publishMany`, or 0.
+ */
+
+/** @typedef {Attributes & RequestOptions} PublishManyOptions */
+
+/**
+ * With `replace`, the job is stored even if its `uniqueId` is taken, and the job that had it is cancelled.
  *
- * @typedef {Attributes & { body: string | Uint8Array }} Message
+ * @typedef {PublishManyOptions & { uniqueId?: UniqueId | undefined, replace?: boolean | undefined }} PublishOptions
+ */
+
+/**
+ * A body for `publishMany` with a key, a trace context or a unique ID of its own.
+ *
+ * @typedef {Attributes & { body: string | Uint8Array, uniqueId?: UniqueId | undefined }} Message
  */
 
 /**

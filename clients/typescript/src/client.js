@@ -6,7 +6,7 @@ const { inspect } = require('node:util');
 const { resolveEndpoint } = require('./endpoint.js');
 const { PartialPublish, QueueError } = require('./errors.js');
 const { Log } = require('./log.js');
-const { cancelResult, chunks, deferMs, encode, ids, publish, states } = require('./requests.js');
+const { cancelResult, checkedUniqueId, chunks, deferMs, encode, publish, states, stored } = require('./requests.js');
 const { Warnings } = require('./retry.js');
 const { Sender } = require('./sender.js');
 const { batchSettings, refuseUnknown, singleSettings } = require('./settings.js');
@@ -15,7 +15,8 @@ const { QueueWorker } = require('./worker.js');
 
 // Without a limit, Promise.all() over many Topics would open a connection for each.
 const CONNECTIONS = 256;
-const PUBLISH_OPTIONS = ['delayMs', 'key', 'traceparent'];
+const PUBLISH_MANY_OPTIONS = ['delayMs', 'key', 'traceparent', 'onDuplicate'];
+const PUBLISH_OPTIONS = [...PUBLISH_MANY_OPTIONS, 'uniqueId', 'replace'];
 
 /** A connection to a queue. Make one and share it. It doesn't keep the process alive. */
 class Client {
@@ -49,7 +50,7 @@ class Client {
 
   /**
    * Stores a job, and returns its ID once it's on disk. Concurrent calls share their requests. Network errors and
-   * overload are retried, so the job can be stored twice.
+   * overload are retried. That can store the job twice, unless its Topic has a home.
    *
    * @param {string} topic
    * @param {string | Uint8Array} body
@@ -57,16 +58,21 @@ class Client {
    * @returns {Promise<string>}
    */
   async publish(topic, body, options = {}) {
-    refuseUnknown(options, PUBLISH_OPTIONS);
+    checkPublishOptions(options, PUBLISH_OPTIONS);
     const job = encode(body, options);
+    const { replace, onDuplicate } = options;
+    if (replace && !job.uniqueId) throw new TypeError('replace needs a uniqueId');
     const delayMs = deferMs(options.delayMs);
-    return await this.#sender.send(
+    const claim = claimOf([job], delayMs);
+    const { id, isDuplicate } = await this.#sender.send(
       topic,
-      () => publish(topic, [job], delayMs),
-      (response) => /** @type {string} */ (ids(response, 1)[0]),
-      delayMs > 0 ? undefined : job, // One delay applies to a whole request, so a delayed job goes alone.
-      claimOf([job], delayMs),
+      () => publish(topic, [job], delayMs, replace),
+      (response) => /** @type {import('./requests.js').Stored} */ (stored(response, [job])[0]),
+      delayMs > 0 || replace ? undefined : job, // Either applies to a whole request, so such a job goes alone.
+      replace ? { keys: [...(claim?.keys ?? []), `\0${job.uniqueId}`] } : claim, // No valid key begins like that.
     );
+    if (isDuplicate) onDuplicate?.(id, 0);
+    return id;
   }
 
   /**
@@ -84,57 +90,64 @@ class Client {
   }
 
   /**
-   * Stores many jobs in order, and returns their IDs. A large input takes several requests. If one fails after the
-   * first, `PartialPublish` has the IDs so far.
+   * Stores many jobs in order, and returns their IDs. To give a job a unique ID, make it a `Message`. A large input takes
+   * several requests. If one fails after the first, `PartialPublish` has the IDs so far.
    *
    * @param {string} topic
    * @param {readonly (string | Uint8Array | import('./api.js').Message)[]} bodies
-   * @param {import('./api.js').PublishOptions} [options] They apply to all, unless a `Message` has its own.
+   * @param {import('./api.js').PublishManyOptions} [options] They apply to all, unless a `Message` has its own.
    * @returns {Promise<string[]>}
    */
   async publishMany(topic, bodies, options = {}) {
-    refuseUnknown(options, PUBLISH_OPTIONS);
+    checkPublishOptions(options, PUBLISH_MANY_OPTIONS);
     if (!Array.isArray(bodies)) {
       throw new TypeError('publishMany takes an array of bodies. Use publish for a single one');
     }
     const delayMs = deferMs(options.delayMs);
     const jobs = bodies.map((each) => {
       if (each?.body === undefined) return encode(each, options);
-      refuseUnknown(each, ['body', 'key', 'traceparent']);
-      return encode(each.body, { key: each.key ?? options.key, traceparent: each.traceparent || options.traceparent });
+      refuseUnknown(each, ['body', 'key', 'traceparent', 'uniqueId']);
+      const traceparent = each.traceparent || options.traceparent;
+      return encode(each.body, { key: each.key ?? options.key, traceparent, uniqueId: each.uniqueId });
     });
     /** @type {string[]} */
-    const stored = [];
+    const ids = [];
     const claim = claimOf(jobs, delayMs);
     if (claim) claim.isKept = true; // A later publish mustn't get between its requests.
     try {
       for (const chunk of chunks(jobs, (job) => job.framedBytes)) {
         const request = () => publish(topic, chunk, delayMs);
-        const decode = (/** @type {import('./transport.js').Response} */ response) => ids(response, chunk.length);
-        stored.push(...(await this.#sender.send(topic, request, decode, undefined, claim?.lane ? undefined : claim)));
+        const decode = (/** @type {import('./transport.js').Response} */ response) => stored(response, chunk);
+        const results = await this.#sender.send(topic, request, decode, undefined, claim?.lane ? undefined : claim);
+        for (const { id, isDuplicate } of results) {
+          if (isDuplicate) options.onDuplicate?.(id, ids.length);
+          ids.push(id);
+        }
       }
     } catch (error) {
-      throw stored.length > 0 && error instanceof QueueError ? new PartialPublish(stored, error) : error;
+      throw ids.length > 0 && error instanceof QueueError ? new PartialPublish(ids, error) : error;
     } finally {
       if (claim) this.#sender.free(claim);
     }
-    return stored;
+    return ids;
   }
 
   /**
    * Cancels a job in one Channel, or in all of them. A user's token needs `channel`.
    *
+   * Cancelling by `uniqueId` in all Channels frees that ID at once.
+   *
    * @param {string} topic
-   * @param {string} id
+   * @param {string | { uniqueId: import('./api.js').UniqueId }} job Its message ID or its unique ID.
    * @param {{ channel?: string }} [options]
    * @returns {Promise<import('./api.js').CancelResult>}
    */
-  async cancel(topic, id, options = {}) {
-    const query = about(topic, id, options);
+  async cancel(topic, job, options = {}) {
+    const query = about(topic, job, options);
     try {
       return await this.#sender.send(topic, () => ({ path: '/topic/cancel', query }), cancelResult);
     } catch (error) {
-      if (error instanceof QueueError && error.code === 'E_MESSAGE_NOT_FOUND') return 'unknown';
+      if (isUnknownJob(error)) return 'unknown';
       throw error;
     }
   }
@@ -146,13 +159,18 @@ class Client {
    * the Topic has no Channel, the state is under the name ''. An unknown Topic or Channel is an error.
    *
    * @param {string} topic
-   * @param {string} id
+   * @param {string | { uniqueId: import('./api.js').UniqueId }} job Its message ID or its unique ID.
    * @param {{ channel?: string }} [options]
    * @returns {Promise<Map<string, import('./api.js').JobState>>}
    */
-  async status(topic, id, options = {}) {
-    const query = about(topic, id, options);
-    return await this.#sender.send(topic, () => ({ method: 'GET', path: '/v1/find', query }), states);
+  async status(topic, job, options = {}) {
+    const query = about(topic, job, options);
+    try {
+      return await this.#sender.send(topic, () => ({ method: 'GET', path: '/v1/find', query }), states);
+    } catch (error) {
+      if (isUnknownJob(error)) return new Map();
+      throw error;
+    }
   }
 
   /**
@@ -180,13 +198,37 @@ class Client {
 }
 
 /**
- * @param {string} topic
- * @param {string} id
- * @param {{ channel?: string }} options
+ * @param {import('./api.js').PublishOptions} options
+ * @param {string[]} known
  */
-function about(topic, id, options) {
+function checkPublishOptions(options, known) {
+  refuseUnknown(options, known);
+  const { onDuplicate, replace } = options;
+  if (onDuplicate !== undefined && typeof onDuplicate !== 'function') {
+    throw new TypeError(`onDuplicate must be a function, not ${typeof onDuplicate}`);
+  }
+  if (replace !== undefined && typeof replace !== 'boolean') {
+    throw new TypeError(`replace must be true or false, not ${inspect(replace)}`);
+  }
+}
+
+/**
+ * @param {string} topic
+ * @param {string | { uniqueId: import('./api.js').UniqueId }} job
+ * @param {{ channel?: string }} options
+ * @returns {import('./transport.js').Query}
+ */
+function about(topic, job, options) {
   refuseUnknown(options, ['channel']);
-  return options.channel === undefined ? { topic, id } : { topic, id, channel: options.channel };
+  const where = options.channel === undefined ? {} : { channel: options.channel };
+  if (typeof job !== 'object' || job === null) return { topic, id: job, ...where };
+  refuseUnknown(job, ['uniqueId']);
+  return { topic, unique_id: checkedUniqueId(job.uniqueId), ...where };
+}
+
+/** @param {unknown} error */
+function isUnknownJob(error) {
+  return error instanceof QueueError && error.code === 'E_MESSAGE_NOT_FOUND';
 }
 
 /**

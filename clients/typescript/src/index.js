@@ -13,7 +13,9 @@ const { PartialPublish, Permanent, QueueError, RetryAfter, Snooze } = require('.
 /** @typedef {import('./api.js').JobState} JobState */
 /** @typedef {import('./api.js').Logger} Logger */
 /** @typedef {import('./api.js').Message} Message */
+/** @typedef {import('./api.js').PublishManyOptions} PublishManyOptions */
 /** @typedef {import('./api.js').PublishOptions} PublishOptions */
+/** @typedef {import('./api.js').UniqueId} UniqueId */
 /** @typedef {import('./api.js').Worker} Worker */
 /** @typedef {import('./api.js').WorkerOptions} WorkerOptions */
 

@@ -1,6 +1,7 @@
 // A producer's requests, and what their responses mean.
 'use strict';
 
+const { randomUUID } = require('node:crypto');
 const { inspect } = require('node:util');
 
 const { QueueError } = require('./errors.js');
@@ -20,12 +21,15 @@ const ATTRIBUTE_BYTES = 128;
  * @property {string | Buffer} body Text is encoded straight into its request.
  * @property {string} key
  * @property {string} traceparent
- * @property {number} framedBytes
+ * @property {string} uniqueId
+ * @property {number} framedBytes It counts a unique ID's length byte too, because a neighbour in the request may have one.
  */
+
+/** @typedef {{ id: string, isDuplicate: boolean }} Stored */
 
 /**
  * @param {string | Uint8Array} content
- * @param {import('./api.js').Attributes} attributes
+ * @param {import('./api.js').PublishOptions} attributes
  * @returns {Encoded}
  */
 function encode(content, attributes) {
@@ -36,20 +40,38 @@ function encode(content, attributes) {
   }
   const body =
     typeof content === 'string' ? content : Buffer.from(content.buffer, content.byteOffset, content.byteLength);
-  const isNumber = Number.isSafeInteger(attributes.key) || typeof attributes.key === 'bigint';
-  const key = checkedKey(isNumber ? String(attributes.key) : attributes.key);
+  const key = attributes.key === undefined ? '' : checkedName('key', attributes.key);
+  const uniqueId = attributes.uniqueId === undefined ? '' : checkedUniqueId(attributes.uniqueId);
   const traceparent = fittedTraceparent(attributes.traceparent);
-  return { body, key, traceparent, framedBytes: 6 + Buffer.byteLength(key + traceparent) + Buffer.byteLength(body) };
+  const framedBytes = 7 + Buffer.byteLength(key + traceparent + uniqueId) + Buffer.byteLength(body);
+  return { body, key, traceparent, uniqueId, framedBytes };
 }
 
-/** @param {unknown} text */
-function checkedKey(text) {
-  if (text === undefined) return '';
-  if (typeof text !== 'string') throw new TypeError(`key must be a string, not ${text === null ? text : typeof text}`);
+/**
+ * Returns a key or a unique ID as text. The Broker checks all but its length, which has to fit a byte.
+ *
+ * @param {string} option
+ * @param {unknown} value
+ */
+function checkedName(option, value) {
+  const text = Number.isSafeInteger(value) || typeof value === 'bigint' ? String(value) : value;
+  if (typeof text !== 'string')
+    throw new TypeError(`${option} must be a string, not ${text === null ? text : typeof text}`);
   const bytes = Buffer.byteLength(text);
   if (bytes < 1 || bytes > ATTRIBUTE_BYTES) {
-    throw new RangeError(`key must have 1 to ${ATTRIBUTE_BYTES} bytes, not ${bytes}`);
+    throw new RangeError(`${option} must have 1 to ${ATTRIBUTE_BYTES} bytes, not ${bytes}`);
   }
+  return text;
+}
+
+/**
+ * All lone surrogates are encoded alike, so different jobs would count as duplicates.
+ *
+ * @param {unknown} value
+ */
+function checkedUniqueId(value) {
+  const text = checkedName('uniqueId', value);
+  if (!text.isWellFormed()) throw new RangeError('uniqueId must be valid Unicode, but it has a lone surrogate');
   return text;
 }
 
@@ -66,7 +88,7 @@ function fittedTraceparent(value) {
 
 /** @param {Encoded} job */
 function isPlain(job) {
-  return job.key === '' && job.traceparent === '';
+  return job.key === '' && job.traceparent === '' && job.uniqueId === '';
 }
 
 /**
@@ -104,44 +126,67 @@ function deferMs(delayMs = 0) {
 }
 
 /**
- * A key goes into the body even for a single job, because URLs end up in logs.
+ * Even a single job has its key and its unique ID in the body. URLs end up in logs, and an old Broker would ignore a
+ * unique ID in the query, whereas it refuses this form.
  *
  * @param {string} topic
  * @param {Encoded[]} jobs
  * @param {number} [delayMs]
+ * @param {boolean} [replace]
  * @returns {Request}
  */
-function publish(topic, jobs, delayMs = 0) {
+function publish(topic, jobs, delayMs = 0, replace = false) {
+  /** @type {import('./transport.js').Query} */
   const query = delayMs > 0 ? { topic, defer: String(delayMs) } : { topic };
-  if (jobs.length === 1 && jobs[0] && isPlain(jobs[0])) return { path: '/pub', query, body: jobs[0].body };
-  return { path: '/mpub', query: { ...query, binary: 'attributes' }, body: frame(jobs) };
+  const id = randomUUID();
+  if (jobs.length === 1 && jobs[0] && isPlain(jobs[0])) return { path: '/pub', query, body: jobs[0].body, id };
+  const withUniqueIds = hasUniqueIds(jobs);
+  query.binary = withUniqueIds ? 'unique' : 'attributes';
+  if (replace) query.replace = 'true';
+  return { path: '/mpub', query, body: frame(jobs, withUniqueIds), id };
 }
 
 /** @param {Encoded[]} jobs */
-function frame(jobs) {
+function hasUniqueIds(jobs) {
+  return jobs.some((job) => job.uniqueId !== '');
+}
+
+/**
+ * @param {Encoded[]} jobs
+ * @param {boolean} withUniqueIds
+ */
+function frame(jobs, withUniqueIds) {
   const out = Buffer.allocUnsafe(jobs.reduce((bytes, job) => bytes + job.framedBytes, HEADER_BYTES));
   let offset = out.writeUInt32BE(jobs.length, out.writeUInt32BE(0));
-  for (const { body, key, traceparent, framedBytes } of jobs) {
-    offset = out.writeUInt32BE(framedBytes - 4, offset);
-    for (const text of [key, traceparent]) {
+  for (const { body, key, traceparent, uniqueId } of jobs) {
+    const start = offset;
+    offset += 4;
+    for (const text of withUniqueIds ? [key, traceparent, uniqueId] : [key, traceparent]) {
       const bytes = text ? out.write(text, offset + 1) : 0;
       offset = out.writeUInt8(bytes, offset) + bytes;
     }
     offset += typeof body === 'string' ? out.write(body, offset) : body.copy(out, offset);
+    out.writeUInt32BE(offset - start - 4, start);
   }
   return out.subarray(0, offset);
 }
 
 /**
- * The response names the first ID, and the others count up from it.
+ * Without unique IDs, the response names the first ID, and the others count up from it.
  *
  * @param {Response} response
- * @param {number} count
+ * @param {Encoded[]} jobs
+ * @returns {Stored[]}
  */
-function ids(response, count) {
-  let next = BigInt(`0x${header(response, 'X-RustQueue-Message-Id')}`);
-  const all = [];
-  while (all.length < count) all.push((next++).toString(16).padStart(16, '0'));
+function stored(response, jobs) {
+  if (!hasUniqueIds(jobs)) {
+    let next = BigInt(`0x${header(response, 'X-RustQueue-Message-Id')}`);
+    return jobs.map(() => ({ id: (next++).toString(16).padStart(16, '0'), isDuplicate: false }));
+  }
+  const { ids, duplicates } = JSON.parse(response.body.toString());
+  if (ids.length !== jobs.length) throw new Error(`it has ${ids.length} IDs for ${jobs.length} jobs`);
+  const all = ids.map((/** @type {string} */ id) => ({ id, isDuplicate: false }));
+  for (const index of duplicates) all[index].isDuplicate = true;
   return all;
 }
 
@@ -168,4 +213,15 @@ function states(response) {
   return found;
 }
 
-module.exports = { REQUEST_BYTES, cancelResult, chunks, deferMs, encode, ids, isPlain, publish, states };
+module.exports = {
+  REQUEST_BYTES,
+  cancelResult,
+  checkedUniqueId,
+  chunks,
+  deferMs,
+  encode,
+  isPlain,
+  publish,
+  states,
+  stored,
+};

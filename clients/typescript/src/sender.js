@@ -1,16 +1,19 @@
 // Sends a client's requests and retries them. Publishes that would have to wait anyway share a request.
 //
-// Each Topic has a lane for plain jobs, one for jobs with keys, one for other jobs with attributes, and one for calls that go
-// alone. Calls wait in their lane until the current turn of the event loop has made all of its own, or until the lane has
-// room for another request. A key is in one open request at most, so its jobs are stored in the order of their calls.
+// Each Topic has a lane for plain jobs, one for those whose order matters, one for those with unique IDs, one for those with
+// only a trace context, and one for calls that go alone. Calls wait in their lane until the current turn of the event loop has
+// made all of its own, or until the lane has room for another request. A key is in one open request at most, so its jobs are
+// stored in the order of their calls. A replacement claims its unique ID in the same way.
+//
+// Once a try may have stored its jobs, all later ones repeat it exactly, so that the Topic's home can recognise them.
 'use strict';
 
 const { setTimeout: sleep } = require('node:timers/promises');
 
 const { QueueError } = require('./errors.js');
-const { REQUEST_BYTES, chunks, ids, isPlain, publish } = require('./requests.js');
+const { REQUEST_BYTES, chunks, isPlain, publish, stored } = require('./requests.js');
 const { Backoff } = require('./retry.js');
-const { Abort, TIMEOUT_ADVICE } = require('./transport.js');
+const { TIMEOUT_ADVICE, Tries } = require('./transport.js');
 const { LONGEST_TIMER_MS } = require('./waiting.js');
 
 const OPEN_MS = 100; // An older request no longer makes publishes wait.
@@ -46,9 +49,15 @@ const UNROUTED_MS = 5000;
  */
 
 /**
- * A request with all its tries. `calls` has those who still wait for it, and it frees `keys` when it ends.
+ * A request with all its tries.
  *
- * @typedef {{ calls: Set<Call>, keys: string[], began: number, abort: Abort }} Flight
+ * @typedef {object} Flight
+ * @property {Set<Call>} calls Those who still wait for it.
+ * @property {string[]} keys It frees them when it ends.
+ * @property {number} began
+ * @property {Tries} tries
+ * @property {Request | undefined} request
+ * @property {Call[]} members The calls that `request` was made for.
  */
 
 class Lane {
@@ -67,7 +76,7 @@ class Lane {
 
   /**
    * @param {string} topic
-   * @param {'plain' | 'keyed' | 'attributes' | 'alone'} kind
+   * @param {'plain' | 'keyed' | 'unique' | 'attributes' | 'alone'} kind
    */
   constructor(topic, kind) {
     this.topic = topic;
@@ -111,7 +120,14 @@ class Lane {
     const isAll = this.flights.length === 0 && calls.length === this.waiting.size;
     if (isAll && calls.length >= WORTH_SPLITTING && !(this.kind === 'keyed' && repeatsKey(calls))) calls.length >>= 1;
     /** @type {Flight} */
-    const flight = { calls: new Set(calls), keys: [], began: performance.now(), abort: new Abort() };
+    const flight = {
+      calls: new Set(calls),
+      keys: [],
+      began: performance.now(),
+      tries: new Tries(),
+      request: undefined,
+      members: calls,
+    };
     for (const call of calls) {
       this.remove(call);
       call.flight = flight;
@@ -186,7 +202,7 @@ class Sender {
    * @param {Claim | undefined} claim
    */
   #laneOf(topic, job, claim) {
-    const kind = claim ? 'keyed' : !job ? 'alone' : isPlain(job) ? 'plain' : 'attributes';
+    const kind = claim ? 'keyed' : !job ? 'alone' : isPlain(job) ? 'plain' : job.uniqueId ? 'unique' : 'attributes';
     let lane = this.#lanes.get(kind + topic);
     if (!lane) this.#lanes.set(kind + topic, (lane = new Lane(topic, kind)));
     return lane;
@@ -217,7 +233,7 @@ class Sender {
   }
 
   /**
-   * Leaves the caller out of all further tries.
+   * Leaves the caller out of all further tries, unless they must repeat one.
    *
    * @param {Call} call
    */
@@ -229,7 +245,7 @@ class Sender {
       lane.remove(call);
       this.#tend(lane);
     } else if (flight.calls.size === 0) {
-      flight.abort.set();
+      flight.tries.abort();
     }
   }
 
@@ -257,13 +273,17 @@ class Sender {
    * @param {Flight} flight
    */
   async #try(lane, flight) {
-    const calls = [...flight.calls];
+    if (flight.calls.size < flight.members.length && flight.tries.inDoubt === 0) {
+      flight.members = [...flight.calls];
+      flight.request = undefined;
+    }
+    const calls = flight.members;
     const last = /** @type {Call} */ (calls.at(-1));
     const jobs = last.job && calls.map((call) => /** @type {Encoded} */ (call.job));
-    const request = jobs ? publish(lane.topic, jobs) : last.request();
+    const request = (flight.request ??= jobs ? publish(lane.topic, jobs) : last.request());
     request.shared = calls.length > 1;
-    const response = await this.#transport.send(request, Math.max(last.deadline - performance.now(), 1), flight.abort);
-    const results = this.#transport.decoding(() => (jobs ? ids(response, jobs.length) : [last.decode(response)]));
+    const response = await this.#transport.send(request, Math.max(last.deadline - performance.now(), 1), flight.tries);
+    const results = this.#transport.decoding(() => (jobs ? stored(response, jobs) : [last.decode(response)]));
     lane.error = undefined;
     flight.calls.clear();
     calls.forEach((call, index) => {
@@ -295,7 +315,7 @@ class Sender {
       if (!unrouted) this.#warnings.retrying(lane.kind, failure);
       return pauseMs;
     }
-    if (calls.length > 1 && failure?.status) {
+    if (flight.members.length > 1 && calls.length > 0 && failure?.status) {
       // The refusal may be the fault of one job, so each goes alone. The calls that wait may have the same keys.
       flight.calls.clear();
       const alone = { job: undefined, flight: undefined, lane: this.#laneOf(lane.topic, undefined, calls[0]?.claim) };

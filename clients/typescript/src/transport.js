@@ -20,6 +20,9 @@ const TIMEOUT_ADVICE =
   'Run rustqueuectl doctor to find out. The request may still have succeeded';
 const DELAY_ADVICE = "For longer delays, raise the Topic's max_defer_seconds";
 const SIZE_ADVICE = "Raise the size limit of what is in front of the queue, such as nginx's client_max_body_size";
+const AGE_ADVICE = 'The server is too old for unique IDs. Upgrade the Brokers and the proxy to 0.18.0 or later';
+// After any other 5xx, the request may have had its effect.
+const UNTOUCHED = ['E_NO_BROKER', 'E_DRAINING', 'E_CONNECTION_LIMIT', 'E_AUTH_UNAVAILABLE'];
 // The server sends these codes without an explanation.
 const ADVICE = new Map([
   ['INVALID_TOPIC', "A name has 1 to 64 letters, digits, '.', '_' or '-'"],
@@ -31,21 +34,27 @@ const ADVICE = new Map([
 
 /** @typedef {{ topic: string } & Record<string, string | undefined>} Query */
 /**
- * Any caller of a `shared` request may give up, so it must wait for a Broker here, and not in the proxy.
- *
- * @typedef {{ method?: string, path: string, query: Query, body?: Uint8Array | string, shared?: boolean }} Request
+ * @typedef {object} Request
+ * @property {string} [method]
+ * @property {string} path
+ * @property {Query} query
+ * @property {Uint8Array | string} [body]
+ * @property {boolean} [shared] Any of its callers may give up, so it must wait for a Broker here, and not in the proxy.
+ * @property {string} [id] That of a publish. It lets the Topic's home recognise a retry.
  */
 /** @typedef {{ status: number, headers: http.IncomingHttpHeaders, body: Buffer }} Response */
 
 class StaleConnection extends Error {}
 class BadCertificate extends Error {}
 
-/** Ends a request that nobody waits for, so that the proxy doesn't store it once a Broker is back. */
-class Abort {
+/** Follows one request through all its tries. */
+class Tries {
   /** @type {http.ClientRequest | undefined} */
   request;
+  inDoubt = 0; // How many were sent, and not clearly refused.
 
-  set() {
+  /** Ends a request that nobody waits for, so that the proxy doesn't store it once a Broker is back. */
+  abort() {
     this.request?.destroy(new Timeout('nobody waits for the response'));
   }
 }
@@ -83,23 +92,25 @@ class Transport {
    *
    * @param {Request} request
    * @param {number} timeoutMs How long the server may be silent.
-   * @param {Abort} [abort]
+   * @param {Tries} [tries]
    * @returns {Promise<Response>}
    */
-  async send(request, timeoutMs, abort) {
+  async send(request, timeoutMs, tries = new Tries()) {
     let response;
     try {
-      response = await this.#exchange(request, timeoutMs, abort).catch((error) => {
+      response = await this.#exchange(request, timeoutMs, tries).catch((error) => {
         if (!(error instanceof StaleConnection)) throw error;
         this.closeIdle();
-        return this.#exchange(request, timeoutMs, abort);
+        return this.#exchange(request, timeoutMs, tries);
       });
     } catch (error) {
       this.closeIdle(); // Whatever broke this connection has probably broken the idle ones too.
       throw this.#unreachable(failed(request), /** @type {NodeJS.ErrnoException} */ (error));
     }
-    if (response.status !== 200 && response.status !== 204) throw refusal(failed(request), response);
-    return response;
+    if (response.status === 200 || response.status === 204) return response;
+    const error = refusal(request, response);
+    if (response.status < 500 || UNTOUCHED.includes(error.code)) tries.inDoubt--;
+    throw error;
   }
 
   /**
@@ -124,24 +135,32 @@ class Transport {
   /**
    * @param {Request} request
    * @param {number} timeoutMs
-   * @param {Abort} [abort]
+   * @param {Tries} tries
    * @returns {Promise<Response>}
    */
-  #exchange({ method = 'POST', path, query, body, shared }, timeoutMs, abort) {
+  #exchange({ method = 'POST', path, query, body, shared, id }, timeoutMs, tries) {
     const { host, port } = this.#server;
     const target = `${this.#prefix}${path}?${queryText(query)}`;
     return new Promise((resolve, reject) => {
       // Some tracers add their headers to this object, so each request gets its own.
       const headers = { ...this.#headers };
       if (shared) headers.Prefer = 'wait=0';
+      if (id) headers['X-RustQueue-Request-Id'] = id;
       const request = this.#protocol.request({ host, port, method, path: target, agent: this.#agent, headers });
-      if (abort) abort.request = request;
+      tries.request = request;
       const isShortened = request.reusedSocket && timeoutMs > REUSED_TIMEOUT_MS;
       request.setTimeout(isShortened ? REUSED_TIMEOUT_MS : timeoutMs, () => {
         reject(new (isShortened ? StaleConnection : Timeout)(`timed out after ${Math.round(timeoutMs)} ms`));
         request.destroy();
       });
-      request.on('socket', (socket) => socket.connecting && limitConnecting(socket, host, timeoutMs));
+      request.on('socket', (socket) => {
+        if (socket.connecting) {
+          limitConnecting(socket, host, timeoutMs);
+          socket.once('connect', () => tries.inDoubt++);
+        } else {
+          tries.inDoubt++;
+        }
+      });
       request.on('error', (error) => reject(classify(request, error)));
       request.on('response', (reply) => {
         /** @type {Buffer[]} */
@@ -206,25 +225,39 @@ function classify({ socket, reusedSocket }, error) {
 }
 
 /**
- * @param {string} failed
+ * @param {Request} request
  * @param {Response} response
  */
-function refusal(failed, { status, body }) {
+function refusal(request, { status, body }) {
   const { code, detail } = parseError(body);
   const retryable = status === 408 || status === 429 || status >= 500;
 
-  let message = `${failed}: HTTP ${status} ${code}`.trimEnd();
+  let message = `${failed(request)}: HTTP ${status} ${code}`.trimEnd();
   if (detail) message += ` (${detail})`;
   if (status === 401) {
     message += '. Check token or RUSTQUEUE_TOKEN';
   } else if (status === 413 && !code) {
     message += `. ${SIZE_ADVICE}`;
+  } else if (predatesUniqueIds(request, code, detail)) {
+    message += `. ${AGE_ADVICE}`;
   } else if (ADVICE.has(code) && !detail) {
     message += `. ${ADVICE.get(code)}`;
   } else if (['', 'NOT_FOUND', 'METHOD_NOT_ALLOWED'].includes(code) && !retryable) {
     message += `. ${URL_ADVICE}`;
   }
   return new QueueError(message, { status, code, retryable });
+}
+
+/**
+ * An old Broker takes such a publish for an empty batch, and misses the message ID in any other request.
+ *
+ * @param {Request} request
+ * @param {string} code
+ * @param {string} detail
+ */
+function predatesUniqueIds({ query }, code, detail) {
+  if (query.binary === 'unique') return code === 'BAD_BODY' && !detail;
+  return 'unique_id' in query && String(detail).startsWith('id must name');
 }
 
 /**
@@ -241,4 +274,4 @@ function parseError(body) {
   return { code: '', detail: body.toString('utf8', 0, 200).replace(/\s+/g, ' ').trim() };
 }
 
-module.exports = { Abort, DELAY_ADVICE, TIMEOUT_ADVICE, Transport, header };
+module.exports = { DELAY_ADVICE, TIMEOUT_ADVICE, Transport, Tries, header };

@@ -55,16 +55,35 @@ export type Attributes = {
     traceparent?: string | readonly string[] | null | undefined;
 };
 /**
- * No worker gets the job for `delayMs`. A negative delay means now.
+ * Your own name for a job. It's taken until the job is finished, and for at least the Topic's `unique_seconds`.
+ * Meanwhile, a publish with that name stores nothing, and returns the first job's ID.
  */
-export type PublishOptions = Attributes & {
-    delayMs?: number;
+export type UniqueId = string | number | bigint;
+export type RequestOptions = {
+    /**
+     * How long no worker gets the job. A negative delay means now.
+     */
+    delayMs?: number | undefined;
+    /**
+     * Is called before the publish returns, for
+     * each job whose unique ID was already taken. `index` is its position in the input of `publishMany`, or 0.
+     */
+    onDuplicate?: ((id: string, index: number) => void) | undefined;
+};
+export type PublishManyOptions = Attributes & RequestOptions;
+/**
+ * With `replace`, the job is stored even if its `uniqueId` is taken, and the job that had it is cancelled.
+ */
+export type PublishOptions = PublishManyOptions & {
+    uniqueId?: UniqueId | undefined;
+    replace?: boolean | undefined;
 };
 /**
- * A body for `publishMany` with a key or a trace context of its own.
+ * A body for `publishMany` with a key, a trace context or a unique ID of its own.
  */
 export type Message = Attributes & {
     body: string | Uint8Array;
+    uniqueId?: UniqueId | undefined;
 };
 /**
  * What one Channel has done with a job, or with its latest copy if it was redriven.

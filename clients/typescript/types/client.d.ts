@@ -8,7 +8,7 @@ export class Client {
     close(): void;
     /**
      * Stores a job, and returns its ID once it's on disk. Concurrent calls share their requests. Network errors and
-     * overload are retried, so the job can be stored twice.
+     * overload are retried. That can store the job twice, unless its Topic has a home.
      *
      * @param {string} topic
      * @param {string | Uint8Array} body
@@ -26,24 +26,28 @@ export class Client {
      */
     publishJson(topic: string, value: unknown, options?: import("./api.js").PublishOptions): Promise<string>;
     /**
-     * Stores many jobs in order, and returns their IDs. A large input takes several requests. If one fails after the
-     * first, `PartialPublish` has the IDs so far.
+     * Stores many jobs in order, and returns their IDs. To give a job a unique ID, make it a `Message`. A large input takes
+     * several requests. If one fails after the first, `PartialPublish` has the IDs so far.
      *
      * @param {string} topic
      * @param {readonly (string | Uint8Array | import('./api.js').Message)[]} bodies
-     * @param {import('./api.js').PublishOptions} [options] They apply to all, unless a `Message` has its own.
+     * @param {import('./api.js').PublishManyOptions} [options] They apply to all, unless a `Message` has its own.
      * @returns {Promise<string[]>}
      */
-    publishMany(topic: string, bodies: readonly (string | Uint8Array | import("./api.js").Message)[], options?: import("./api.js").PublishOptions): Promise<string[]>;
+    publishMany(topic: string, bodies: readonly (string | Uint8Array | import("./api.js").Message)[], options?: import("./api.js").PublishManyOptions): Promise<string[]>;
     /**
      * Cancels a job in one Channel, or in all of them. A user's token needs `channel`.
      *
+     * Cancelling by `uniqueId` in all Channels frees that ID at once.
+     *
      * @param {string} topic
-     * @param {string} id
+     * @param {string | { uniqueId: import('./api.js').UniqueId }} job Its message ID or its unique ID.
      * @param {{ channel?: string }} [options]
      * @returns {Promise<import('./api.js').CancelResult>}
      */
-    cancel(topic: string, id: string, options?: {
+    cancel(topic: string, job: string | {
+        uniqueId: import("./api.js").UniqueId;
+    }, options?: {
         channel?: string;
     }): Promise<import("./api.js").CancelResult>;
     /**
@@ -53,11 +57,13 @@ export class Client {
      * the Topic has no Channel, the state is under the name ''. An unknown Topic or Channel is an error.
      *
      * @param {string} topic
-     * @param {string} id
+     * @param {string | { uniqueId: import('./api.js').UniqueId }} job Its message ID or its unique ID.
      * @param {{ channel?: string }} [options]
      * @returns {Promise<Map<string, import('./api.js').JobState>>}
      */
-    status(topic: string, id: string, options?: {
+    status(topic: string, job: string | {
+        uniqueId: import("./api.js").UniqueId;
+    }, options?: {
         channel?: string;
     }): Promise<Map<string, import("./api.js").JobState>>;
     /**

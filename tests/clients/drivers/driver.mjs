@@ -119,22 +119,29 @@ function failure(error) {
   return { error: error.message, status: error.status ?? 0, code: error.code, value: error.ids ?? [] };
 }
 
+async function resultOf(makeCall) {
+  const duplicates = [];
+  return makeCall((id, index) => duplicates.push([index, id])).then((value) => ({ value, duplicates }), failure);
+}
+
 async function publishAtOnce(queue, jobs, callers = jobs.length) {
   const results = [];
   const left = jobs.entries();
   const publishAll = async () => {
-    for (const [index, { topic, body, delay, ...attributes }] of left) {
-      const published = queue.publish(topic, body, { delayMs: milliseconds(delay), ...attributes });
-      results[index] = await published.then((value) => ({ value }), failure);
+    for (const [index, { topic, body, delay, unique_id: uniqueId, ...attributes }] of left) {
+      const options = { delayMs: milliseconds(delay), uniqueId, ...attributes };
+      results[index] = await resultOf((onDuplicate) => queue.publish(topic, body, { ...options, onDuplicate }));
     }
   };
   await Promise.all(Array.from({ length: callers }, publishAll));
   return results;
 }
 
-async function call(queue, { op, topic, bodies = [], delay, value, id, channel, keys, jobs, callers, ...attributes }) {
+async function call(queue, line, onDuplicate) {
+  const { op, topic, bodies = [], delay, value, id, channel, keys, unique_id: uniqueId, unique_ids, jobs, callers, ...attributes } = line;
   const buffers = bodies.map((body) => Buffer.from(body, 'base64'));
-  const options = { delayMs: milliseconds(delay), ...attributes };
+  const named = uniqueId === undefined ? undefined : { uniqueId };
+  const options = { delayMs: milliseconds(delay), onDuplicate, ...named, ...attributes };
   if (op === 'publish') return queue.publish(topic, buffers[0], options);
   if (op === 'publish_at_once') return publishAtOnce(queue, jobs, callers);
   if (op === 'publish_misspelled') return queue.publish(topic, buffers[0], { delay }).catch(String);
@@ -142,14 +149,17 @@ async function call(queue, { op, topic, bodies = [], delay, value, id, channel, 
   if (op === 'run_misspelled') return queue.worker({ topics: topic, channel }, handle).run({ abort: true }).catch(String);
   if (op === 'publish_quoted') return queue.publish(topic, buffers[0], { delayMs: String(delay) });
   if (op === 'publish_json') return queue.publishJson(topic, value, options);
+  if (op === 'publish_many' && unique_ids) {
+    return queue.publishMany(topic, buffers.map((body, i) => ({ body, uniqueId: unique_ids[i] ?? undefined })), options);
+  }
   if (op === 'publish_many') return queue.publishMany(topic, keys?.map((key, i) => ({ key, body: buffers[i] })) ?? buffers, options);
   if (op === 'publish_with_new_clients') {
     for (const body of buffers) await new Client({ url: queue.url }).publish(topic, body);
     return null;
   }
   if (op === 'close') return queue.close() ?? null;
-  if (op === 'status') return Object.fromEntries(await queue.status(topic, id, { channel }));
-  return queue.cancel(topic, id, { channel });
+  if (op === 'status') return Object.fromEntries(await queue.status(topic, named ?? id, { channel }));
+  return queue.cancel(topic, named ?? id, { channel });
 }
 
 async function main(mode, options) {
@@ -159,7 +169,7 @@ async function main(mode, options) {
   const queue = new Client({ url, token, caFile, timeoutMs: milliseconds(patience), name, logger: { warn: console.warn, error } });
   if (mode === 'work') return work(queue, options);
   for await (const line of createInterface({ input: process.stdin })) {
-    emit({ event: 'result', ...(await call(queue, JSON.parse(line)).then((value) => ({ value }), failure)) });
+    emit({ event: 'result', ...(await resultOf((onDuplicate) => call(queue, JSON.parse(line), onDuplicate))) });
   }
 }
 

@@ -196,6 +196,11 @@ async def work_async(worker):
         raise
 
 
+def success(value):
+    ids = enumerate(value if isinstance(value, list) else [value])
+    return {"value": value, "duplicates": [[index, id] for index, id in ids if isinstance(id, rustqueue.JobId) and id.duplicate]}
+
+
 def failure(error):
     return {"error": str(error), "status": error.status or 0, "code": error.code, "value": getattr(error, "ids", [])}
 
@@ -203,7 +208,7 @@ def failure(error):
 def publish_at_once(queue, jobs, callers):
     def publish(job):
         try:
-            return {"value": queue.publish(**job)}
+            return success(queue.publish(**job))
         except rustqueue.Error as error:
             return failure(error)
     with concurrent.futures.ThreadPoolExecutor(callers) as pool:
@@ -214,7 +219,7 @@ async def publish_at_once_async(queue, jobs, callers):
     async def publish(job):
         async with slots:
             try:
-                return {"value": await queue.publish(**job)}
+                return success(await queue.publish(**job))
             except rustqueue.Error as error:
                 return failure(error)
     slots = asyncio.Semaphore(callers)
@@ -242,7 +247,8 @@ async def cancel_every_other(queue, topic, bodies):
     return await asyncio.gather(*tasks[::2])
 
 
-def call(queue, op, topic, bodies=(), delay=0, value=None, id="", channel=None, keys=None, jobs=(), callers=0, **attributes):
+def call(queue, op, topic, bodies=(), delay=0, value=None, id=None, channel=None, keys=None, unique_ids=None, jobs=(), callers=0,
+         **attributes):
     bodies = [base64.b64decode(body) for body in bodies]
     if op == "publish":
         return queue.publish(topic, bodies[0], delay=delay, **attributes)
@@ -251,7 +257,10 @@ def call(queue, op, topic, bodies=(), delay=0, value=None, id="", channel=None, 
     if op == "publish_timedelta":
         return queue.publish(topic, bodies[0], delay=datetime.timedelta(seconds=delay))
     if op == "publish_json":
-        return queue.publish_json(topic, value, **attributes)
+        return queue.publish_json(topic, value, delay=delay, **attributes)
+    if op == "publish_many" and unique_ids:
+        messages = [rustqueue.Message(body, unique_id=unique_id) for body, unique_id in zip(bodies, unique_ids)]
+        return queue.publish_many(topic, messages, delay=delay, **attributes)
     if op == "publish_many":
         return queue.publish_many(topic, list(map(rustqueue.Message, bodies, keys)) if keys else bodies, delay=delay, **attributes)
     if op == "publish_at_once":
@@ -269,7 +278,7 @@ def call(queue, op, topic, bodies=(), delay=0, value=None, id="", channel=None, 
         return cancel_every_other(queue, topic, bodies)
     if op == "close":
         return queue.close()
-    return getattr(queue, op)(topic, id, channel=channel)
+    return getattr(queue, op)(topic, id, channel=channel, **attributes)
 
 
 def main(mode, options):
@@ -284,7 +293,7 @@ def main(mode, options):
     for line in sys.stdin:
         try:
             value = call(queue, **json.loads(line))
-            emit(event="result", value=asyncio.run(value) if asyncio.iscoroutine(value) else value)
+            emit(event="result", **success(asyncio.run(value) if asyncio.iscoroutine(value) else value))
         except rustqueue.Error as error:
             emit(event="result", **failure(error))
 

@@ -39,6 +39,9 @@ type call struct {
 	Value                  any
 	Body, Key, Traceparent string
 	Keys                   []string
+	UniqueID               *string  `json:"unique_id"`
+	UniqueIDs              []string `json:"unique_ids"`
+	Replace                bool
 	Jobs                   []call
 	Callers                int
 }
@@ -213,14 +216,20 @@ func work(queue *rustqueue.Client, o options) error {
 	})
 }
 
-func (c call) run(queue *rustqueue.Client, patience float64) (any, error) {
+func (c call) run(queue *rustqueue.Client, patience float64, options ...rustqueue.PublishOption) (any, error) {
 	ctx := context.Background()
 	if patience > 0 {
 		limited, cancel := context.WithTimeout(ctx, duration(patience))
 		defer cancel()
 		ctx = limited
 	}
-	options := []rustqueue.PublishOption{rustqueue.Delay(duration(c.Delay)), rustqueue.Key(c.Key), rustqueue.Traceparent(c.Traceparent)}
+	options = append(options, rustqueue.Delay(duration(c.Delay)), rustqueue.Key(c.Key), rustqueue.Traceparent(c.Traceparent))
+	if c.UniqueID != nil {
+		options = append(options, rustqueue.UniqueID(*c.UniqueID))
+	}
+	if c.Replace {
+		options = append(options, rustqueue.Replace())
+	}
 	var where []rustqueue.CancelOption
 	if c.Channel != "" {
 		where = append(where, rustqueue.InChannel(c.Channel))
@@ -233,12 +242,15 @@ func (c call) run(queue *rustqueue.Client, patience float64) (any, error) {
 	case "publish_json":
 		return queue.PublishJSON(ctx, c.Topic, c.Value, options...)
 	case "publish_many":
-		if c.Keys == nil {
+		if c.Keys == nil && c.UniqueIDs == nil {
 			return queue.PublishMany(ctx, c.Topic, c.Bodies, options...)
 		}
 		var messages []rustqueue.Message
 		for i, key := range c.Keys {
 			messages = append(messages, rustqueue.Message{Body: c.Bodies[i], Key: key})
+		}
+		for i, uniqueID := range c.UniqueIDs {
+			messages = append(messages, rustqueue.Message{Body: c.Bodies[i], UniqueID: uniqueID})
 		}
 		return queue.PublishMessages(ctx, c.Topic, messages, options...)
 	case "publish_at_once":
@@ -251,12 +263,20 @@ func (c call) run(queue *rustqueue.Client, patience float64) (any, error) {
 			}
 		}
 		return nil, nil
+	case "cancel_every_other":
+		return c.cancelEveryOther(ctx, queue)
 	case "close":
 		queue.Close()
 		return nil, nil
 	case "status":
+		if c.UniqueID != nil {
+			return queue.StatusUnique(ctx, c.Topic, *c.UniqueID, where...)
+		}
 		return queue.Status(ctx, c.Topic, c.ID, where...)
 	default:
+		if c.UniqueID != nil {
+			return queue.CancelUnique(ctx, c.Topic, *c.UniqueID, where...)
+		}
 		return queue.Cancel(ctx, c.Topic, c.ID, where...)
 	}
 }
@@ -280,9 +300,32 @@ func (c call) publishAtOnce(queue *rustqueue.Client, patience float64) []fields 
 	return results
 }
 
+// cancelEveryOther returns the IDs of the remaining publishes.
+func (c call) cancelEveryOther(ctx context.Context, queue *rustqueue.Client) ([]string, error) {
+	brief, cancel := context.WithTimeout(ctx, 500*time.Millisecond)
+	defer cancel()
+	count := (len(c.Bodies) + 1) / 2
+	ids, failures := make([]string, count), make([]error, count)
+	var remaining, cancelled sync.WaitGroup
+	for i, body := range c.Bodies {
+		if i%2 == 0 {
+			remaining.Go(func() { ids[i/2], failures[i/2] = queue.Publish(ctx, c.Topic, body) })
+		} else {
+			cancelled.Go(func() { _, _ = queue.Publish(brief, c.Topic, body) })
+		}
+	}
+	cancelled.Wait()
+	emit(fields{"event": "cancelled"})
+	remaining.Wait()
+	return ids, errors.Join(failures...)
+}
+
 func (c call) result(queue *rustqueue.Client, patience float64) fields {
-	value, err := c.run(queue, patience)
-	result := fields{"event": "result", "value": value}
+	duplicates := [][]any{}
+	value, err := c.run(queue, patience, rustqueue.OnDuplicate(func(id string, index int) {
+		duplicates = append(duplicates, []any{index, id})
+	}))
+	result := fields{"event": "result", "value": value, "duplicates": duplicates}
 	var failure *rustqueue.Error
 	if errors.As(err, &failure) {
 		result["error"], result["status"], result["code"] = err.Error(), failure.Status, failure.Code
