@@ -13,8 +13,8 @@ import rustqueue
 
 SCHEMA = """
 CREATE TABLE IF NOT EXISTS orders (id INTEGER PRIMARY KEY, email TEXT NOT NULL, paid INTEGER NOT NULL DEFAULT 0);
-CREATE TABLE IF NOT EXISTS outbox (key TEXT PRIMARY KEY, body TEXT NOT NULL, due_at REAL NOT NULL, message_id TEXT,
-                                   cancel INTEGER NOT NULL DEFAULT 0);
+CREATE TABLE IF NOT EXISTS outbox (key TEXT PRIMARY KEY, body TEXT NOT NULL, due_at REAL NOT NULL);
+CREATE TABLE IF NOT EXISTS cancellations (key TEXT PRIMARY KEY);
 """
 
 
@@ -31,29 +31,30 @@ def place_order(db: sqlite3.Connection, email: str, remind_in_seconds: float) ->
 def pay(db: sqlite3.Connection, order: int) -> None:
     with db:
         db.execute("UPDATE orders SET paid = 1 WHERE id = ?", [order])
-        db.execute("UPDATE outbox SET cancel = 1 WHERE key = ?", [f"reminder-{order}"])
+        db.execute("DELETE FROM outbox WHERE key = ?", [f"reminder-{order}"])
+        db.execute("INSERT OR IGNORE INTO cancellations VALUES (?)", [f"reminder-{order}"])
 
 
 def publish_outbox(db: sqlite3.Connection, queue: rustqueue.Client) -> None:
-    for key, body, due_at in db.execute("SELECT key, body, due_at FROM outbox WHERE message_id IS NULL").fetchall():
+    for key, body, due_at in db.execute("SELECT key, body, due_at FROM outbox").fetchall():
         try:
-            message_id = queue.publish("emails", body, delay=due_at - time.time())
+            queue.publish("emails", body, unique_id=key, delay=due_at - time.time())
         except rustqueue.Error as error:
             if error.retryable:
                 raise
             logging.error("the queue refused %s: %s", key, error)  # It stays in the outbox, and blocks no other job.
             continue
         with db:
-            db.execute("UPDATE outbox SET message_id = ? WHERE key = ?", [message_id, key])
+            db.execute("DELETE FROM outbox WHERE key = ?", [key])
 
 
 def cancel_reminders(db: sqlite3.Connection, queue: rustqueue.Client) -> None:
-    for key, message_id in db.execute("SELECT key, message_id FROM outbox WHERE cancel AND message_id IS NOT NULL").fetchall():
-        result = queue.cancel("emails", message_id, channel="sender")
+    for (key,) in db.execute("SELECT key FROM cancellations").fetchall():
+        result = queue.cancel("emails", unique_id=key, channel="sender")
         if result in (rustqueue.CancelResult.DEAD_LETTER, rustqueue.CancelResult.FINISHED_OR_LETTER):
-            logging.warning("%s may still be among the dead letters: purge %s", key, message_id)
+            logging.warning("%s may still be among the dead letters", key)
         with db:
-            db.execute("DELETE FROM outbox WHERE key = ?", [key])
+            db.execute("DELETE FROM cancellations WHERE key = ?", [key])
 
 
 def send_email(job: rustqueue.Job) -> None:
@@ -61,7 +62,7 @@ def send_email(job: rustqueue.Job) -> None:
     with contextlib.closing(connect()) as db:
         address, paid = db.execute("SELECT email, paid FROM orders WHERE id = ?", [email["order"]]).fetchone()
     if email["kind"] == "reminder" and paid:
-        return  # The cancellation came too late, or this is a duplicate.
+        return  # The cancellation came too late.
     if "@" not in address:
         raise rustqueue.Permanent(f"invalid address: {address}")
     # The folder stands in for a mail service. The key names the file, so a second delivery adds no second email.

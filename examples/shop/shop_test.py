@@ -78,16 +78,26 @@ class ShopTest(unittest.TestCase):
         self.assertEqual(self.unfinished(), [])
         self.assertEqual(os.listdir("sent"), ["confirmation-1"])
 
-    def test_duplicates_send_no_extra_email(self) -> None:
-        order = self.order(remind_in=0)
-        with self.db:  # This is what a crash between the publish and the UPDATE leaves behind.
-            self.db.execute("UPDATE outbox SET message_id = NULL")
-        shop.publish_outbox(self.db, self.queue)
-        shop.pay(self.db, order)
+    def test_paying_early_keeps_the_reminder_out_of_the_queue(self) -> None:
+        shop.pay(self.db, shop.place_order(self.db, "ada@example.com", 3 * DAY))
         shop.cancel_reminders(self.db, self.queue)
-        self.assertCountEqual(self.unfinished(), ["confirmation-1", "confirmation-1", "reminder-1"])
+        shop.publish_outbox(self.db, self.queue)
+        self.assertEqual(self.unfinished(), ["confirmation-1"])
+
+    def test_a_late_cancellation_sends_no_reminder(self) -> None:
+        shop.pay(self.db, self.order(remind_in=0))
         self.work_until(lambda: not self.unfinished())
         self.assertEqual(os.listdir("sent"), ["confirmation-1"])
+
+    def test_a_crash_of_the_relay_adds_no_job(self) -> None:
+        shop.place_order(self.db, "ada@example.com", 3 * DAY)
+        rows = self.db.execute("SELECT * FROM outbox").fetchall()
+        shop.publish_outbox(self.db, self.queue)
+        self.work_until(lambda: self.unfinished() == ["reminder-1"])
+        with self.db:  # This is what a crash between the publish and the DELETE leaves behind.
+            self.db.executemany("INSERT INTO outbox VALUES (?, ?, ?)", rows)
+        shop.publish_outbox(self.db, self.queue)
+        self.assertEqual(self.unfinished(), ["reminder-1"])
 
     def test_the_outbox_keeps_jobs_while_the_queue_is_down(self) -> None:
         self.broker.close()
@@ -116,7 +126,7 @@ class ShopTest(unittest.TestCase):
         self.work_until(lambda: os.listdir("sent") == ["confirmation-1"])
         self.assertEqual(self.dead_letters(), [])
 
-    def test_the_original_id_still_cancels_a_redriven_reminder(self) -> None:
+    def test_the_unique_id_still_cancels_a_redriven_reminder(self) -> None:
         os.rmdir("sent")
         order = self.order(remind_in=0)
         self.work_until(lambda: len(self.dead_letters()) == 2)
