@@ -1,6 +1,6 @@
 """A FastAPI service that enqueues jobs with its transactions, and handles them itself. Run it with `uvicorn web:app`.
 
-The variables PGHOST, PGUSER and PGDATABASE say where Postgres is.
+The variables PGHOST, PGUSER and PGDATABASE say where Postgres is. Start the Broker with this folder's topics.toml.
 """
 import asyncio
 import contextlib

@@ -47,7 +47,8 @@ class Recipe(Rig):
 
 
 def test_fastapi_handles_jobs_on_its_own_pool_and_a_refused_row_blocks_no_other(workspace):
-    rig = Recipe(workspace, "invoices", "billing")
+    rig = Recipe(workspace, "invoices", "billing", topics_file=str(RECIPES / "topics.toml"))
+    rig.create("invoices", "audit")
     rig.add_postgres()
     port = free_port()
     web = rig.run("-m", "uvicorn", "web:app", "--port", str(port))
@@ -58,21 +59,33 @@ def test_fastapi_handles_jobs_on_its_own_pool_and_a_refused_row_blocks_no_other(
 
     def uninvoiced():
         return rig.sql("SELECT id FROM orders WHERE invoiced_at IS NULL ORDER BY id")
+
+    def published():
+        """The keys and the orders of the jobs that were stored since the last call."""
+        jobs, names = [], "?topic=invoices&channel=audit"
+        while batch := rig.broker.post(f"/v1/receive{names}&max=100&wait=0", want=None)[1]:
+            jobs += (messages := json.loads(batch)["messages"])
+            rig.broker.post(f"/v1/finish{names}&receipts=" + ",".join(job["receipt"] for job in messages))
+        return [(job["key"], json.loads(job["body"])["order"]) for job in sorted(jobs, key=lambda job: job["id"])]
     order("customer=acme&invoice_in=1e9")
     order("customer=" + "x" * 200)
     for number in range(20):
         order("customer=" + ("acme" if number % 2 else "globex"))
     until("the others are invoiced", lambda: uninvoiced() == [1, 2])
-    too_late, too_long = rig.sql("SELECT error FROM outbox WHERE message_id IS NULL ORDER BY id")
+    until("their rows are gone", lambda: rig.sql("SELECT count(*) FROM outbox") == [2])
+    too_late, too_long = rig.sql("SELECT error FROM outbox ORDER BY id")
     assert "max_defer_seconds" in too_late and "128" in too_long
-    ids = rig.sql("SELECT message_id FROM outbox WHERE key = 'acme' AND message_id IS NOT NULL ORDER BY id")
-    assert len(ids) == 10 and ids == sorted(ids)
+    assert [number for key, number in published() if key == "acme"] == list(range(4, 23, 2))
 
-    # An import for one customer goes in batches.
-    rig.sql("INSERT INTO outbox (topic, body, key, due_at) SELECT 'invoices', '{\"order\": 3}', 'bulk', now() FROM generate_series(1, 3000)")
-    until("it is published", lambda: rig.sql("SELECT count(*) FROM outbox WHERE message_id IS NULL") == [2])
-    ids = rig.sql("SELECT message_id FROM outbox WHERE key = 'bulk' ORDER BY id")
-    assert ids == sorted(set(ids))
+    # An import for one customer goes in batches. A foreign key makes the relay fail after it has published the first one.
+    rig.sql("CREATE TABLE pins (id bigint REFERENCES outbox)")
+    rig.sql("""WITH added AS (INSERT INTO outbox (topic, unique_id, body, key, due_at)
+               SELECT 'invoices', 'import-' || n, json_build_object('order', n), 'bulk', now() FROM generate_series(1000, 3999) n RETURNING id)
+               INSERT INTO pins SELECT min(id) FROM added""")
+    web.wait_until("has failed twice", lambda: web.output().count("will try again") >= 2)
+    rig.sql("DROP TABLE pins")
+    until("it is published", lambda: rig.sql("SELECT count(*) FROM outbox") == [2])
+    assert published() == [("bulk", number) for number in range(1000, 4000)]
 
     rig.broker.kill()
     order("customer=acme")
