@@ -29,6 +29,7 @@ class Case(NamedTuple):
     bytes: int = 1024
     route: str = "proxy"
     keys: bool = False
+    unique: bool = False
     system: str = "rustqueue"
     goal: float | None = None
 
@@ -67,12 +68,16 @@ def build_loads() -> dict[str, list[str]]:
 
 
 class Servers:
-    def __init__(self, stack: contextlib.ExitStack, programs: Path) -> None:
+    def __init__(self, stack: contextlib.ExitStack, programs: Path, topics: str = "") -> None:
+        """`topics` is the text of the Broker's topics file. The Topics' names begin with "jobs-"."""
         workspace = stack.enter_context(Site()).workspace
         workspace.programs = programs
         run.run([ROOT / "scripts/dev-certs", workspace.folder])
         certificate, key, self.ca_file = (str(workspace.folder / name) for name in ("node-1.pem", "node-1.key", "ca.pem"))
-        self.cluster = Cluster(workspace, {"security.tls": {"certificate_file": certificate, "private_key_file": key}}, 1, base={})
+        config = {"security.tls": {"certificate_file": certificate, "private_key_file": key}}
+        if topics:
+            config["queue"] = {"topics_file": workspace.file("topics.toml", topics)}
+        self.cluster = Cluster(workspace, config, 1, base={})
         self.cluster.add_discovery().wait_healthy()
         https = self.cluster.add_https_proxy(certificate, key, self.ca_file)
         port = free_port()

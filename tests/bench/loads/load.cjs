@@ -34,7 +34,10 @@ function publishFromCallers(publish) {
 async function rustqueue() {
   const { Client } = await import(`${load.library}/typescript/src/index.js`);
   const queue = new Client({ url: load.address });
-  const options = (number) => (load.keys ? { key: `customer-${number % 1000}` } : undefined);
+  const options = (number) => {
+    if (load.unique) return { uniqueId: `job-${number}` };
+    return load.keys ? { key: `customer-${number % 1000}` } : undefined;
+  };
   if (load.work === 'publish') return publishFromCallers((number) => queue.publishJson(load.topic, value, options(number)));
   await queue.publishMany(load.topic, Array(load.jobs).fill(JSON.stringify(value)));
   const settings = { topics: load.topic, channel: 'workers', concurrency: load.concurrency };
@@ -47,7 +50,8 @@ async function bullmq() {
   const connection = new Redis(`redis://${load.address}`, { maxRetriesPerRequest: null });
   await connection.flushall();
   const queue = new Queue(load.topic, { connection, defaultJobOptions: { removeOnComplete: true } });
-  if (load.work === 'publish') return publishFromCallers(() => queue.add('job', value));
+  const options = (number) => (load.unique ? { deduplication: { id: `job-${number}` } } : undefined);
+  if (load.work === 'publish') return publishFromCallers((number) => queue.add('job', value, options(number)));
   await queue.addBulk(Array(load.jobs).fill({ name: 'job', data: value }));
   const worker = new Worker(load.topic, async (job) => handle(job.data), { connection, concurrency: load.concurrency });
   await new Promise((resolve) => done.signal.addEventListener('abort', resolve));

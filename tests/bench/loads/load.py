@@ -29,6 +29,8 @@ stopwatch = Stopwatch()
 
 
 def options(number):
+    if load.unique:
+        return {"unique_id": f"job-{number}"}
     return {"key": f"customer-{number % 1000}"} if load.keys else {}
 
 

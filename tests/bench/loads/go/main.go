@@ -23,7 +23,7 @@ import (
 )
 
 type payload struct {
-	Number int    `json:"number"`
+	Number int    `json:"number" river:"unique"`
 	Text   string `json:"text"`
 }
 
@@ -33,7 +33,7 @@ var (
 	load struct {
 		System, Address, Work, Topic string
 		Concurrency, Bytes, Jobs     int
-		Keys                         bool
+		Keys, Unique                 bool
 	}
 	value        payload
 	counted      atomic.Int64
@@ -132,9 +132,14 @@ func withRiver() {
 		Queues:            map[string]river.QueueConfig{river.QueueDefault: {MaxWorkers: load.Concurrency}},
 		Workers:           workers,
 	}))
+	unique := &river.InsertOpts{UniqueOpts: river.UniqueOpts{ByArgs: true}} // Only the tagged field counts.
 	if load.Work == "publish" {
-		inParallel(load.Concurrency, func(int) {
-			must(client.Insert(ctx, value, nil))
+		inParallel(load.Concurrency, func(number int) {
+			if !load.Unique {
+				must(client.Insert(ctx, value, nil))
+			} else if must(client.Insert(ctx, payload{number, value.Text}, unique)).UniqueSkippedAsDuplicate {
+				log.Fatal("a new job counts as a duplicate")
+			}
 			count()
 		})
 		return

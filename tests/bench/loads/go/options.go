@@ -9,6 +9,9 @@ import (
 )
 
 func options(number int) []rustqueue.PublishOption {
+	if load.Unique {
+		return []rustqueue.PublishOption{rustqueue.UniqueID(fmt.Sprint("job-", number))}
+	}
 	if !load.Keys {
 		return nil
 	}

@@ -4,5 +4,5 @@ package main
 
 import rustqueue "rustqueue.example/client"
 
-// The last release's library has no keys.
+// The last release's library only runs plain publishes.
 func options(int) []rustqueue.PublishOption { return nil }
