@@ -298,8 +298,8 @@ def _publishing(topic: str, job: Encoded, delay: float, replace: bool) -> Call[J
     defer_ms = _requests.delay_ms(delay)
     request = functools.partial(_requests.publish, topic, [job], defer_ms, replace)
     call = Call(topic, request, lambda response: _requests.ids(response, [job])[0])
-    if not defer_ms:  # A delayed job joins its key's order only when it's due.
-        call.keys = _keys_of([job])
+    if not defer_ms and (key := job.key):  # A delayed job joins its key's order only when it's due.
+        call.keys = frozenset([key])
     if replace:
         call.keys |= {b"\0" + job.unique_id}  # No valid key begins like that.
     elif not defer_ms:

@@ -63,7 +63,7 @@ class Client {
     const { replace, onDuplicate } = options;
     if (replace && !job.uniqueId) throw new TypeError('replace needs a uniqueId');
     const delayMs = deferMs(options.delayMs);
-    const claim = claimOf([job], delayMs);
+    const claim = job.key ? claimOf([job], delayMs) : undefined;
     const { id, isDuplicate } = await this.#sender.send(
       topic,
       () => publish(topic, [job], delayMs, replace),

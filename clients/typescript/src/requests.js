@@ -81,6 +81,7 @@ function checkedUniqueId(value) {
  * @param {unknown} value
  */
 function fittedTraceparent(value) {
+  if (!value) return '';
   const texts = [value].flat().filter(Boolean);
   const text = texts.map((each) => (typeof each === 'string' ? each : '?')).join(',');
   return text.slice(0, ATTRIBUTE_BYTES).replace(/[^ -~]/g, '?');
