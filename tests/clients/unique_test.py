@@ -26,7 +26,7 @@ def job(body, **options):
 
 
 @every_client
-def test_rule_18_a_repeat_returns_the_first_id_and_is_flagged(rig):
+def test_rule_19_a_repeat_returns_the_first_id_and_is_flagged(rig):
     producer = rig.producer()
     first = producer.call("publish_json", value=1, unique_id="order-7", key="acme", delay=600)
     id = first["value"]
@@ -39,7 +39,7 @@ def test_rule_18_a_repeat_returns_the_first_id_and_is_flagged(rig):
 
 
 @every_client
-def test_rule_18_a_batch_flags_earlier_jobs_and_its_own_repeats(rig):
+def test_rule_19_a_batch_flags_earlier_jobs_and_its_own_repeats(rig):
     producer = rig.producer()
     old = producer.value("publish", bodies=[b"old"], unique_id="old")
     bodies = [b"a", b"old again", b"plain", b"a again", b"b"]
@@ -49,7 +49,7 @@ def test_rule_18_a_batch_flags_earlier_jobs_and_its_own_repeats(rig):
     assert rig.waiting() == {old: "old", a: "a", plain: "plain", b: "b"}
 
 
-def test_rule_18_a_duplicate_has_its_index_in_the_whole_input(rig):
+def test_rule_19_a_duplicate_has_its_index_in_the_whole_input(rig):
     """The bodies would fill a request exactly if the unique IDs took no room."""
     unique_ids = [f"{number % 7:0128}" for number in range(10)]
     batch = rig.producer().call("publish_many", bodies=[b"x" * ((1 << 18) - 8)] * 10, unique_ids=unique_ids)
@@ -58,7 +58,7 @@ def test_rule_18_a_duplicate_has_its_index_in_the_whole_input(rig):
 
 
 @every_client
-def test_rule_18_concurrent_publishes_share_requests_but_not_with_plain_jobs(rig):
+def test_rule_19_concurrent_publishes_share_requests_but_not_with_plain_jobs(rig):
     rig.relay.fault = lambda request: time.sleep(0.05)
     named = [job(name, unique_id=name) for name in numbered("named", 30) * 3]
     results = rig.producer().value("publish_at_once", jobs=named + [job("plain")] * 30)
@@ -69,7 +69,7 @@ def test_rule_18_concurrent_publishes_share_requests_but_not_with_plain_jobs(rig
 
 
 @every_client
-def test_rule_18_replace_stores_the_new_job_and_cancels_the_old_one(rig):
+def test_rule_19_replace_stores_the_new_job_and_cancels_the_old_one(rig):
     producer = rig.producer()
     old = producer.value("publish", bodies=[b"old"], unique_id="reminder", replace=True)
     new = producer.call("publish_json", value=2, unique_id="reminder", replace=True, delay=600)
@@ -79,7 +79,7 @@ def test_rule_18_replace_stores_the_new_job_and_cancels_the_old_one(rig):
 
 
 @pytest.mark.parametrize("language", UNAWAITED)
-def test_rule_18_replacements_that_are_not_awaited_keep_their_order(rig):
+def test_rule_19_replacements_that_are_not_awaited_keep_their_order(rig):
     """The first request is lost, and their other options differ."""
     rig.relay.mistreat("mpub", CUT)
     options = [{}, {"delay": 600}, {"key": "a"}, {"key": "b", "delay": 600}] * 5
@@ -89,7 +89,7 @@ def test_rule_18_replacements_that_are_not_awaited_keep_their_order(rig):
 
 
 @pytest.mark.parametrize("language", UNAWAITED)
-def test_rule_18_a_key_keeps_its_order_with_and_without_unique_ids(rig):
+def test_rule_19_a_key_keeps_its_order_with_and_without_unique_ids(rig):
     rig.relay.mistreat("mpub", CUT)
     names = numbered("job", 60)
     jobs = [job(name, key="acme", **({"unique_id": name, "replace": index % 6 == 5} if index % 2 else {})) for index, name in enumerate(names)]
@@ -98,7 +98,7 @@ def test_rule_18_a_key_keeps_its_order_with_and_without_unique_ids(rig):
 
 
 @every_client
-def test_rule_18_a_job_is_looked_up_and_cancelled_by_its_unique_id(rig):
+def test_rule_19_a_job_is_looked_up_and_cancelled_by_its_unique_id(rig):
     producer = rig.producer()
     first = producer.value("publish", bodies=[b"first"], unique_id="reminder", delay=600)
     assert producer.value("status", unique_id="reminder", channel="workers") == {"workers": "deferred"}
@@ -112,7 +112,7 @@ def test_rule_18_a_job_is_looked_up_and_cancelled_by_its_unique_id(rig):
     assert rig.waiting() == {second: "second"}
 
 
-def test_rule_18_a_unique_id_stays_text(rig):
+def test_rule_19_a_unique_id_stays_text(rig):
     producer = rig.producer()
     names = ["a b", "a+b", "a%20b", " a b", "\"O'Brien\"", "é", "e\u0301", "🚚", "<b>&amp;</b>", "a,b&id=1#?", "é" * 64]
     ids = producer.value("publish_many", bodies=[name.encode() for name in names], unique_ids=names)
@@ -122,7 +122,7 @@ def test_rule_18_a_unique_id_stays_text(rig):
         assert producer.value("cancel", unique_id=name) == "cancelled"
 
 
-def test_rule_18_a_topic_without_unique_seconds_refuses_only_the_named_jobs(start):
+def test_rule_19_a_topic_without_unique_seconds_refuses_only_the_named_jobs(start):
     rig = start()
     rig.relay.fault = lambda request: time.sleep(0.05)
     producer = rig.producer()
@@ -133,7 +133,7 @@ def test_rule_18_a_topic_without_unique_seconds_refuses_only_the_named_jobs(star
         assert (refused["status"], refused["code"]) == (409, "E_NO_UNIQUE_IDS") and "unique_seconds" in refused["error"]
 
 
-def test_rule_18_a_bad_unique_id_says_what_to_fix(rig, language):
+def test_rule_19_a_bad_unique_id_says_what_to_fix(rig, language):
     mistakes = [("publish", {"unique_id": "é" * 65}, "1 to 128 bytes"), ("publish_many", {"unique_ids": ["x" * 300]}, "1 to 128 bytes"),
                 ("cancel", {"unique_id": ""}, "1 to 128 bytes"), ("publish", {"replace": True}, "eplace needs a "),
                 ("publish_many", {"unique_id": "one for all"}, "nique"), ("publish_many", {"unique_ids": ["a"], "replace": True}, "eplace")]
