@@ -93,11 +93,12 @@ void a_limit_meets_started_jobs() {
   KeyedBroker b("");
   b.add("&key=a", "1\n2\n3");
   ASSERT_EQ(b.start(), "1 2 3");
-  for (const char* job : {"1", "2", "3"}) b.end(job, "requeue?defer=10000");
+  for (const char* job : {"1", "2"}) b.end(job, "requeue?defer=10000");
+  b.end("3", "requeue?defer=30000");
   b.rewrite(KeyedBroker::file(", max_running_per_key = 1"));
-  b.h.run_for(10'000);
-  for (const char* job : {"1", "2", "3"}) {
-    ASSERT_EQ(b.start(), job);
+  b.add("&key=a", "4");
+  for (const char* job : {"1", "2", "3", "4"}) {
+    EXPECT_EQ(b.seconds_until(job) > 10, *job == '3') << job;
     b.end(job);
   }
 }

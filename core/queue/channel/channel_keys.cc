@@ -57,7 +57,7 @@ bool Channel::State::look_up_keys(MessageView& view) {
   return true;
 }
 
-// If more of a key's jobs have started than it has slots, the others wait in its line when they are due again.
+// If more of a key's jobs have started than it has slots, the others wait in its line, so that no later job overtakes them.
 void Channel::State::take_key(Outstanding::Entry& entry, const MessageMeta& meta) {
   const bool runs = entry.state == Outstanding::State::in_flight;
   if (!runs) entry.id = meta.id;
@@ -68,7 +68,10 @@ void Channel::State::take_key(Outstanding::Entry& entry, const MessageMeta& meta
   RQ_SOMETIMES(true, "keys: a job that had started before gets its slot");
   entry.key = meta.key_hash;
   entry.holds_slot = runs || keys->has_free_slot(entry.key);
-  entry.holds_slot ? keys->hold(entry.key) : void(++without_slot);
+  if (entry.holds_slot) return keys->hold(entry.key);
+  ++without_slot;
+  keys->join({entry.key, entry.position()});
+  lines_have_had_started_jobs = true;
 }
 
 // Without this, a key would only get its turn once everything before it has been delivered.
@@ -128,8 +131,13 @@ Reserve Channel::State::take_keyed(MessageView& view, Now now, ConsumerId owner,
   std::size_t steps = 0;
   for (std::optional<KeyLines::Job> job; steps < kScanStepsMax && (job = next_turn()); ++steps) {
     const Position position = job->position;
-    Outstanding::Entry* entry = without_slot > 0 ? outstanding.at(position) : nullptr;
-    if (is_finished(position) || (entry != nullptr && entry->state != Outstanding::State::parked)) {
+    Outstanding::Entry* entry = without_slot > 0 || lines_have_had_started_jobs ? outstanding.at(position) : nullptr;
+    if (entry != nullptr && entry->state != Outstanding::State::parked && !entry->holds_slot && !entry->dead()) {
+      entry->holds_slot = true;  // It keeps its place among the retries.
+      --without_slot;
+      keys->hold(entry->key);
+    }
+    if (is_finished(position) || (entry != nullptr && (entry->holds_slot || entry->state != Outstanding::State::parked))) {
       keys->erase_through(job->key, std::max(position, next_unfinished(position) - 1));
       continue;
     }

@@ -53,8 +53,9 @@ struct Channel::State {
   std::uint64_t starts = kRecoveredStart;
   Position last_turn = 0;
   bool keys_go_first = true;
-  bool plain_ahead = false;     // The cursor last stopped at a job without a key.
-  bool lines_are_full = false;  // A job could not join its line for lack of memory.
+  bool lines_have_had_started_jobs = false;  // Otherwise a job in line has no entry.
+  bool plain_ahead = false;                  // The cursor last stopped at a job without a key.
+  bool lines_are_full = false;               // A job could not join its line for lack of memory.
   struct Seen {
     Position position = 0;
     bool has_key = false;
