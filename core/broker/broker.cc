@@ -92,7 +92,7 @@ void Broker::Impl::route(Now at) {
     } else if (waiter_kind(done.waiter) == WaiterKind::statsd) {
       statsd.on_stats(done, at);
     } else {
-      scheduler.add_next_ticks(done.topics);
+      scheduler.add_ticks(done.topics);
       api.on_done(done);
     }
   }
@@ -104,13 +104,10 @@ void Broker::Impl::route(Now at) {
   routing.clear();
 }
 
-void Broker::Impl::publish_ticks(Now at) {
-  if (topics_file.take_change()) scheduler.on_reload(at);
-  scheduler.settle(at);
-}
-
 // Machines until none has anything left to do; their effects on files go out with the engine's submit().
 void Broker::Impl::run_machines(Now at) {
+  // This comes first, so that no registry shows a new home without the ticks that it owes.
+  if (phase == Phase::serving && topics_file.take_change()) scheduler.on_reload(at);
   int rounds = 0;
   do {
     do {
@@ -133,7 +130,7 @@ void Broker::Impl::run_machines(Now at) {
     owners.settle(at);
     statsd.settle(at);
     if (phase == Phase::catching_up) from_nsqd->settle(at);
-    if (phase == Phase::serving) publish_ticks(at);
+    if (phase == Phase::serving) scheduler.settle(at);
     engine.advance(at);
     auth.settle(at);
   } while (!dirty.empty() || feeds.has_work() || !engine.events().empty() || auth.has_answers());

@@ -100,7 +100,6 @@ struct Broker::Impl {
   void accept_connections(Now now);
   void run_machines(Now now);
   void route(Now now);
-  void publish_ticks(Now now);
   bool apply_users(Now now);  // true when they have changed
   void count_storage_errors(const queue::Events& events);
   void gates_changed() {

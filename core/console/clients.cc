@@ -76,6 +76,7 @@ std::string_view reason_of(const Owner& owner, const diagnosis::Flow& flow, cons
   if (const std::string& limit = owner.counts.limited_by; !limit.empty())
     return limit == wire::kLimitedByRate      ? "limited_by_rate"
            : limit == wire::kLimitedByKeyRate ? "limited_by_rate_per_key"
+           : limit == wire::kLimitedByMove    ? "limited_by_move"
            : limit == wire::kLimitedByKeys    ? "limited_by_max_running_per_key"
                                               : "limited_by_max_running";
   return flow.http() ? reason_with_http(owner, *flow.http(), workers) : reason_with_nsq(owner, *flow.nsq());

@@ -142,7 +142,7 @@ void Diagnoser::judge_delivery(const Topic& topic, const Channel& channel) {
                     "`dead-letters move` releases it",
                     "最早的未完成消息占住了确认窗口，其后有 {}；`dead-letters move` 可以将它移走", waiting_text(channel)),
                 {"peek " + names, {}, is.blocked_seconds});
-  if (key_blocked && channel.limited_by == wire::kLimitedByKeys) return;
+  if (channel.limited_by == wire::kLimitedByMove || (key_blocked && channel.limited_by == wire::kLimitedByKeys)) return;
   if (!owners_left_out && channel.waiting > 0 && is.waiting_seconds >= grace)
     judge_backlog(topic, channel, shares, flow, is.waiting_seconds);
 }

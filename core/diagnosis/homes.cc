@@ -8,6 +8,7 @@
 #include "core/diagnosis/diagnoser.h"
 #include "core/diagnosis/flow.h"
 #include "core/nsq/dead_letter_name.h"
+#include "core/wire/shares.h"
 
 namespace rq::diagnosis {
 namespace {
@@ -26,6 +27,25 @@ bool name_the_same_homes(const wire::Health& one, const wire::Health& other) {
 std::uint64_t unfinished_on(const wire::TopicCounts& share) {
   const wire::ChannelCounts* last = share.furthest_behind();
   return share.unrouted() + (last != nullptr ? last->depth : 0);
+}
+
+// The most telling of what the owners wait for. Every Channel with limits has its own permit.
+std::optional<Text> obstacle_of(const wire::MergedTopic& topic) {
+  std::optional<Text> text;
+  for (const wire::TopicCounts* share : topic.shares) {
+    for (const wire::ChannelCounts& channel : share->channels) {
+      if (channel.move_waits_for == wire::kWaitsForFile)
+        return say("{} waits until node ID {} has the same topics file", "{} 正在等待节点 ID {} 读到相同的 Topic 配置文件",
+                   channel.name, channel.move_node_id);
+      if (channel.move_waits_for == wire::kWaitsForBroker)
+        return say("{} waits for a Broker that discovery doesn't see", "{} 正在等待一个 discovery 看不到的 Broker", channel.name);
+      if (channel.move_waits_for == wire::kWaitsForJobs)
+        text = say("{} waits for the jobs on node ID {}", "{} 正在等待节点 ID {} 上的任务", channel.name, channel.move_node_id);
+      if (channel.move_waits_for == wire::kWaitsForDiscovery && !text)
+        text = say("{} waits for a response from discovery", "{} 正在等待 discovery 的应答", channel.name);
+    }
+  }
+  return text;
 }
 
 Text time_text(std::uint64_t ms) { return say("{}", "{}", rfc3339_seconds(static_cast<std::int64_t>(ms / 1'000))); }
@@ -106,15 +126,21 @@ void Diagnoser::judge_strays(const Topic& topic) {
     if (count > 0 && jobs == 0) fix = fmt::format("dead-letters list {} {}", topic.name, channel.name);
     letters += count;
   }
+  if (const std::optional<Text> obstacle = obstacle_of(topic))
+    return report(
+        "home_moving", topic.name, {}, jobs,
+        say("it is moving to node ID {0}, and {1}; the old jobs go first, and no Broker waits for more than five minutes "
+            "in which none is finished",
+            "它正在迁往节点 ID {0}，{1}；旧任务先行，若五分钟内没有任务完成，各 Broker 将不再等待", topic.declared->home,
+            *obstacle),
+        {fmt::format("topics {}", topic.name)});
   if (owners.empty()) return;
-  report(
-      "away_from_home", topic.name, {}, jobs + letters,
-      say("its home is node ID {0}, but it has {1} and {2} on {3}, where its limits apply a second time; let the workers finish "
-          "them, and redrive the dead letters",
-          "其主 Broker 是节点 ID {0}，但 {3} 上还有 {1}和 {2}，限额在那里会另行计算；请让消费者处理完这些消息，并送回死信",
-          topic.declared->home, counted(jobs, "unfinished message", "条未完成消息"), counted(letters, "dead letter", "条死信"),
-          listed(owners)),
-      {fix});
+  report("away_from_home", topic.name, {}, jobs + letters,
+         say("its home is node ID {0}, but it has {1} and {2} on {3}; let the workers finish "
+             "them, and redrive the dead letters",
+             "其主 Broker 是节点 ID {0}，但 {3} 上还有 {1}和 {2}；请让消费者处理完这些消息，并送回死信", topic.declared->home,
+             counted(jobs, "unfinished message", "条未完成消息"), counted(letters, "dead letter", "条死信"), listed(owners)),
+         {fix});
 }
 
 void Diagnoser::judge_schedule(const Topic& topic) {

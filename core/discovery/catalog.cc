@@ -26,10 +26,11 @@ struct Catalog::Broker {
   std::string pod_ip;  // what its advertised name will resolve to once DNS caches have expired; empty if that is unknown
   Instant seen_at;
   Instant polled_at;
-  bool silent = false;                          // its latest poll failed
-  std::vector<Held> topics;                     // by name
-  std::vector<Channels::value_type*> channels;  // by Topic, then name
-  std::vector<ChannelPause> pauses;             // one for each of `channels`
+  bool silent = false;                                     // its latest poll failed
+  std::vector<Held> topics;                                // by name
+  std::vector<Channels::value_type*> channels;             // by Topic, then name
+  std::vector<ChannelPause> pauses;                        // one for each of `channels`
+  std::map<std::string, wire::Share, std::less<>> shares;  // by Topic
 
   // The node id decides almost always, and is cheaper to compare than the address.
   bool repeats(const Broker* other) const {
@@ -168,6 +169,18 @@ void Catalog::remember(const Broker& broker) {
         absent_[broker.producer.node_id][held.topic->first].insert(broker.channels[at]->first);
 }
 
+std::vector<wire::Share> Catalog::shares(std::string_view topic) const {
+  std::vector<wire::Share> all;
+  const std::vector<const Broker*>& owners = topics_.find(topic)->second.owners;
+  if (std::ranges::none_of(owners, [&](const Broker* owner) { return owner->shares.contains(topic); })) return all;
+  for (const Broker* owner : owners) {
+    if (!owner->head.shares) continue;
+    const auto given = owner->shares.find(topic);
+    all.emplace_back(given != owner->shares.end() ? given->second : wire::Share{}).node_id = owner->head.node_id;
+  }
+  return all;
+}
+
 Catalog::ChannelsByTopic Catalog::absent_channels() const {
   ChannelsByTopic absent;
   for (const auto& [node_id, topics] : absent_) {
@@ -221,6 +234,7 @@ void Catalog::set_topics(Broker& broker, const wire::Registry& registry) {
   std::vector<Channels::value_type*> channels;
   std::vector<ChannelPause> pauses;
   held.reserve(topics.size());
+  broker.shares.clear();
   auto old = broker.topics.begin();
   auto next = topics_.begin();  // where the next name stands, when other Brokers have the same Topics
   for (const wire::RegistryTopic& topic : topics) {
@@ -229,6 +243,7 @@ void Catalog::set_topics(Broker& broker, const wire::Registry& registry) {
     if (!stayed) next = std::next(topics_.try_emplace(next, topic.name));
     Topics::value_type& entry = stayed ? *old->topic : *std::prev(next);
     if (!stayed) enter(broker, entry);
+    if (!topic.shares.empty()) broker.shares.emplace_hint(broker.shares.end(), topic.name, topic.shares.front());
     for (const std::string& name : topic.channels) {
       Channels::value_type& channel = *entry.second.channels.try_emplace(name).first;
       ++channel.second.known;

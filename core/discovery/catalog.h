@@ -80,10 +80,11 @@ class Catalog {
   void for_each_topic(F&& f) const {
     for (const auto& [name, topic] : topics_) f(name, topic.channels, topic.settings);
   }
+  std::vector<wire::Share> shares(std::string_view topic) const;  // as in wire::RegistryTopic
   using ChannelsByTopic = std::map<std::string, std::set<std::string>, std::less<>>;
   ChannelsByTopic absent_channels() const;  // I5
   void forget_absent();
-  std::uint64_t changes() const { return changes_; }  // rises whenever those two may give something else
+  std::uint64_t changes() const { return changes_; }  // rises whenever those three may give something else
   Instant oldest_poll() const;                        // never() without a Broker
   bool knows(std::string_view endpoint) const { return brokers_.contains(endpoint); }
   std::size_t endpoints() const { return brokers_.size(); }

@@ -8,6 +8,7 @@
 #include "core/base/json_writer.h"
 #include "core/discovery/revision.h"
 #include "core/nsq/names.h"
+#include "core/wire/tables.h"
 
 namespace rq::discovery {
 namespace {
@@ -38,6 +39,7 @@ void Owners::refresh(Catalog& catalog, const Coverage& coverage, Instant now) {
               (coverage.listed || catalog.count(Catalog::Who::all) >= *expected_);
   const std::size_t wanted = std::max(coverage.endpoints, expected_.value_or(0));
   unreachable_ = wanted - std::min(wanted, catalog.endpoints());
+  brokers_ = catalog.count(Catalog::Who::all);
   dated_ = std::min(catalog.oldest_poll(), now);
   if (complete_) catalog.forget_absent();
   if (std::exchange(catalog_changes_, catalog.changes()) == catalog.changes()) return;
@@ -63,6 +65,8 @@ void Owners::refresh(Catalog& catalog, const Coverage& coverage, Instant now) {
     put_channels_where(json, "paused_channels", channels, &ChannelPauses::paused);
     put_channels_where(json, "pause_pending_channels", channels, &ChannelPauses::pending);
     if (differ) json.key("owners_differ").value(true);
+    if (const std::vector<wire::Share> shares = catalog.shares(name); !shares.empty())
+      wire::put_value(json.key("shares"), shares);
     if (const auto gone = absent.extract(name)) put_absent_channels(json, gone.mapped());
     json.end_object();
   });
@@ -82,7 +86,8 @@ void Owners::refresh(Catalog& catalog, const Coverage& coverage, Instant now) {
 
 Owners::Text Owners::json(std::string_view known_revision, Instant now) const {
   const std::int64_t age_ms = (now - dated_ + kMillisecond - 1) / kMillisecond;
-  std::string text = fmt::format(R"({{"revision":{},"complete":{},"age_ms":{})", revision_, complete_, age_ms);
+  std::string text =
+      fmt::format(R"({{"revision":{},"complete":{},"age_ms":{},"brokers":{})", revision_, complete_, age_ms, brokers_);
   if (known_revision == std::to_string(revision_)) return {text + '}', {}};
   return {text + R"(,"topics":)", list_};
 }

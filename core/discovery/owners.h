@@ -49,7 +49,7 @@ class Owners {
   std::uint64_t differ_ = 0;
   bool complete_ = false, too_long_ = false;
   std::optional<std::size_t> expected_;
-  std::size_t unreachable_ = 0;
+  std::size_t brokers_ = 0, unreachable_ = 0;
   Instant dated_{};
 };
 

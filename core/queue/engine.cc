@@ -123,7 +123,12 @@ Outcome Engine::publish(std::string_view topic, std::vector<Slice> bodies, std::
   Topic* found = impl.topics.find(topic);
   const declared::Entry* entry = found != nullptr ? found->declared.entry() : impl.shared.entry_of(topic);
   if (!names.ids.empty() && (entry == nullptr || !entry->unique_seconds)) return lacks_unique_seconds(topic);
-  if (source == Source::client && entry != nullptr && !entry->at_home_on(impl.options.node_id)) return away_from_home(*entry);
+  if (source == Source::client && entry != nullptr && !entry->at_home_on(impl.options.node_id))
+    return away_from_home(entry->home);
+  // Until the old home has read the file, a later job could still get there, and its backlog goes first.
+  if (source == Source::client && entry != nullptr && entry->home != 0 && impl.shared.takes_part_in_moves())
+    if (const std::uint64_t old_home = impl.shared.shares.takes_publishes_instead(topic, *entry, now.mono))
+      return away_from_home(old_home);
   if (found == nullptr) {
     if (Outcome allowed = impl.topics.check_creation(topic, true); !allowed.ok()) return allowed;
   } else {

@@ -11,6 +11,8 @@
 namespace rq::queue {
 
 void Engine::declare(declared::Declarations declarations) {
+  if (impl_->shared.state != EngineState::closed)
+    impl_->shared.shares.note_homes(impl_->shared.declarations, declarations, impl_->host.clock.now());
   impl_->shared.declarations = std::move(declarations);
   impl_->shared.metrics.homes.clear();
   for (const auto& [node_id, topic] : impl_->shared.declarations.homes())
@@ -28,6 +30,20 @@ WallTime Engine::last_timestamp(std::string_view topic) const {
 
 const std::optional<storage::SavedSchedules>& Engine::saved_schedules() const { return impl_->schedules.saved(); }
 void Engine::save_schedules(storage::SavedSchedules schedules) { impl_->schedules.save(std::move(schedules)); }
+
+bool Engine::is_arriving(std::string_view topic, Now now) const {
+  const Shared& shared = impl_->shared;
+  const declared::Entry* entry = shared.entry_of(topic);
+  return entry != nullptr && shared.takes_part_in_moves() && shared.shares.is_arriving(topic, *entry, now.mono);
+}
+
+std::optional<std::int64_t> Engine::ticks_left_after(std::string_view topic, std::string_view schedule) const {
+  std::optional<std::int64_t> after;
+  for (const wire::Share& other : impl_->shared.shares.of(topic))
+    if (other.schedule == schedule && other.home == impl_->options.node_id)
+      after = std::max(after.value_or(0), static_cast<std::int64_t>(std::min<std::uint64_t>(other.ticks_after, UINT32_MAX)));
+  return after;
+}
 
 std::uint64_t Engine::home_of(std::string_view topic) const {
   const declared::Entry* entry = impl_->shared.entry_of(topic);

@@ -20,6 +20,7 @@
 #include "core/queue/jobs/other_owners.h"
 #include "core/queue/jobs/owners_file.h"
 #include "core/queue/jobs/peeks.h"
+#include "core/queue/jobs/permit_reviews.h"
 #include "core/queue/jobs/saved_leases.h"
 #include "core/queue/jobs/schedule_file.h"
 #include "core/queue/jobs/scrub.h"
@@ -51,6 +52,7 @@ struct Engine::Impl {
   DeadLetters dead_letters{shared, topics, letter_log};
   HistoryFile histories{shared, topics};
   ScheduleFile schedules{shared};
+  PermitReviews permit_reviews{shared, topics};
   FollowingMarker following{shared};
   OwnersFile owners_file{shared, topics};
   SavedLeases leases{shared, topics};
@@ -63,9 +65,10 @@ struct Engine::Impl {
   Management management{shared, topics, statistics};
   Administration administration{shared, topics};
   // Only Engine::advance names them again, since their order in a turn matters.
-  const std::array<Job*, 20> jobs{&origins,        &errors,    &cancels,    &finds,       &histories,  &sweep,      &dead_letters,
-                                  &peeks,          &transfers, &compaction, &scrub,       &summaries,  &statistics, &management,
-                                  &administration, &leases,    &following,  &owners_file, &letter_log, &schedules};
+  const std::array<Job*, 21> jobs{&origins,      &errors,     &cancels,        &finds,      &histories, &sweep,
+                                  &dead_letters, &peeks,      &transfers,      &compaction, &scrub,     &summaries,
+                                  &statistics,   &management, &administration, &leases,     &following, &owners_file,
+                                  &letter_log,   &schedules,  &permit_reviews};
 
   // --- calls
   bool well_formed(std::string_view topic, const Operation& operation);  // Otherwise it has been refused.

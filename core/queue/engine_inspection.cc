@@ -92,12 +92,17 @@ void Engine::follow_owners(const OwnersAnswer& answer, Now now) {
 
 void Engine::set_following(bool following, Now now) {
   RQ_CHECK(impl_->options.may_follow_pollers && !impl_->options.follows_owners);
+  if (following != this->following()) {
+    impl_->shared.shares.open(now.mono);
+    impl_->shared.review_permits_at = now.mono;
+  }
   impl_->shared.window.set_extends(following, now.mono);
   if (following) return;
   impl_->shared.channels_elsewhere.clear();  // The provisional Channels stay, since they hold jobs.
   ++impl_->shared.owners_changes;
 }
 
+bool Engine::takes_part_in_moves() const { return impl_->shared.options.trusts_discovery; }
 bool Engine::following() const { return impl_->shared.window.extends(); }
 void Engine::set_disk_hung(bool hung) { impl_->statistics.set_disk_hung(hung); }
 void Engine::set_disk_short(bool is_short) { impl_->shared.window.set_disk_short(is_short); }

@@ -81,6 +81,7 @@ void Engine::advance(Now now) {
   impl.dead_letters.advance(now);
   impl.run_topics(now);
   if (impl.shared.state == EngineState::opening) impl.settle_opening(now);
+  impl.permit_reviews.advance(now);
   impl.serve_waiting(now);
   impl.histories.advance(now);
   impl.schedules.advance(now);

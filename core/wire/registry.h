@@ -13,6 +13,7 @@
 #include "core/base/bytes.h"
 #include "core/base/delivery_policy.h"
 #include "core/wire/broker_status.h"
+#include "core/wire/shares.h"
 
 namespace rq::wire {
 
@@ -34,6 +35,7 @@ struct RegistryHead {
   bool stalled = false;    // as in Vitals
   bool new_data = false;   // This start has created its data directory.
   bool drained = false;    // It accepts no publishes, and stores no message outside its replay windows.
+  bool shares = false;     // It takes part in moves (shares.h), which 0.17.0 does not.
 
   bool consumes() const { return consume_ready || ready; }
   bool operator==(const RegistryHead&) const = default;
@@ -49,6 +51,8 @@ struct RegistryTopic {
   // Some of `channels`: those that are paused, and those that may still inherit a pause.
   std::vector<std::string> paused_channels{}, pause_pending_channels{};
   std::vector<std::string> absent_channels{};  // Only discovery names these: no Broker has them, but one that is away did.
+  // A Broker gives its own if the Topic has a home. If any of them does, discovery gives that of every owner, by node ID.
+  std::vector<Share> shares{};
 };
 
 struct Registry {
@@ -69,6 +73,7 @@ struct Owners {
   bool complete = false;
   std::uint64_t age_ms = 0;                          // of its oldest poll
   std::optional<std::vector<RegistryTopic>> topics;  // absent if the request named this revision
+  std::optional<std::uint64_t> brokers{};            // that it covers. 0.17.0 has neither this nor the shares.
 };
 
 // The failure says what is wrong with the document.

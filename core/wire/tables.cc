@@ -52,6 +52,8 @@ constexpr Field<ChannelCounts> kChannelCountsFields[] = {
     field<&ChannelCounts::rate>("rate", kIfSet),
     field<&ChannelCounts::max_running>("max_running", kIfSet),
     field<&ChannelCounts::limited_by>("limited_by", kIfSet),
+    field<&ChannelCounts::move_waits_for>("move_waits_for", kIfSet),
+    field<&ChannelCounts::move_node_id>("move_node_id", kIfSet),
     field<&ChannelCounts::max_running_per_key>("max_running_per_key", kIfSet),
     field<&ChannelCounts::waiting_for_key>("waiting_for_key", kIfSet),
     field<&ChannelCounts::rate_per_key>("rate_per_key", kIfSet),
@@ -166,13 +168,29 @@ constexpr Field<BacklogTotals> kBacklogTotalsFields[] = {
 Fields<BacklogTotals> fields_of(const BacklogTotals&) { return kBacklogTotalsFields; }
 
 constexpr Field<RegistryHead> kRegistryHeadFields[] = {
-    field<&RegistryHead::format>("format", kRequired),    field<&RegistryHead::revision>("revision", kRequired),
-    field<&RegistryHead::start_id>("start_id", kIfSet),   field<&RegistryHead::node_id>("node_id", kRequired),
-    field<&RegistryHead::ready>("ready", kRequired),      field<&RegistryHead::publish_ready>("publish_ready"),
-    field<&RegistryHead::consume_ready>("consume_ready"), field<&RegistryHead::stalled>("stalled", kIfSet),
-    field<&RegistryHead::new_data>("new_data", kIfSet),   field<&RegistryHead::drained>("drained", kIfSet),
+    field<&RegistryHead::format>("format", kRequired),      field<&RegistryHead::revision>("revision", kRequired),
+    field<&RegistryHead::start_id>("start_id", kIfSet),     field<&RegistryHead::node_id>("node_id", kRequired),
+    field<&RegistryHead::ready>("ready", kRequired),        field<&RegistryHead::publish_ready>("publish_ready"),
+    field<&RegistryHead::consume_ready>("consume_ready"),   field<&RegistryHead::stalled>("stalled", kIfSet),
+    field<&RegistryHead::new_data>("new_data", kIfSet),     field<&RegistryHead::drained>("drained", kIfSet),
+    field<&RegistryHead::shares>("reports_shares", kIfSet),
 };
 Fields<RegistryHead> fields_of(const RegistryHead&) { return kRegistryHeadFields; }
+
+constexpr Field<Claim> kClaimFields[] = {
+    field<&Claim::channel>("channel", kRequired),
+    field<&Claim::ticket>("ticket", kIfSet),
+    field<&Claim::holds>("holds", kIfSet),
+    field<&Claim::beat>("beat", kIfSet),
+};
+Fields<Claim> fields_of(const Claim&) { return kClaimFields; }
+
+constexpr Field<Share> kShareFields[] = {
+    field<&Share::node_id>("node_id", kRequired), field<&Share::home>("home", kIfSet),
+    field<&Share::arriving>("arriving", kIfSet),  field<&Share::claims>("claims", kIfSet),
+    field<&Share::schedule>("schedule", kIfSet),  field<&Share::ticks_after>("ticks_after", kIfSet),
+};
+Fields<Share> fields_of(const Share&) { return kShareFields; }
 
 constexpr Field<RegistryTopic> kRegistryTopicFields[] = {
     field<&RegistryTopic::name>("name", kRequired),
@@ -185,6 +203,7 @@ constexpr Field<RegistryTopic> kRegistryTopicFields[] = {
     field<&RegistryTopic::paused_channels>("paused_channels", kIfSet),
     field<&RegistryTopic::pause_pending_channels>("pause_pending_channels", kIfSet),
     field<&RegistryTopic::absent_channels>("absent_channels", kIfSet),
+    field<&RegistryTopic::shares>("shares", kIfSet),
 };
 Fields<RegistryTopic> fields_of(const RegistryTopic&) { return kRegistryTopicFields; }
 
@@ -206,6 +225,7 @@ constexpr Field<Owners> kOwnersFields[] = {
     field<&Owners::revision>("revision", kRequired),
     field<&Owners::complete>("complete", kRequired),
     field<&Owners::age_ms>("age_ms", kRequired),
+    field<&Owners::brokers>("brokers"),
     field<&Owners::topics>("topics"),
 };
 Fields<Owners> fields_of(const Owners&) { return kOwnersFields; }

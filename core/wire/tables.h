@@ -26,6 +26,8 @@ Fields<StatsTopic> fields_of(const StatsTopic&);
 Fields<NsqStats> fields_of(const NsqStats&);
 
 Fields<RegistryHead> fields_of(const RegistryHead&);
+Fields<Claim> fields_of(const Claim&);
+Fields<Share> fields_of(const Share&);
 Fields<RegistryTopic> fields_of(const RegistryTopic&);
 Fields<Registry> fields_of(const Registry&);
 Fields<Owners> fields_of(const Owners&);

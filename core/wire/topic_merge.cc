@@ -63,7 +63,7 @@ void add_channel(MergedChannel& to, const ChannelCounts& from, const Part& part)
   if (to.rate_per_key.empty()) to.rate_per_key = from.rate_per_key;
   add_up(to.waiting_for_key, from.waiting_for_key);
   add_up(to.blocked_keys, from.blocked_keys);
-  if (to.limited_by.empty()) to.limited_by = from.limited_by;
+  if (to.limited_by.empty() || from.limited_by == kLimitedByMove) to.limited_by = from.limited_by;
   add_earliest(to.oldest_ms, from.oldest_unfinished_ms);
 }
 

@@ -30,7 +30,8 @@ inline constexpr std::string_view kRefusedAsFull = "topic_full", kRefusedAtTopic
 
 // The values of `limited_by`.
 inline constexpr std::string_view kLimitedByRate = "rate", kLimitedByRunning = "max_running",
-                                  kLimitedByKeys = "max_running_per_key", kLimitedByKeyRate = "rate_per_key";
+                                  kLimitedByKeys = "max_running_per_key", kLimitedByKeyRate = "rate_per_key",
+                                  kLimitedByMove = "move";
 
 inline constexpr std::uint64_t kBlockerAttemptsMin = 3;  // From here on, a job counts as one that keeps failing.
 
@@ -85,6 +86,8 @@ struct ChannelCounts {
   std::string rate{}, rate_per_key{};
   std::uint64_t max_running = 0, max_running_per_key = 0;
   std::string limited_by{};           // Messages wait and this limit is used up, so more consumers would not help.
+  std::string move_waits_for{};       // why this Broker may not deliver, as in shares.h
+  std::uint64_t move_node_id = 0;     // whose jobs or file that is
   std::uint64_t waiting_for_key = 0;  // the part of waiting() that is known to wait for its key
   std::uint64_t blocked_keys = 0;     // whose job keeps failing
   // Of those jobs, the one that has the most others of its key behind it. If the Channel has stopped, any job qualifies.

@@ -49,7 +49,8 @@ wire::RegistryHead head_of(const NodeView& node, std::uint64_t revision, bool co
           .start_id = hex16(node.engine.start_id()),
           .stalled = node.vitals.stalled_seconds.has_value(),
           .new_data = has_new_data(node.engine),
-          .drained = drained};
+          .drained = drained,
+          .shares = node.engine.takes_part_in_moves()};
 }
 
 class Registry final : public StatsWalk {
@@ -78,6 +79,7 @@ class Registry final : public StatsWalk {
     topic_ = {
         topic.name,         topic.paused && !topic.pause_pending, {}, topic.message_count, topic.policy, topic.policy_pending,
         topic.pause_pending};
+    if (topic.share.home != 0) topic_.shares = {topic.share};
     wire::open_list(json_, topic_, "channels");
   }
   void begin_channel(const queue::TopicStats&, const queue::ChannelStats& channel) override {

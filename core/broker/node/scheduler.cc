@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "core/base/json_writer.h"
+#include "core/base/probe.h"
 #include "core/base/utc.h"
 #include "core/broker/node/waiter.h"
 
@@ -50,23 +51,62 @@ void Scheduler::adopt(Now now, bool resumes) {
   auto before = std::exchange(topics_, {});
   by_time_.clear();
   refused_.clear();
+  const std::set<std::string> were_arriving = std::exchange(arriving_, {});
   retry_at_ = Instant::never();
+  std::erase_if(handovers_, [this](const auto& each) {
+    const declared::Entry* entry = engine_.declarations().find(each.first, " ");
+    return entry == nullptr || entry->home != each.second.home || entry->schedule != each.second.schedule;
+  });
   for (const declared::Entry& entry : engine_.declarations().entries()) {
     const std::optional<declared::Schedule>& schedule = entry.ticks;
-    if (!schedule || !entry.at_home_on(node_id_)) continue;
+    if (!schedule) continue;
+    const auto old = before.find(entry.name);
+    if (!entry.at_home_on(node_id_)) {
+      hand_over(entry, old != before.end() ? &old->second : nullptr, resumes);
+      continue;
+    }
     if (schedule->zone() != nullptr && !std::exchange(logged_zones_, true))
       log_.log(io::Level::info, "time_zones_loaded", fmt::format("version={}", schedule->zone()->version()));
     const std::int64_t stored_through = unix_seconds(engine_.last_timestamp(entry.name));
     const std::int64_t since = resumes ? counts_since(entry, stored_through) : clock_seconds_;
     const std::int64_t from = std::max(stored_through, since);
-    const auto old = before.find(entry.name);
     const bool unchanged = old != before.end() && old->second.schedule == *schedule;
     Scheduled scheduled = unchanged ? old->second : Scheduled{*schedule, stored_through, schedule->next(from)};
     scheduled.saved = {entry.schedule, unchanged ? old->second.saved.since_seconds : since};
     topics_.emplace(entry.name, scheduled);
-    if (scheduled.publish == 0) by_time_.emplace(scheduled.next, entry.name);
+    if ((old == before.end() || were_arriving.contains(entry.name)) && !take_over(entry.name, now)) {
+      arriving_.insert(entry.name);
+    } else if (scheduled.publish == 0) {
+      by_time_.emplace(topics_.at(entry.name).next, entry.name);
+    }
   }
   save();
+}
+
+// A tick that is on its way to the disk counts as stored.
+void Scheduler::hand_over(const declared::Entry& entry, const Scheduled* old, bool resumes) {
+  const std::optional<storage::SavedSchedules>& saved = engine_.saved_schedules();
+  if (old != nullptr && old->schedule == entry.ticks) {
+    const std::int64_t after = old->publish != 0 ? publishes_.at(old->publish).time : std::min(old->next - 1, clock_seconds_);
+    handovers_[entry.name] = {entry.home, entry.schedule, after};
+  } else if (resumes && saved && saved->contains(entry.name)) {
+    const std::int64_t stored_through = unix_seconds(engine_.last_timestamp(entry.name));
+    handovers_[entry.name] = {entry.home, entry.schedule, std::max(stored_through, counts_since(entry, stored_through))};
+  }
+}
+
+bool Scheduler::take_over(const std::string& topic, Now now) {  // I6
+  if (engine_.is_arriving(topic, now)) {
+    retry_at_ = std::min(retry_at_, now.mono + kRetryNs);
+    return false;
+  }
+  Scheduled& scheduled = topics_.at(topic);
+  if (const std::optional<std::int64_t> after = engine_.ticks_left_after(topic, scheduled.saved.schedule)) {
+    RQ_SOMETIMES(true, "move: a schedule goes on where the old home has stopped");
+    scheduled.saved.since_seconds = *after;
+    scheduled.next = scheduled.schedule.next(std::max(scheduled.stored_through, *after));
+  }
+  return true;
 }
 
 // Without the file, as after an upgrade from 0.17.0, a Topic that has had a message is taken to have had this schedule too.
@@ -106,6 +146,10 @@ void Scheduler::settle(Now now) {
   if (now.mono >= retry_at_) {
     retry_at_ = Instant::never();
     for (const std::string& name : std::exchange(refused_, {})) by_time_.emplace(topics_.find(name)->second.next, name);
+    const std::size_t arrived = std::erase_if(arriving_, [&](const std::string& name) {
+      return take_over(name, now) && by_time_.emplace(topics_.at(name).next, name).second;
+    });
+    if (arrived > 0) save();
   }
   while (!by_time_.empty() && by_time_.begin()->first <= clock_seconds_ && may_publish())
     publish(by_time_.extract(by_time_.begin()).value().second, now);
@@ -172,11 +216,16 @@ Instant Scheduler::next_deadline(Now now) const {
   return std::min(retry_at_, now.mono + wait_ns);
 }
 
-void Scheduler::add_next_ticks(std::vector<queue::TopicStats>& topics) const {
-  if (topics_.empty()) return;
-  for (queue::TopicStats& topic : topics)
+void Scheduler::add_ticks(std::vector<queue::TopicStats>& topics) const {
+  if (topics_.empty() && handovers_.empty()) return;
+  for (queue::TopicStats& topic : topics) {
+    if (const auto left = handovers_.find(topic.name); left != handovers_.end()) {
+      topic.share.schedule = left->second.schedule;
+      topic.share.ticks_after = static_cast<std::uint64_t>(left->second.ticks_after);
+    }
     if (const auto found = topics_.find(topic.name); found != topics_.end() && topic.declared)
       topic.declared->next_tick_at_ms = static_cast<std::uint64_t>(found->second.next) * 1'000;
+  }
 }
 
 ScheduleFigures Scheduler::figures(Now now) const {
@@ -188,11 +237,13 @@ ScheduleFigures Scheduler::figures(Now now) const {
 void Scheduler::check_invariants() const {
   std::size_t publishing = 0;
   for (const auto& [name, scheduled] : topics_) {
-    RQ_CHECK(scheduled.next > scheduled.stored_through);                                                                 // I1
-    RQ_CHECK(by_time_.count({scheduled.next, name}) + refused_.count(name) + publishes_.count(scheduled.publish) == 1);  // I4
+    RQ_CHECK(scheduled.next > scheduled.stored_through);  // I1
+    RQ_CHECK(by_time_.count({scheduled.next, name}) + refused_.count(name) + arriving_.count(name) +
+                 publishes_.count(scheduled.publish) ==
+             1);  // I4
     publishing += publishes_.count(scheduled.publish);
   }
-  RQ_CHECK(by_time_.size() + refused_.size() + publishing == topics_.size());
+  RQ_CHECK(by_time_.size() + refused_.size() + arriving_.size() + publishing == topics_.size());
   RQ_CHECK(publishes_.size() <= publishes_max_ && publishes_.size() * kTickCharge <= budget_.used_by_publishes());  // I3
 }
 

@@ -7,8 +7,9 @@
 //  I2 Of the ticks that are due, only the latest is published. A refused one is tried again until a later one replaces it.
 //  I3 A tick is admitted and charged like a client's publish, so drains, stops and disk pressure hold it back or wait for it
 //     (R52).
-//  I4 Each schedule is in exactly one place: in `by_time_`, in `refused_`, or waiting for the engine's response.
+//  I4 Each schedule is in exactly one place: in `by_time_`, `refused_` or `arriving_`, or waiting for the engine's response.
 //  I5 A schedule counts from when this Broker first read it as its home, whatever restarts follow.
+//  I6 After a move, it counts from where the old home has stopped, and has no tick before that is known.
 #pragma once
 
 #include <cstdint>
@@ -50,7 +51,7 @@ class Scheduler {
   void on_done(const queue::PublishDone& done, Now now);
   Instant next_deadline(Now now) const;
 
-  void add_next_ticks(std::vector<queue::TopicStats>& topics) const;
+  void add_ticks(std::vector<queue::TopicStats>& topics) const;  // the next ones, and those that a new home owes
   ScheduleFigures figures(Now now) const;
   void check_invariants() const;
 
@@ -69,8 +70,16 @@ class Scheduler {
     std::uint64_t bytes = 0;
   };
 
+  struct Handover {
+    std::uint64_t home = 0;
+    std::string schedule;
+    std::int64_t ticks_after = 0;
+  };
+
   void adopt(Now now, bool resumes);
   std::int64_t counts_since(const declared::Entry& entry, std::int64_t stored_through) const;
+  void hand_over(const declared::Entry& entry, const Scheduled* old, bool resumes);
+  bool take_over(const std::string& topic, Now now);  // False while the old home may still tick.
   void save();
   void follow_clock_back(std::int64_t now_seconds);
   bool may_publish() const;
@@ -86,8 +95,9 @@ class Scheduler {
 
   std::map<std::string, Scheduled, std::less<>> topics_;
   std::set<std::pair<std::int64_t, std::string>> by_time_;  // by `next`
-  std::set<std::string> refused_;
-  std::map<std::uint64_t, Tick> publishes_;  // A reload may have removed or replaced their schedules.
+  std::set<std::string> refused_, arriving_;
+  std::map<std::string, Handover, std::less<>> handovers_;  // I6
+  std::map<std::uint64_t, Tick> publishes_;                 // A reload may have removed or replaced their schedules.
   std::uint64_t last_publish_ = 0, ticks_ = 0, skips_ = 0;
   std::int64_t clock_seconds_ = 0;  // the latest reading of the wall clock
   Instant retry_at_ = Instant::never(), log_refusal_at_{};

@@ -84,13 +84,14 @@ void OwnersSource::read(void* job) noexcept {
   reading.revision = owners->revision;
   reading.age_ms = owners->age_ms;
   reading.complete = owners->complete;
+  reading.brokers = owners->brokers;
   if (!owners->topics) return;
   reading.topics.emplace();
   for (wire::RegistryTopic& topic : *owners->topics) {
     const queue::AgreedSettings settings{topic.policy, topic.paused};
     reading.topics->push_back({std::move(topic.name), std::move(topic.channels), settings, topic.pause_pending,
                                std::move(topic.paused_channels), std::move(topic.pause_pending_channels),
-                               std::move(topic.absent_channels)});
+                               std::move(topic.absent_channels), std::move(topic.shares)});
   }
 }
 
@@ -101,6 +102,7 @@ void OwnersSource::take(Reading reading) {
   if (reading.topics) answer_.topics = std::move(*reading.topics);
   revision_ = reading.revision;
   answer_.complete = reading.complete;
+  answer_.brokers = reading.brokers;
   answer_.dated = {asked_at_.ns - static_cast<std::int64_t>(std::min(reading.age_ms, kAgeMsMax)) * kMillisecond};
   answered_ = true;
   report(reading.complete ? "" : "its answer does not cover every Broker");

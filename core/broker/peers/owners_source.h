@@ -46,6 +46,7 @@ class OwnersSource {
     std::string defect;
     std::uint64_t revision = 0, age_ms = 0;
     bool complete = false;
+    std::optional<std::uint64_t> brokers;
     std::optional<std::vector<queue::ListedTopic>> topics;
   };
   static void read(void* reading) noexcept;

@@ -19,12 +19,14 @@ enum class Said : std::uint8_t { owner_absent, pause_pending, paused, delivers }
 struct UnitedTopic {
   Said topic = Said::pause_pending;
   std::map<std::string_view, Said> channels;
+  std::vector<wire::Share> shares;  // A Broker may have several, and each of them counts.
 
   void add(const queue::ListedTopic& listed) {
     const auto said = [](bool paused, bool pending) {
       return paused ? Said::paused : pending ? Said::pause_pending : Said::delivers;
     };
     topic = std::max(topic, said(listed.settings.paused.value_or(false), listed.pause_pending));
+    shares.append_range(listed.shares);
     for (const std::string& name : listed.absent_channels) channels.try_emplace(name, Said::owner_absent);
     for (const std::string& name : listed.channels)
       channels[name] = std::max(channels[name], said(std::ranges::binary_search(listed.paused_channels, name),
@@ -38,6 +40,7 @@ struct UnitedTopic {
       if (said == Said::paused) listed.paused_channels.emplace_back(channel);
       if (said == Said::pause_pending) listed.pause_pending_channels.emplace_back(channel);
     }
+    listed.shares = shares;
     return listed;
   }
 };
@@ -117,6 +120,7 @@ bool Pollers::unite(Now now) {
   decltype(parts_) parts;
   united_.complete = true;
   united_.dated = now.mono;
+  united_.brokers.reset();
   for (const auto& poller : pollers_) {
     if (!poller->source.active()) continue;
     const queue::OwnersAnswer* answer = poller->source.answer();
@@ -124,6 +128,7 @@ bool Pollers::unite(Now now) {
     united_.complete = united_.complete && recent && answer->complete;  // I4
     if (!recent) continue;
     united_.dated = std::min(united_.dated, answer->dated);
+    united_.brokers = std::max(united_.brokers, answer->brokers);
     answers.push_back(answer);
     parts.emplace_back(poller->address, poller->source.revision());
   }

@@ -24,6 +24,8 @@ std::string declared_channel_text(const wire::MergedChannel& channel) {
 }
 
 std::string limited_channel_text(const wire::MergedChannel& channel) {
+  if (channel.limited_by == wire::kLimitedByMove)
+    return printable(fmt::format("Channel {} is moving to its new home, so its Brokers deliver one at a time.", channel.name));
   return printable(fmt::format("Channel {} is limited by its {} of {}, so more workers would not help.", channel.name,
                                channel.limited_by, channel.limit_value()));
 }

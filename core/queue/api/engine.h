@@ -122,6 +122,9 @@ class Engine {
   WallTime last_timestamp(std::string_view topic) const;
   const std::optional<storage::SavedSchedules>& saved_schedules() const;  // empty without a file that can be read
   void save_schedules(storage::SavedSchedules schedules);
+  bool is_arriving(std::string_view topic, Now now) const;  // as in node/other_shares.h
+  // The Unix time after which a former home has left the ticks of this schedule to this Broker.
+  std::optional<std::int64_t> ticks_left_after(std::string_view topic, std::string_view schedule) const;
   std::uint64_t home_of(std::string_view topic) const;    // a node ID, or 0 if it has none
   bool is_a_home() const;                                 // An entry names this Broker as its home.
   bool has_home_elsewhere(std::string_view topic) const;  // The Topic need not exist.
@@ -176,7 +179,8 @@ class Engine {
   void follow_owners(const OwnersAnswer& answer, Now now);
   // Needs EngineOptions::may_follow_pollers, and lasts through restarts. The Broker then learns Channels, but no setting.
   void set_following(bool following, Now now);
-  bool following() const;  // by that call, or by EngineOptions::follows_owners
+  bool following() const;            // by that call, or by EngineOptions::follows_owners
+  bool takes_part_in_moves() const;  // once it follows a discovery (topic/permit.h)
   void set_disk_short(bool is_short);
   bool extension_ended() const;
 

@@ -11,6 +11,7 @@
 #include "core/base/time.h"
 #include "core/queue/channel/view.h"
 #include "core/storage/format/unique_records.h"
+#include "core/wire/shares.h"
 
 namespace rq::queue {
 
@@ -149,11 +150,13 @@ struct ListedTopic {
   std::vector<std::string> paused_channels{};         // by every owner that has decided; sorted
   std::vector<std::string> pause_pending_channels{};  // no owner has decided; sorted
   std::vector<std::string> absent_channels{};         // Only Brokers that are away had these; sorted.
+  std::vector<wire::Share> shares{};
 };
 struct OwnersAnswer {
-  bool complete = false;            // it covers every Broker
-  Instant dated{};                  // no Broker was polled earlier
-  std::vector<ListedTopic> topics;  // by name
+  bool complete = false;                   // it covers every Broker
+  Instant dated{};                         // no Broker was polled earlier
+  std::vector<ListedTopic> topics;         // by name
+  std::optional<std::uint64_t> brokers{};  // as in wire::Owners
 };
 
 }  // namespace rq::queue

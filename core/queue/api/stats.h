@@ -11,6 +11,7 @@
 #include "core/queue/channel/latency_window.h"
 #include "core/queue/channel/types.h"
 #include "core/storage/write/journal_metrics.h"
+#include "core/wire/shares.h"
 #include "core/wire/topic_stats.h"
 
 namespace rq::queue {
@@ -35,6 +36,7 @@ struct TopicStats : wire::TopicFigures {
   std::uint64_t replay_only_count = 0;       // of message_count, what nothing but the replay window holds
   std::vector<ChannelStats> channels;        // by name
   LatencyFigures latency;                    // of all its Channels
+  wire::Share share;                         // if it has a home
 };
 struct ConsumerProgress {
   std::optional<WallTime> finished_at;   // of its last FIN

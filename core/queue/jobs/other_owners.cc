@@ -15,10 +15,13 @@ void OtherOwners::open(Now now) {
     newest = std::max(newest.value_or(stored), stored);
   }
   shared_.window.open(now, newest);
+  shared_.shares.open(now.mono);
 }
 
 void OtherOwners::apply(const OwnersAnswer& answer, Now now) {
   if (complete_ && answer.dated < *complete_) return;
+  shared_.shares.take(answer, now.mono);
+  if (!shared_.metrics.homes.empty()) shared_.review_permits_at = now.mono;
   const PausesElsewhere::Change pauses =
       shared_.inherits_pauses() ? shared_.pauses_elsewhere.take(answer) : PausesElsewhere::Change{};
   if (shared_.channels_elsewhere.take(lacking(answer), answer.complete, answer.dated) || pauses.began || pauses.ended)

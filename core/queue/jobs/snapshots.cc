@@ -215,6 +215,7 @@ TopicStats Snapshots::topic_stats(Topic& topic, const Task& task, Now now) {
   stats.policy_pending = topic.inheritance.policy_pending;
   stats.pause_pending = topic.inheritance.pause_pending;
   stats.policy = topic.policy();
+  stats.share = topic.permits.share();
   stats.ttl_discarded_messages = topic.manifest->ttl_discarded_messages;
   stats.published_count = log.durable_position();
   stats.published_bytes = topic.publisher.published_bytes();
@@ -237,6 +238,9 @@ TopicStats Snapshots::topic_stats(Topic& topic, const Task& task, Now now) {
     row.depth = channel.depth(log);
     row.message_count = channel.message_count(log) - std::min(channel.message_count(log), stats.visible_unsynced);
     row.in_flight_count = channel.in_flight_count();
+    const Permit::Obstacle obstacle = topic.permits.obstacle(name);
+    row.move_waits_for = obstacle.what;
+    row.move_node_id = obstacle.node_id;
     const bool volatile_counters = lane->in_memory();
     row.requeue_count = volatile_counters ? channel.requeue_count() : lane->kept().requeues;  // kept(): what no crash takes back
     row.timeout_count = volatile_counters                    ? channel.timeout_count()

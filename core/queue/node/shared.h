@@ -26,6 +26,7 @@
 #include "core/queue/node/copy_budget.h"
 #include "core/queue/node/lane_turns.h"
 #include "core/queue/node/metadata_budget.h"
+#include "core/queue/node/other_shares.h"
 #include "core/queue/node/pauses_elsewhere.h"
 #include "core/queue/node/turn_allowance.h"
 #include "core/storage/format/paths.h"
@@ -131,6 +132,8 @@ struct Shared {
   BootstrapWindow window{options.bootstrap_retention_seconds, options.follows_owners};
   PausesElsewhere pauses_elsewhere;
   ChannelsElsewhere channels_elsewhere;
+  OtherShares shares{options.node_id};
+  Instant review_permits_at = Instant::never();
   // The first rises whenever the owners file may need a write, and the second follows it when that write has ended.
   std::uint64_t owners_changes = 0, owners_saved = 0;
   std::set<TopicId> waiting_for_owners_file;
@@ -171,6 +174,7 @@ struct Shared {
   bool serving() const { return state == EngineState::open && !fault; }
   bool has_keys() const { return logs.has_keys; }  // Stored bodies may have envelopes.
   bool inherits_pauses() const { return window.extends() && options.trusts_discovery; }
+  bool takes_part_in_moves() const { return inherits_pauses() && shares.are_listed(); }
   Outcome check_open() const;  // why no call is accepted now
   const declared::Entry* entry_of(std::string_view topic) const { return declarations.find(topic, options.dead_letters.suffix); }
   // How long an HTTP worker may hold a job of a Topic with this entry, which may be null.

@@ -20,6 +20,7 @@ void DeclaredTopic::adopt() {
   entry_ = shared_.entry_of(topic_.name());
   topic_.limit.adopt();
   topic_.history.review();
+  topic_.permits.adopt();
   incomplete_ = entry_ != nullptr && std::ranges::any_of(entry_->channels, [this](const declared::Channel& each) {
                   return topic_.lane(each.name) == nullptr;
                 });

@@ -125,6 +125,7 @@ std::uint64_t Dispatcher::supply(ChannelLane& lane, Now now) const {
 
 std::string_view Dispatcher::limited_by(const ChannelLane& lane, Now now) const {
   if (lane.channel().paused() || topic_.paused()) return {};
+  if (!topic_.permits.allow(lane.channel().name())) return wire::kLimitedByMove;
   const auto is_ready = [this](ConsumerId id) { return shared_.consumers.find(id)->ready(); };
   const std::string_view limit =
       lane.start_limit

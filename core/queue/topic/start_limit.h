@@ -29,7 +29,8 @@ class StartLimit {
 
   std::uint64_t starts_left(Load load, Instant now) const;
   void start(Instant now);
-  Instant next_deadline(Instant now) const;  // when time alone allows a start again; never if it does now
+  void use_up(Instant now) { paced_ = paced_since_ = now; }  // The next start comes a whole interval later.
+  Instant next_deadline(Instant now) const;                  // when time alone allows a start again; never if it does now
 
   // --- for the statistics
   void note_in_flight(std::uint64_t in_flight, Instant now);  // Call it after each change.

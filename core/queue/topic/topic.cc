@@ -189,7 +189,8 @@ void Topic::remove_lane(std::string_view channel) {
 }
 
 bool Topic::delivers(const ChannelLane& lane) const {
-  return !paused() && !lane.channel().paused() && !held({}) && !held(lane.channel().name());
+  return !paused() && !lane.channel().paused() && !held({}) && !held(lane.channel().name()) &&
+         permits.allow(lane.channel().name());
 }
 
 void Topic::note_deferred(storage::Range positions, Now now) {

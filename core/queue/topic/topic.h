@@ -29,6 +29,7 @@
 #include "core/queue/topic/manifest_store.h"
 #include "core/queue/topic/memory_messages.h"
 #include "core/queue/topic/operations.h"
+#include "core/queue/topic/permits.h"
 #include "core/queue/topic/provisional_channels.h"
 #include "core/queue/topic/provisional_keeper.h"
 #include "core/queue/topic/publisher.h"
@@ -84,7 +85,7 @@ class Topic {
   bool held(std::string_view channel) const {
     return inheritance.awaits_pause(channel) && shared_.pauses_elsewhere.has(name_, channel);
   }
-  bool delivers(const ChannelLane& lane) const;  // no pause stops it
+  bool delivers(const ChannelLane& lane) const;  // neither a pause nor a move stops it
 
   // --- positions
   Position finished_through() const;  // by every Channel, durably or not; 0 without one
@@ -149,6 +150,7 @@ class Topic {
   Inheritance inheritance;
   ManifestStore manifest;
   DeclaredTopic declared;
+  Permits permits{shared_, *this};
   SizeLimit limit{shared_, *this};
   DelayLimit delays{shared_, *this};
   TopicWork work{shared_, *this};

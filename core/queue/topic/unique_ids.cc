@@ -239,9 +239,8 @@ Outcome lacks_unique_seconds(std::string_view topic) {
           fmt::format("Topic {} takes no unique IDs; give it unique_seconds and a home in the topics file", topic)};
 }
 
-Outcome away_from_home(const declared::Entry& entry) {
-  return {Code::not_home, "topic's home is Broker " + std::to_string(entry.home), Limit::none,
-          static_cast<std::uint16_t>(entry.home)};
+Outcome away_from_home(std::uint64_t home) {
+  return {Code::not_home, "topic's home is Broker " + std::to_string(home), Limit::none, static_cast<std::uint16_t>(home)};
 }
 
 std::expected<MessageId, Outcome> job_named(const Shared& shared, std::string_view topic_name, const Topic* topic,
@@ -249,7 +248,7 @@ std::expected<MessageId, Outcome> job_named(const Shared& shared, std::string_vi
   if (const UniqueEntry* known = topic != nullptr ? topic->unique.table().find(unique_id) : nullptr) return known->id;
   const declared::Entry* entry = shared.entry_of(topic_name);
   if (entry == nullptr || !entry->unique_seconds) return std::unexpected(lacks_unique_seconds(topic_name));
-  if (!entry->at_home_on(shared.options.node_id)) return std::unexpected(away_from_home(*entry));
+  if (!entry->at_home_on(shared.options.node_id)) return std::unexpected(away_from_home(entry->home));
   return std::unexpected(Outcome{Code::message_not_found, "no job has this unique ID"});
 }
 

@@ -83,7 +83,7 @@ class UniqueIds {
 };
 
 Outcome lacks_unique_seconds(std::string_view topic);
-Outcome away_from_home(const declared::Entry& entry);
+Outcome away_from_home(std::uint64_t home);
 // The job that a unique ID names, also if it has become free since. A former home still knows its IDs. `topic` may be null.
 std::expected<MessageId, Outcome> job_named(const Shared& shared, std::string_view topic_name, const Topic* topic,
                                             const storage::UniqueHash& unique_id);

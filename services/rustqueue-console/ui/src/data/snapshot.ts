@@ -70,7 +70,7 @@ export interface Channel extends Counts, Managed {
   /** Its messages that wait for their key. It comes with either limit for each key. */
   waiting_for_key?: number;
   /** The limit that keeps its waiting messages back. */
-  limited_by?: "rate" | "max_running" | "max_running_per_key" | "rate_per_key";
+  limited_by?: "rate" | "max_running" | "max_running_per_key" | "rate_per_key" | "move";
 }
 
 /** The entry of the topics file that matches a Topic. A limit applies on each Broker, so its use is that of the fullest owner. */

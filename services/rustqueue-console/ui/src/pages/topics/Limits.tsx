@@ -4,7 +4,8 @@ import { useFormat } from "../../lib/useFormat";
 import { Facts, Panel } from "../../parts/Panel";
 import { useSay } from "../../text/text";
 
-const TAGS = { rate: "limitedByRate", max_running: "limitedByRunning", max_running_per_key: "limitedByKey", rate_per_key: "limitedByKeyRate" } as const;
+const TAGS = { rate: "limitedByRate", max_running: "limitedByRunning", max_running_per_key: "limitedByKey", rate_per_key: "limitedByKeyRate",
+  move: "limitedByMove" } as const;
 
 /** Names the limit that keeps a Channel's waiting messages back. */
 export function LimitTag({ channel }: { channel: Channel }) {

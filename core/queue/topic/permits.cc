@@ -1,0 +1,103 @@
+#include "core/queue/topic/permits.h"
+
+#include <fmt/format.h>
+
+#include <utility>
+
+#include "core/queue/topic/topic.h"
+
+namespace rq::queue {
+
+// The share changes only with the next review, so no poll sees the new home without this Broker's tickets.
+void Permits::adopt() {
+  const declared::Entry* entry = topic_.declared.entry();
+  const std::uint64_t home = entry != nullptr ? entry->home : 0;
+  if (home == 0 && home_ == 0) return;
+  const Instant now = shared_.host.clock.now();
+  auto before = std::exchange(permits_, {});
+  if (std::exchange(home_, home) != home) before.clear();
+  shared_.review_permits_at = now;
+  topic_.dispatcher.mark_all();
+  if (home == 0) return;
+  // A home that had to create an exact entry's Topic is new, even if the file changed while it was down.
+  const bool has_moved = shared_.shares.has_moved(*entry, now) || (entry->exact() && !topic_.live());
+  for (const declared::Channel& channel : entry->channels) {
+    if (!channel.has_limit()) continue;
+    if (auto kept = before.extract(channel.name)) {
+      permits_.insert(std::move(kept));
+      continue;
+    }
+    const Permit::Subject subject{topic_.name(), channel.name, shared_.options.node_id, home, has_moved};
+    permits_.emplace(channel.name, subject);
+  }
+}
+
+bool Permits::allow(std::string_view channel) const {
+  if (permits_.empty() || !shared_.takes_part_in_moves()) return true;
+  const auto permit = permits_.find(channel);
+  return permit == permits_.end() || permit->second.may_start();
+}
+
+Permit::Obstacle Permits::obstacle(std::string_view channel) const {
+  return allow(channel) ? Permit::Obstacle{} : permits_.find(channel)->second.obstacle();
+}
+
+bool Permits::review(Now now) {
+  if (home_ == 0 && share_.home == 0) return false;
+  const bool takes_part = shared_.takes_part_in_moves();
+  const bool arriving = takes_part && home_ == shared_.options.node_id &&
+                        shared_.shares.is_arriving(topic_.name(), *topic_.declared.entry(), now.mono);
+  bool is_settled = !arriving;
+  for (auto& [channel, permit] : permits_) {
+    review(channel, permit, now);
+    is_settled = is_settled && permit.is_settled();
+  }
+  report(arriving);
+  return takes_part && !is_settled;
+}
+
+void Permits::review(const std::string& channel, Permit& permit, Now now) {
+  const bool could_start = permit.may_start(), takes_part = shared_.takes_part_in_moves();
+  takes_part ? permit.review(work_of(channel, now), shared_.shares, now) : permit.grant();
+  ChannelLane* lane = topic_.lane(channel);
+  if (permit.may_start() == could_start || lane == nullptr) return;
+  lane->mark();
+  if (!takes_part || !permit.has_waited()) return;
+  if (lane->start_limit) lane->start_limit->use_up(now.mono);  // Another Broker may just have started a job.
+  const bool is_overdue = permit.may_start() && (!permit.obstacle().what.empty() || !permit.claim().holds);
+  shared_.host.log.log(is_overdue ? io::Level::warn : io::Level::info, is_overdue ? "move_stalled" : "move_turn",
+                       fmt::format("topic={} channel={} delivers={}", topic_.name(), channel, permit.may_start()));
+}
+
+Permit::Work Permits::work_of(std::string_view name, Now now) {
+  constexpr std::int64_t kAsksAgainNs = 30 * kSecond;  // An HTTP worker that is still there has by then.
+  ChannelLane* lane = topic_.lane(name);
+  if (lane == nullptr || topic_.disk() == nullptr) return {.has_jobs = topic_.log() != nullptr && topic_.unrouted_depth() > 0};
+  Channel& channel = lane->channel();
+  const storage::MessageLog& log = *topic_.log();
+  const bool is_storing = topic_.publisher.queued() > 0 || log.deliverable() < log.written();
+  const auto has_waiting_jobs = [&] {
+    return channel.cursor() <= log.written() || channel.offerable(log, now) > 0 || channel.blocked_by_ack_window(log) ||
+           channel.key_counts().waiting > 0 || (channel.key_limits().keeps_order() && channel.requeued_future_count(now) > 0);
+  };
+  const bool has_workers = !lane->consumers.empty() || lane->pulls.watched || now.mono - lane->pulls.asked_at < kAsksAgainNs ||
+                           channel.in_flight_count() > 0;
+  const bool is_paced = (lane->start_limit && lane->start_limit->next_deadline(now.mono) != Instant::never()) ||
+                        (lane->only_keys_wait && lane->keys_waited_for_rate);
+  return {.has_jobs = home_ != shared_.options.node_id && (is_storing || (channel.depth(log) > 0 && has_waiting_jobs())),
+          .in_flight = channel.in_flight_count() > 0 || lane->commands_durable() < lane->commands_given(),
+          .has_workers = has_workers && !topic_.paused() && !channel.paused(),
+          .paced = is_paced && lane->requeues_since_finish.count + lane->timeouts_since_finish == 0,
+          .finished_at = lane->finished_at,
+          .last_publish = {topic_.disk()->last_timestamp_ns()}};
+}
+
+void Permits::report(bool arriving) {
+  wire::Share share{.node_id = shared_.options.node_id, .home = home_, .arriving = arriving};
+  for (const auto& [channel, permit] : permits_) share.claims.push_back(permit.claim());
+  if (share == share_) return;
+  share_ = std::move(share);
+  shared_.meta->bump_revision();  // I1
+}
+
+}  // namespace rq::queue
