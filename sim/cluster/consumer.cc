@@ -108,7 +108,10 @@ void Follower::read_messages(Source& source, Now now) {
     if (credentials_.void_by_now) stage_.fail("CS1: a message was delivered without a valid grant");
     const Instant acknowledged_at = stage_.account.delivered(channel_, message->body, message->id);
     const std::uint64_t node_id = std::stoull(message->id.substr(0, 4), nullptr, 16);
-    if (&credentials_ == &stage_.credentials) stage_.availability.on_first_delivery(node_id - 1, acknowledged_at, now.mono);
+    const bool waits_for_a_move = stage_.moving_channel && topic_ == topic_name(0) && channel_ == channel_name(0) &&
+                                  now.mono - acknowledged_at < 300 * kSecond;
+    if (&credentials_ == &stage_.credentials && !waits_for_a_move)
+      stage_.availability.on_first_delivery(node_id - 1, acknowledged_at, now.mono);
     if (stage_.hold_ns == 0) {
       source.link->send("FIN " + message->id + "\n");
       continue;

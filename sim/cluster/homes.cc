@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "core/declared/document.h"
+#include "core/queue/engine_impl.h"
 
 namespace rq::sim::cluster {
 namespace {
@@ -58,6 +59,9 @@ void Homes::move() {
   homes_.front() = (first_home_ + 1 + draws_.below(count - 1)) % count;
   stage_.account.add_home(topic_name(0), homes_.front());
   stage_.availability.set_home(topic_name(0), homes_.front());
+  if (max_running_ > 0) stage_.moving_channel = true;
+  exclusive_until_ = stage_.world.now() + (queue::OtherShares::kPatienceNs - 60 * kSecond);
+  count_deliverers();
   stage_.availability.faults.add(Availability::kTopicsFiles, stage_.world.now());
   for (std::uint64_t broker = 0; broker < count; ++broker) {
     outdated_.insert(broker);
@@ -92,7 +96,25 @@ void Homes::look() {
         stage_.fail(fmt::format("H1: {} has {}, and has never been its home", member.name, topic_name(topic)));
     }
   }
+  count_deliverers();
   stage_.world.at(kHomesStepNs, [this] { look(); });
+}
+
+void Homes::count_deliverers() {
+  const Instant now = stage_.world.now();
+  if (max_running_ == 0 || now >= exclusive_until_) return;
+  std::vector<std::string_view> names;
+  for (const Members::Broker& member : members_.brokers()) {
+    if (!member.process->serving()) continue;
+    queue::Engine::Impl& engine = member.process->broker().engine().internals();
+    const queue::OtherShares& shares = engine.shared.shares;
+    if (!engine.shared.takes_part_in_moves() || (!shares.answered() && !shares.awaits_first_answer(now + kSecond)))
+      exclusive_until_ = now;
+    const queue::Topic* topic = engine.topics.live(topic_name(0));
+    if (topic != nullptr && topic->permits.allow(channel_name(0))) names.push_back(member.name);
+  }
+  if (names.size() > 1 && now < exclusive_until_)
+    stage_.fail(fmt::format("H3: {} and {} may both deliver a Channel with limits", names[0], names[1]));
 }
 
 void Homes::read_statistics() {

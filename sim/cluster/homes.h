@@ -4,6 +4,7 @@
 //  H1 A Broker that has never been a Topic's home doesn't have that Topic.
 //  H2 If the first Channel has limits, no Broker's statistics show more of its jobs in flight than max_running. The limits are
 //     above the producers' rate, so the rule of availability still holds.
+//  H3 One Broker at a time may deliver that Channel, until a move has taken minutes or met a Broker that hears no discovery.
 #pragma once
 
 #include <cstdint>
@@ -26,6 +27,7 @@ class Homes {
   void move();
   void await_reload(std::uint64_t broker, Instant edited_at);
   void look();
+  void count_deliverers();
   void read_statistics();
 
   Stage& stage_;
@@ -34,6 +36,7 @@ class Homes {
   std::vector<std::uint64_t> homes_;  // the number of a Broker, by that of the Topic
   std::uint64_t first_home_ = 0;      // of the Topic that moves
   std::uint64_t max_running_ = 0;     // 0: no limits
+  Instant exclusive_until_{};         // H3
   std::optional<Caller> reader_;
   std::set<std::uint64_t> outdated_;  // Brokers that may not have read the new file
 };

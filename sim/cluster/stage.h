@@ -38,6 +38,7 @@ struct Stage {
   std::map<std::uint64_t, BrokerPast> pasts;  // by the Broker's number
   Instant aftermath_at = Instant::never();    // From then on producers go on slowly, beyond their number of publishes.
   std::size_t large_bytes = 0;                // The next publish of a serial producer has this size.
+  bool moving_channel = false;                // The first one of the first Topic, whose Brokers then take turns.
   bool calm = false;                          // everything has healed
   bool publish = true;                        // producers may begin something new
   std::string proxy, discovery;               // host names of all proxies and all discoveries; empty: each has its own

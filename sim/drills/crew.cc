@@ -87,7 +87,7 @@ void Crew::listen(HttpWorker& worker) {
 void Crew::act(NsqWorker& worker) {
   for (; !worker.jobs.empty() && worker.jobs.begin()->first <= s_.now(); worker.jobs.erase(worker.jobs.begin())) {
     const std::string& id = worker.jobs.begin()->second.id;
-    s_.draw(0, 7) == 0 ? worker.client->req(id, retry_ms) : worker.client->fin(id);
+    fails(worker.jobs.begin()->second.body) ? worker.client->req(id, retry_ms) : worker.client->fin(id);
   }
 }
 
@@ -98,7 +98,7 @@ void Crew::act(HttpWorker& worker) {
   worker.asks = worker.receipts.empty() ? Asks::jobs : Asks::end;
   std::string target = fmt::format("/v1/receive?topic=t&channel=c&wait=1000&max={}", slots_);
   if (worker.asks == Asks::end) {
-    const std::string verb = s_.draw(0, 7) == 0 ? fmt::format("requeue?defer={}&", retry_ms) : "finish?";
+    const std::string verb = fails(worker.bodies.front()) ? fmt::format("requeue?defer={}&", retry_ms) : "finish?";
     target = fmt::format("/v1/{}topic=t&channel=c{}", verb, receipts_query(worker.receipts, true));
   }
   worker.client->send(http_request("POST", target, "", {{"Connection", "keep-alive"}}));

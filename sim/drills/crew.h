@@ -22,6 +22,7 @@ class Crew {
   void connect();  // also after a restart; HTTP workers keep their jobs
   // A job that arrived before the call has no known start, and is left out of the record.
   Record work(Number ms, const std::function<bool()>& until = {});
+  void step();     // Several crews can work at once, if the drill lets the time pass.
   void go_home();  // The HTTP workers finish their jobs first.
 
   void drop_jobs();                               // of the HTTP workers, as if those had restarted
@@ -29,6 +30,7 @@ class Crew {
 
   Number job_ms_min = 0, job_ms_max = 0;  // One job in eight then fails, and comes again.
   Number retry_ms = 0;
+  std::string poison;                                     // A job with this body always fails.
   std::function<void(const std::string& body)> on_start;  // The job is among the running ones.
 
  private:
@@ -45,7 +47,7 @@ class Crew {
     Number done_at = 0;
   };
 
-  void step();
+  bool fails(const std::string& body) { return s_.draw(0, 7) == 0 || body == poison; }
   void listen(NsqWorker& worker);
   void listen(HttpWorker& worker);
   void act(NsqWorker& worker);

@@ -8,10 +8,10 @@ ProxyScene::ProxyScene(World& its_world)
     : Scene(its_world),
       proxy(world, "proxy", spare_disk,
             [this](io::Host& host, io::Turn&) { return std::make_unique<proxy::Proxy>(equip ? equip(host) : host, options); }),
-      discovery_(world, "discovery", spare_disk, [this](io::Host& host, io::Turn&) {
-        discovery::Options found;
+      discovery(world, "discovery", spare_disk, [this](io::Host& host, io::Turn&) {
+        rq::discovery::Options found;
         for (const Node& node : nodes) found.brokers.insert(node.name + ":4151");
-        return std::make_unique<discovery::Discovery>(host, found);
+        return std::make_unique<rq::discovery::Discovery>(host, found);
       }) {
   for (Responses& responses : cached) {
     const std::string name = "cache-" + std::to_string(caches.size());
@@ -83,7 +83,7 @@ void ProxyScene::cure(Node& node, Ailment ailment) {
 
 // Discovery runs only for this, because its polls would take most of a drill's CPU time.
 ProxyScene::Responses ProxyScene::ask_discovery() {
-  discovery_.boot();
+  discovery.boot();
   pass(2'500);
   Responses responses;
   for (const char* path : {"/v1/publishers/head", "/v1/publishers", "/v1/brokers"}) {
@@ -91,7 +91,7 @@ ProxyScene::Responses ProxyScene::ask_discovery() {
     client.send(http_request("GET", path, "", {}));
     responses[path] = WebServer::document(replies(client, 200, "revision").body);
   }
-  discovery_.kill();
+  discovery.kill();
   return responses;
 }
 

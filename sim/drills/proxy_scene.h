@@ -50,10 +50,8 @@ class ProxyScene : public Scene {
   std::deque<WebServer> caches;
   std::array<Responses, 2> cached;
   ProgramProcess proxy;
-  Number ambiguous = 0;  // publishes that the drill has put in doubt
-
- private:
-  ProgramProcess discovery_;
+  ProgramProcess discovery;  // It runs only if a drill boots it.
+  Number ambiguous = 0;      // publishes that the drill has put in doubt
 };
 
 }  // namespace rq::sim::drills

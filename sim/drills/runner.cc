@@ -184,7 +184,9 @@ namespace rq::sim::drills {
   X(BrokerScene, a_limit_for_each_key_changes_under_work) \
   X(BrokerScene, a_subscription_ends_with_its_grant_but_outlasts_an_outage) \
   X(BrokerScene, a_cancellation_survives_a_power_loss_at_its_reply) \
-  X(BrokerScene, ticks_follow_local_time)
+  X(BrokerScene, ticks_follow_local_time) \
+  X(ProxyScene, a_move_keeps_limits_order_and_ticks) \
+  X(ProxyScene, a_move_stops_no_channel_for_long)
 // clang-format on
 
 #define RQ_DECLARE_DRILL(Stage, name) void name(Stage& s);

@@ -147,31 +147,6 @@ def test_a_topic_leaves_a_dead_home_when_the_file_changes(homed):
     assert sorted(until("a job arrives", lambda: receive(homed.proxies[0], "jobs", 1000)) for _ in range(4)) == [b"new"] * 2 + [b"old"] * 2
 
 
-def test_the_recipe_for_a_move_keeps_the_order(homed):
-    """The steps of docs/operations/homes.md, on Brokers that follow each other's Channels and pauses."""
-    for broker in homed.brokers:
-        broker.stop()
-        broker.restart({"node": {"discovery_urls": [homed.lookup]}})
-    homed.wait_for_brokers(3)
-    old, new, (producers, workers) = homed.home, homed.brokers[0], homed.proxies
-    bodies = [b"%d" % number for number in range(10)]
-    for body in bodies[:5]:
-        producers.post("/pub?topic=jobs", body)
-
-    new.create("jobs", "c")
-    new.post("/channel/pause?topic=jobs&channel=c")
-    homed.set_home(1)
-    until("all Brokers have the file", lambda: all(b'is_home{home="1"}' in broker.get("/metrics")[1] for broker in homed.brokers))
-    for body in bodies[5:]:
-        producers.post("/pub?topic=jobs", body)
-    until("discovery names both", lambda: len(homed.discoveries[0].listed("/lookup?topic=jobs")) == 2)
-    assert [receive(workers, "jobs", 10_000) for _ in range(5)] == bodies[:5] and receive(workers, "jobs", 500) is None
-    new.post("/channel/unpause?topic=jobs&channel=c")
-    old.post("/topic/delete?topic=jobs")
-    assert [receive(workers, "jobs", 10_000) for _ in range(5)] == bodies[5:]
-    assert homed.stored("jobs") == [5, None, None]
-
-
 @pytest.mark.gate
 def test_a_proxy_of_the_previous_release_finds_the_home(workspace, options):
     if not options.older:
