@@ -1502,7 +1502,9 @@ components:
         max_running: {type: integer, format: int64}
         max_running_per_key: {type: integer, format: int64}
         rate_per_key: {type: string}
-        limited_by: {type: string, description: The name of the limit that messages wait behind.}
+        limited_by: {type: string, description: 'The name of the limit that messages wait behind, or move.'}
+        move_waits_for: {type: string, enum: [jobs, topics_file, absent_broker, discovery]}
+        move_node_id: {type: integer, format: int64, description: The Broker whose jobs or topics file a move waits for.}
         blocked_keys: {type: integer, format: int64, description: Keys whose job has had at least three attempts.}
         waiting_for_key: {type: integer, format: int64, description: Messages that wait for their key.}
         key_blocker_id: {$ref: "#/components/schemas/MessageId"}
