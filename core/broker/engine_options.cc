@@ -4,6 +4,7 @@
 
 #include "core/broker/node/latency_text.h"
 #include "core/config/values.h"
+#include "core/storage/format/format_files.h"
 #include "core/storage/format/new_data.h"
 #include "core/storage/write/space_reserve.h"
 
@@ -21,6 +22,16 @@ static queue::KeepsDiscards discards_kept(const Config& config) {
   const bool has_flags_of_nsqd = !config.given_options.empty();
   return has_flags_of_nsqd && config.queue.max_delivery_attempts == 0 ? queue::KeepsDiscards::if_declared
                                                                       : queue::KeepsDiscards::always;
+}
+
+// The engine's limit is that of HTTP. Sessions hold DPUB and REQ to queue.max_defer_ms themselves. Below level 3, one delayed
+// message would keep all later segments on disk.
+static std::uint64_t longest_delay_ms(const Config& config) {
+  constexpr std::uint64_t kThirtyDaysMs = 30ull * 24 * 3'600'000;
+  const bool has_flags_of_nsqd = !config.given_options.empty();
+  const bool chosen = config.gives("queue.max_defer_ms") || config.queue.max_defer_ms != Config::Queue{}.max_defer_ms;
+  const bool compacts = config.storage.feature_level >= storage::kJournalLevel;
+  return compacts && !chosen && !has_flags_of_nsqd ? kThirtyDaysMs : config.queue.max_defer_ms;
 }
 
 queue::EngineOptions engine_options(const Config& config, const Process& process, WallTime now) {
@@ -50,7 +61,7 @@ queue::EngineOptions engine_options(const Config& config, const Process& process
   o.max_publish_workers = config.queue.max_publish_workers;
   o.publish_worker_idle_seconds = config.queue.publish_worker_idle_seconds;
   o.bootstrap_retention_seconds = config.queue.bootstrap_retention_seconds;
-  o.max_defer_ms = static_cast<std::int64_t>(config.queue.max_defer_ms);
+  o.max_defer_ms = static_cast<std::int64_t>(longest_delay_ms(config));
   o.message_timeout_ms = static_cast<std::int64_t>(config.queue.message_timeout_ms);
   o.max_message_timeout_ms = static_cast<std::int64_t>(config.queue.max_message_timeout_ms);
   o.node_delivery_inflight_bytes = config.limits.node_delivery_inflight_bytes;

@@ -3,6 +3,7 @@
 #include <bit>
 
 #include "core/diagnosis/diagnoser.h"
+#include "core/diagnosis/words.h"
 
 namespace rq::diagnosis {
 namespace {
@@ -59,6 +60,25 @@ std::optional<Finding> Diagnoser::judge_discovery() const {
                options_.kubernetes ? "status" : "");
 }
 
+// Names the Channel with the most delayed messages on this Broker, because each may keep it for weeks.
+static Text delays_held_by(std::string_view broker, std::span<const wire::MergedTopic> topics) {
+  std::uint64_t all = 0, most = 0;
+  std::string where;
+  for (const wire::MergedTopic& topic : topics) {
+    const auto owner = std::ranges::find(topic.owners, broker);
+    if (owner == topic.owners.end()) continue;
+    for (const wire::ChannelCounts& channel : topic.shares[static_cast<std::size_t>(owner - topic.owners.begin())]->channels) {
+      all += channel.deferred_count;
+      if (channel.deferred_count <= most) continue;
+      most = channel.deferred_count;
+      where = fmt::format("{}/{}", topic.name, channel.name);
+    }
+  }
+  if (all == 0) return {};
+  return say(", and waits for {} ({} in {})", "，目前在等待 {}（其中 {} 条在 {}）",
+             counted(all, "deferred message", "条延迟消息"), grouped(most), where);
+}
+
 std::optional<Finding> Diagnoser::judge_broker(const BrokerReport& broker) const {
   const std::string show_pods = options_.kubernetes ? "brokers" : "";
   if (broker.health == nullptr) {
@@ -77,9 +97,10 @@ std::optional<Finding> Diagnoser::judge_broker(const BrokerReport& broker) const
                  options_.kubernetes ? "rollout status" : undrain);
   if (health.draining && broker.name == options_.leaving)
     return about(broker, kWarning, "broker_draining",
-                 say("a scale-down removes it once it is empty; to keep it, label its Node again or raise maxBrokers or "
+                 say("a scale-down removes it once it is empty{}; to keep it, label its Node again or raise maxBrokers or "
                      "queue.replicas",
-                     "缩容会在它排空后将其移除；如需保留它，请重新为其节点添加标签，或调高 `maxBrokers` 或 `queue.replicas`"),
+                     "缩容会在它排空后将其移除{}；如需保留它，请重新为其节点添加标签，或调高 `maxBrokers` 或 `queue.replicas`",
+                     delays_held_by(broker.name, topics_)),
                  "status");
   if (health.draining)
     return about(broker, kWarning, "broker_draining",

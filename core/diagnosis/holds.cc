@@ -76,8 +76,7 @@ void Diagnoser::judge_gaps(const Topic& topic, const Channel& channel) {
     cure = say("a full volume lowers that limit, so free space there, or {}", "存储卷已满时该上限会降低，可以释放空间，或者{}",
                cure);
   if (delays)
-    cure = say("{}; a Topic with max_defer_seconds refuses delays from 90 % on",
-               "{}；设置了 max_defer_seconds 的 Topic 从 90% 起拒绝延迟发布", cure);
+    cure = say("{}; a Topic with long delays refuses delays from 90 % on", "{}；有长延迟的 Topic 从 90% 起拒绝延迟发布", cure);
   Text cause = say("delayed publishes cause {} and requeues {}", "延迟发布造成 {} 个，重新入队造成 {} 个", grouped(delay_gaps),
                    grouped(requeue_gaps));
   if (holder.counts != &counts)

@@ -200,7 +200,7 @@ paths:
         - name: defer
           in: query
           description: >-
-            The delay before the retry, in milliseconds, up to `queue.max_defer_ms` or the Topic's `max_defer_seconds`, whichever
+            The delay before the retry, in milliseconds, up to the Broker's limit (30 days by default) or the Topic's `max_defer_seconds`, whichever
             is longer. Beyond that it is shortened, and the response's header `X-RustQueue-Defer-Shortened` has the milliseconds
             that apply.
           schema: {type: integer, format: int64, minimum: 0}
@@ -1021,7 +1021,7 @@ components:
     Defer:
       name: defer
       in: query
-      description: The delay in milliseconds, at most the Topic's `max_defer_seconds`, or else `queue.max_defer_ms`.
+      description: The delay in milliseconds, at most the Topic's `max_defer_seconds`, or else the Broker's limit, which is 30 days by default.
       schema: {type: integer, format: int64}
     Key:
       name: key
@@ -1244,7 +1244,7 @@ components:
         beyond_retention: {type: boolean, description: Some are so old that they will become dead letters.}
         overfills: {type: boolean, description: "They do not fit the size limit, so the rewind would be refused."}
         fits_since_ms: {type: integer, format: int64, description: The earliest time that fits.}
-        long_delays: {type: boolean, description: "The Topic allows long delays, while a rewind selects by publish time."}
+        long_delays: {type: boolean, description: "The Topic has long delays, while a rewind selects by publish time."}
     Whereabouts:
       type: object
       required: [id, status, has_topic, channels]

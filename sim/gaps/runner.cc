@@ -119,7 +119,8 @@ class Week {
 
   void judge_refusal(const std::string& topic, const std::string& answer) {
     scene_.has(answer, "DPUB too many delayed messages", "a refusal");
-    scene_.expect(topic.starts_with("reminders"), "refusals only where max_defer_seconds is declared");
+    if (topic == "hog" && plan_.hog == Plan::undeclared_delays) return;  // It offers more than the whole budget.
+    scene_.expect(topic.starts_with("reminders"), "refusals only where there are long delays");
     ++result_.figures.counts["refused"];
     const Number peak = most_gaps_from(oldest_forecast());
     Number pending = 0;

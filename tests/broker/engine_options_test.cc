@@ -88,6 +88,7 @@ TEST(EngineOptions, EveryKeyReachesItsOptionAndNoOther) {
   const std::vector<std::string> defaults = all(engine_options(Config{}, {}));
   for (const std::string_view key : config_keys()) {
     Config config;
+    config.given_keys = {"queue.max_defer_ms"};  // Otherwise the feature level decides its default.
     change(find_config_key(key)->slot(config));
     const std::vector<std::string> values = all(engine_options(config, {}));
     for (std::size_t i = 0; i < values.size(); ++i) {

@@ -65,7 +65,7 @@ def test_rule_10_a_publish_retries_only_what_may_pass(start):
     rig.relay.mistreat("pub", CUT, 429, 503, 502, LOSE_RESPONSE)
     id = producer.value("publish", bodies=[b"twice"])
     assert len(rig.relay.requests("pub")) == 6 and [each["id"] for each in waiting(rig)][1:] == [id]
-    refused = producer.call("publish", bodies=[b"too late"], delay=10 ** 6)
+    refused = producer.call("publish", bodies=[b"too late"], delay=10 ** 7)
     assert (refused["status"], refused["code"], len(rig.relay.requests("pub"))) == (400, "INVALID_DEFER", 7)
     assert "max_defer_seconds" in refused["error"]
 

@@ -14,7 +14,7 @@ TEST(Delays, ATopicsLimitAppliesToItsPublishesAlone) {
   DeclaredBroker b(kReminders, 3);
   EXPECT_EQ(b.post("/pub?topic=t&defer=2592000000", "x"), "200");
   EXPECT_NE(b.h.http("POST", "/pub?topic=t&defer=2592000001", "x").body.find("max_defer_seconds"), std::string::npos);
-  EXPECT_EQ(b.post("/pub?topic=other&defer=3600001", "x"), "400 INVALID_DEFER");
+  EXPECT_EQ(DeclaredBroker(kReminders, 2).post("/pub?topic=other&defer=3600001", "x"), "400 INVALID_DEFER");
   Client& producer = b.h.connect();
   producer.dpub("t", 30 * kDayMs, "x");
   EXPECT_EQ(producer.answer().payload, "OK");
@@ -28,6 +28,36 @@ TEST(Delays, ATopicsLimitAppliesToItsPublishesAlone) {
   EXPECT_TRUE(consumer.message());
   EXPECT_EQ(b.logged("topics_file_doubtful"), 0u);
   EXPECT_EQ(DeclaredBroker(kReminders, 2).logged("keeps all later segments"), 1u);
+}
+
+TEST(Delays, OverHttpThirtyDaysNeedNoDeclarationWhileNsqKeepsItsHour) {
+  DeclaredBroker b("[[topics]]\nname = 'short'\nmax_defer_seconds = 60", 3);
+  EXPECT_EQ(b.post("/pub?topic=t&defer=2592000000", "x"), "200");
+  EXPECT_EQ(b.post("/pub?topic=t&defer=2592000001", "x"), "400 INVALID_DEFER");
+  EXPECT_EQ(b.post("/pub?topic=short&defer=60001", "x"), "400 INVALID_DEFER");
+  Client& producer = b.h.connect();
+  producer.dpub("t", 3'600'001, "x");
+  EXPECT_EQ(producer.answer().payload, "E_INVALID DPUB timeout 3600001 out of range 0-3600000");
+  DeclaredBroker chosen("", 3, [](broker::Config& c) { c.given_keys.emplace_back("queue.max_defer_ms"); });
+  EXPECT_EQ(chosen.post("/pub?topic=t&defer=3600001", "x"), "400 INVALID_DEFER");
+}
+
+TEST(Delays, AnHttpWorkersRetryWaitsADayWithoutADeclaration) {
+  for (const char* counts : {"true", "false"}) {
+    DeclaredBroker b("[[topics]]\nname = 't'\nchannels = ['c']", 3, [](broker::Config& c) { c.queue.http_consumers = true; });
+    b.publish("t", 1, 1);
+    const auto receive = [&] { return b.h.http("POST", "/v1/receive?topic=t&channel=c&wait=0"); };
+    const std::string receipt(receive().header("x-rustqueue-receipt"));
+    const HttpReply reply =
+        b.h.http("POST", "/v1/requeue?topic=t&channel=c&defer=86400000&receipt=" + receipt + "&attempt=" + counts);
+    EXPECT_EQ(reply.status, 200) << reply.body;
+    EXPECT_EQ(reply.header("x-rustqueue-defer-shortened"), "");
+    for (const auto& [hours, status] : {std::pair{23, 204}, std::pair{1, 200}}) {
+      b.h.process().wall_offset_ns += hours * 3'600 * kSecond;
+      b.h.run_for(1'000);
+      EXPECT_EQ(receive().status, status) << hours;
+    }
+  }
 }
 
 TEST(Delays, OneBeyondTheTtlIsAcceptedCountedAndLogged) {
@@ -132,6 +162,34 @@ TEST(Delays, NearTheLimitOnGapsOnlyDelayedPublishesAreRefusedAlsoWhileTheConsume
     for (const char* channel : {"c", "d"}) EXPECT_EQ(std::ssize(drain(b.h, "t", channel)), accepted);
     EXPECT_EQ(b.post("/pub?topic=t&defer=86400000", "0"), "200");
   }
+}
+
+TEST(Delays, ATopicThatDeclaresNoneIsGuardedOnceItHasALongOne) {
+  DeclaredBroker b("[[topics]]\nname = 't'\nchannels = ['c', 'd']", 3, few_gaps);
+  const auto offer = [&](int first, int last) {
+    int accepted = 0;
+    for (int number = first; number <= last; ++number) {
+      accepted += b.post("/pub?topic=t&defer=86400000", "0") == "200";
+      b.publish("t", number, number);
+    }
+    return accepted;
+  };
+  EXPECT_NEAR(offer(1, 120), 82, 2);
+  ASSERT_TRUE(b.h.restart());
+  EXPECT_LE(offer(121, 150), 10);  // A few pass while it reads the stored ones.
+  EXPECT_EQ(b.consume("t", "c"), "1-150");
+}
+
+TEST(Delays, DoctorNamesThoseThatHoldUpAScaleDown) {
+  DeclaredBroker b(kReminders, 3);
+  b.post("/mpub?topic=t&defer=86400000", "x\ny");
+  b.post("/v1/drain", R"({"enabled":true})");
+  diagnosis::Examination examination;
+  examination.add("b", bytes_of(b.h.http("GET", "/v1/observe").body));
+  const auto findings = examination.findings({.kubernetes = true, .leaving = "b"});
+  const auto leaving = std::ranges::find(findings, "broker_draining", &diagnosis::Finding::code);
+  ASSERT_NE(leaving, findings.end());
+  EXPECT_TRUE(leaving->detail.contains("waits for 4 deferred messages (2 in t/c)")) << leaving->detail;
 }
 
 TEST(Delays, StoredOnesCountAfterARestartAlthoughNobodyAsksForStatistics) {

@@ -35,8 +35,8 @@ def add_backlog(test: Any, name: str) -> None:
 
 
 def need_long_delay(test: Any, status: int) -> None:
-    found = [test.clients.ask(url(broker, "/pub?topic=later&defer=172800000"), "POST", body="x")[0] for broker in BROKERS]
-    need(found == [status] * 3, "a delay of two days gets %s" % found)
+    found = [test.clients.ask(url(broker, "/pub?topic=later&defer=691200000"), "POST", body="x")[0] for broker in BROKERS]
+    need(found == [status] * 3, "a delay of eight days gets %s" % found)
 
 
 def install_release(test: Any, brokers: int, values: dict[str, Any], is_older: bool = False) -> None:
@@ -116,10 +116,10 @@ def wrong_key(test: Any) -> None:
 
 @row("U4", "a key of brokerConfig takes effect on every Broker", machine=True)
 def right_key(test: Any) -> None:
-    need_long_delay(test, 400)
+    need_long_delay(test, 200)
     paste(test, "Broker settings")
     runs(test, NEWER)
-    need_long_delay(test, 200)
+    need_long_delay(test, 400)
 
 
 @row("U5", "the manual's commands roll it back, and nothing is missing", machine=True)

@@ -96,6 +96,6 @@ def test_a_delayed_batch_and_a_shortened_requeue_get_what_their_responses_say(sh
     assert server.post("/pub?topic=orders&delay=600000", b"never", want=None)[0] == 400
     jobs = receive(server, max=10)
     assert [job.body for job in jobs] == [b"now"]
-    status, body, headers = post(server, "requeue", receipt=jobs[0].receipt, defer=86_400_000)
-    assert (status, body, headers["X-RustQueue-Defer-Shortened"]) == (200, b"OK", "3600000")
+    status, body, headers = post(server, "requeue", receipt=jobs[0].receipt, defer=31 * 86_400_000)
+    assert (status, body, headers["X-RustQueue-Defer-Shortened"]) == (200, b"OK", str(30 * 86_400_000))
     assert receive(server, wait=100) == [] and shop.total("depth") == 3

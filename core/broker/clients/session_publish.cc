@@ -95,7 +95,10 @@ void Session::run_publish_line(Kind kind, Now now) {
     const auto defer = nsq::parse_number(command.params[1]);
     if (!defer)
       return fail_request(publish_to(topic), fmt::format("E_INVALID DPUB could not parse timeout {}", command.params[1]), now);
-    const auto most = static_cast<std::uint64_t>(env_.engine.defer_ms_max(topic));
+    const declared::Entry* entry = env_.engine.declarations().find(topic, env_.config.queue.dead_letter_suffix);
+    const std::uint64_t most = entry != nullptr && entry->max_defer_seconds > 0
+                                   ? static_cast<std::uint64_t>(env_.engine.defer_ms_max(topic))
+                                   : env_.config.queue.max_defer_ms;
     if (*defer > most) {
       std::string text = fmt::format("E_INVALID DPUB timeout {} out of range 0-{}", *defer, most);
       return fail_request(publish_to(topic), {std::move(text), "queue.max_defer_ms,max_defer_seconds"}, now);

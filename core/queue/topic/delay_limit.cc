@@ -13,6 +13,7 @@ namespace {
 // Beside a large holder, small Topics together get this part of the budget for further delays. That pauses neither a Topic that
 // has accepted all it may, nor themselves if the large holder grows to the whole budget.
 constexpr std::uint64_t kSmallTopicsParts = 32;
+constexpr std::int64_t kShortDelayMsMax = 3'600'000;
 
 // A Topic whose gaps are far from any limit has next to no sample.
 std::int64_t sample_weight(const GapBudget& budget) {
@@ -35,16 +36,19 @@ DelayLimit::~DelayLimit() {
   if (listed_) std::erase(shared_.large_forecasts, this);
 }
 
-bool DelayLimit::applies() const {
+bool DelayLimit::has_long_delays() const {
   const declared::Entry* entry = topic_.declared.entry();
-  return topic_.disk() != nullptr && entry != nullptr && entry->max_defer_seconds > 0;
+  return met_long_delay_ || (entry != nullptr && entry->max_defer_seconds > 0);
 }
+
+bool DelayLimit::applies() const { return topic_.disk() != nullptr && has_long_delays(); }
 
 void DelayLimit::on_published(storage::Range positions, WallTime due, Now now) {
   if (applies()) order_.add(published_, positions, due, now.wall);
 }
 
 void DelayLimit::on_read(Position position, WallTime due, Now now) {
+  met_long_delay_ = met_long_delay_ || due.ms() - now.wall.ms() > kShortDelayMsMax;
   if (applies()) order_.add(read_, {position, position}, due, now.wall);
 }
 
@@ -62,7 +66,8 @@ bool DelayLimit::admit_gaps(std::uint64_t gaps, Now now) {
   return true;
 }
 
-bool DelayLimit::admit(Now now) {
+bool DelayLimit::admit(std::int64_t delay_ms, Now now) {
+  met_long_delay_ = met_long_delay_ || delay_ms > kShortDelayMsMax;
   if (!applies()) return true;
   if (admissions_left_ == 0 || now.mono >= look_at_) look(now);
   if (percent_ < kRefusedFromPercent) {

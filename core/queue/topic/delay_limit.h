@@ -1,5 +1,6 @@
 // Keeps long delays from stopping a Topic's Channels. Each delayed message between finished ones is a gap until it is due, and a
-// Channel at its GapLimit delivers nothing new. Near that limit, a Topic that declares max_defer_seconds refuses further delays.
+// Channel at its GapLimit delivers nothing new. Near that limit, a Topic with long delays refuses further ones. That is one
+// that declares max_defer_seconds, or has had a delay of more than an hour since the Broker started.
 //
 //  I1 Nothing is dropped. Delayed publishes are refused first. Cancels that open a gap are refused later, in every Topic.
 //  I2 The delayed messages that a Channel has yet to reach count too, or it would stop while it catches up.
@@ -27,7 +28,8 @@ class DelayLimit {
   DelayLimit(const DelayLimit&) = delete;
   DelayLimit& operator=(const DelayLimit&) = delete;
 
-  bool admit(Now now);                           // a delayed publish
+  bool has_long_delays() const;
+  bool admit(std::int64_t delay_ms, Now now);    // a delayed publish
   bool admit_gaps(std::uint64_t gaps, Now now);  // that a cancel would open in a Channel
   void on_published(storage::Range positions, WallTime due, Now now);
   void on_read(Position position, WallTime due, Now now);  // one from before the start
@@ -53,6 +55,7 @@ class DelayLimit {
   DueOrder::Series published_, read_;
   WallTime peak_at_{};
   std::uint64_t peak_bytes_ = 0;
+  bool met_long_delay_ = false;
   bool listed_ = false;                // in Shared::large_forecasts
   std::uint64_t percent_ = 0;          // the highest that the last look has found
   std::uint64_t admissions_left_ = 0;  // until the next look

@@ -101,7 +101,7 @@ bool Publisher::publish_one(Publish& request, Now now) {
   if (const Admission admission = request.naming ? admit_names(request, now) : Admission::goes_on;
       admission != Admission::goes_on)
     return admission == Admission::answered;
-  if (request.delay_ms > 0 && !topic_.delays.admit(now)) {
+  if (request.delay_ms > 0 && !topic_.delays.admit(request.delay_ms, now)) {
     refuse(request, {Code::topic_full, "too many delayed messages", Limit::delays});
     return true;
   }

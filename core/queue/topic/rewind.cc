@@ -59,10 +59,7 @@ bool Rewind::locate(const Shared& shared, Topic& topic, Now now) {
   if (position <= log.deliverable() && log.find(position, first) == Lookup::loading) return false;
   const bool as_asked = result.complete && request.since_ms > 0;
   result.reached_ms = static_cast<std::uint64_t>(std::max(request.since_ms, as_asked ? 0 : first.timestamp_ns / kMillisecond));
-  constexpr std::int64_t kShortDelayMsMax = 3'600'000;
-  const declared::Entry* entry = topic.declared.entry();
-  const bool long_delays = (entry != nullptr && entry->max_defer_seconds > 0) || shared.options.max_defer_ms > kShortDelayMsMax;
-  result.long_delays = long_delays && *after > 0;
+  result.long_delays = topic.delays.has_long_delays() && *after > 0;
   const DeadLetterSettings& letters = shared.options.dead_letters;
   result.beyond_retention = !topic.policy().ttl_discard &&
                             dead_letter_cause(letters, topic.name(), 0, first.timestamp_ns, now.wall) == DeadLetterCause::age;

@@ -12,7 +12,7 @@ from tests.support.web import Site
 AT_ONCE = 8
 ONE_BY_ONE = {"stats", "config", "tls stats", "auth stats"}
 RUNS = 3
-NSQ_SIZES = {"queue": {"max_message_bytes": 1048576}, "limits": {"max_body_bytes": 5242880}}
+NSQ_SIZES = {"queue": {"max_message_bytes": 1048576, "max_defer_ms": 3600000}, "limits": {"max_body_bytes": 5242880}}
 
 
 def authorize(method, path, query, body):

@@ -26,7 +26,7 @@ def configuration(name, site):
     """(configuration of this Broker, flags of nsqd)."""
     page = {"security": {"http_origins": ["http://o"]}}  # Some requests have this Origin, which nsqd ignores.
     if name == "small":
-        return ({**page, "queue": {"max_message_bytes": 1000}, "limits": {"max_body_bytes": 5000, "max_rdy_count": 20}}, "-max-msg-size 1000 -max-body-size 5000 -max-rdy-count 20".split())
+        return ({**page, "queue": {"max_message_bytes": 1000, "max_defer_ms": 3600000}, "limits": {"max_body_bytes": 5000, "max_rdy_count": 20}}, "-max-msg-size 1000 -max-body-size 5000 -max-rdy-count 20".split())
     if name == "auth":
         return pairs.asking(site.address)
     return {**page, **pairs.NSQ_SIZES}, []
