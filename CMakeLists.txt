@@ -167,7 +167,8 @@ rq_part(stray_variables services/program/stray_variables.cc base)
 rq_part(command_line services/program/command_line.cc stray_variables)
 rq_part(lists services/program/lists.cc base)
 rq_part(zones services/program/zones.cc io)
-rq_part(toml "services/program/topics_file.cc;services/program/users_file.cc;services/program/toml.cc" declared users zones)
+rq_part(toml "services/program/topics_file.cc;services/program/topics_sources.cc;services/program/users_file.cc;services/program/toml.cc"
+        declared users zones)
 # Where a program finds its API server. Only those that ask one are linked with it, and so with a reader of YAML.
 rq_part(kubeconfig "services/program/kube_config.cc;services/program/kube_exec.cc;services/program/kube_file.cc;services/program/kube_proxy.cc"
         kube)
@@ -236,7 +237,7 @@ rq_program(rustqueue-discovery rustqueue-discovery_options server)
 rq_program(rustqueue-proxy rustqueue-proxy_options server)
 rq_program(rustqueue-console rustqueue-console_options server)
 rq_program(rustqueue-operator rustqueue-operator_options server)
-rq_program(rustqueuectl rustqueuectl_options declared run kubeconfig)
+rq_program(rustqueuectl rustqueuectl_options toml run kubeconfig)
 rq_program(rustqueue-bench bench run command_line)
 rq_program(rustqueue-ledger bench server)
 if(RQ_FAULT_INJECTION)

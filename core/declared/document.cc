@@ -15,6 +15,7 @@
 #include "core/base/json_writer.h"
 #include "core/base/quantities.h"
 #include "core/declared/schedule.h"
+#include "core/declared/sources.h"
 #include "core/nsq/names.h"
 
 namespace rq::declared {
@@ -52,19 +53,12 @@ Defect defect_of_name(std::string_view name, bool may_be_prefix) {
   return fmt::format("expected 1 to 64 of A-Z a-z 0-9 . _ -{}", may_be_prefix ? ", with * only at the end" : "");
 }
 
-// Otherwise every Broker would apply them, and a scale-up would multiply a limit or a tick.
-Defect defect_without_home(const Entry& entry) {
-  constexpr std::string_view kFix = "needs a home for the Topic, such as home = 1, or each Broker would apply it separately";
-  if (!entry.schedule.empty()) return fmt::format("its schedule {}", kFix);
-  if (entry.unique_seconds) return fmt::format("a window for unique IDs {}", kFix);
-  for (const Channel& channel : entry.channels)
-    if (channel.has_limit()) return fmt::format("the limit of Channel \"{}\" {}", channel.name, kFix);
-  return std::nullopt;
-}
+enum class Scope : std::uint8_t { whole, one_of_several };
 
 class EntryReader {
  public:
-  EntryReader(const Reading& reading, std::vector<std::string>& warnings) : reading_(reading), warnings_(warnings) {}
+  EntryReader(const Reading& reading, Scope scope, std::vector<std::string>& warnings)
+      : reading_(reading), scope_(scope), warnings_(warnings) {}
 
   // `label` says where the list stands.
   template <class Owner>
@@ -147,9 +141,7 @@ class EntryReader {
   Defect finish_entry(const std::string& place, Entry& entry) {
     if (entry.overflow != Overflow::refuse && entry.max_backlog_bytes == 0)
       warn(place + ": overflow has no effect without a size limit");
-    entry.on_dev_broker = reading_.dev;
-    if (reading_.dev) entry.home = 0;
-    const Defect defect = entry.has_home() ? std::nullopt : defect_without_home(entry);
+    const Defect defect = entry.has_home() || scope_ == Scope::one_of_several ? std::nullopt : defect_without_home(entry);
     return defect ? Defect(fmt::format("{}: home is missing: {}", place, *defect)) : std::nullopt;
   }
 
@@ -214,29 +206,23 @@ class EntryReader {
   }
 
   const Reading& reading_;
+  const Scope scope_;
   std::vector<std::string>& warnings_;
   const Value* at_ = nullptr;
 };
 
-std::expected<Document, RootError> read_document(const Value& list, const Reading& reading) {
+std::expected<Document, RootError> read_document(const Value& list, const Reading& reading, Scope scope) {
   Document document;
   std::vector<Entry> entries;
-  EntryReader reader(reading, document.warnings);
+  EntryReader reader(reading, scope, document.warnings);
   if (Defect defect = reader.read_list(list, "topics", entry_settings(), entries))
     return std::unexpected(RootError{std::move(*defect), reader.at()});
   document.declarations = Declarations(std::move(entries));
+  if (reading.dev && scope == Scope::whole) document.declarations = on_dev_broker(document.declarations);
   return document;
 }
 
-}  // namespace
-
-Parsed read_entries(const boost::json::value& list, const Reading& reading) {
-  auto document = read_document(list, reading);
-  if (!document) return std::unexpected(std::move(document.error().text));
-  return std::move(*document);
-}
-
-std::expected<Document, RootError> read_file_root(const boost::json::value& root, const Reading& reading) {
+std::expected<Document, RootError> read_root(const Value& root, const Reading& reading, Scope scope) {
   const auto refuse = [](const Value& at, std::string text) { return std::unexpected(RootError{std::move(text), &at}); };
   for (const auto& member : root.as_object())
     if (member.key() != "topics")
@@ -246,7 +232,33 @@ std::expected<Document, RootError> read_file_root(const boost::json::value& root
   // A template that has failed leaves such a file, which must not lift every limit.
   if (topics == nullptr) return refuse(root, "it is empty; write topics = [] to declare no Topics");
   if (topics->is_object()) return refuse(*topics, "topics: each entry begins with [[topics]], not [topics]");
-  return read_document(*topics, reading);
+  return read_document(*topics, reading, scope);
+}
+
+}  // namespace
+
+// Otherwise every Broker would apply them, and a scale-up would multiply a limit or a tick.
+std::optional<std::string> defect_without_home(const Entry& entry) {
+  constexpr std::string_view kFix = "needs a home for the Topic, such as home = 1, or each Broker would apply it separately";
+  if (!entry.schedule.empty()) return fmt::format("its schedule {}", kFix);
+  if (entry.unique_seconds) return fmt::format("a window for unique IDs {}", kFix);
+  for (const Channel& channel : entry.channels)
+    if (channel.has_limit()) return fmt::format("the limit of Channel \"{}\" {}", channel.name, kFix);
+  return std::nullopt;
+}
+
+Parsed read_entries(const boost::json::value& list, const Reading& reading) {
+  auto document = read_document(list, reading, Scope::whole);
+  if (!document) return std::unexpected(std::move(document.error().text));
+  return std::move(*document);
+}
+
+std::expected<Document, RootError> read_file_root(const boost::json::value& root, const Reading& reading) {
+  return read_root(root, reading, Scope::whole);
+}
+
+std::expected<Document, RootError> read_source_root(const boost::json::value& root, const Reading& reading) {
+  return read_root(root, reading, Scope::one_of_several);
 }
 
 void warn_of_delays(Document& document, std::uint64_t feature_level) {

@@ -20,7 +20,7 @@ struct Reading {
   enum class Spelling : std::uint8_t { file, object };  // Setting::key, or Setting::field
   Spelling spelling = Spelling::file;
   std::uint64_t backlog_bytes_min = kBacklogBytesMin;
-  bool dev = false;                  // `rustqueued --dev` is every Topic's home, so `home` is neither required nor kept.
+  bool dev = false;                  // `rustqueued --dev` is every Topic's home, so `home` is required but not kept.
   const io::Zones* zones = nullptr;  // Without them, a schedule with a time zone is refused.
 };
 

@@ -18,7 +18,8 @@ constexpr Setting<Owner> numeric_setting(std::string_view key, std::string_view 
 
 constexpr Setting<Entry> kEntrySettings[] = {
     {"name", "name", Kind::name,
-     "The Topic's name, or a prefix that ends in *. The exact name wins, and then the longest prefix. Entries do not merge."},
+     "The Topic's name, or a prefix that ends in *. The exact name wins, and then the longest prefix. Only entries of different "
+     "files merge."},
     numeric_setting<Entry, &Entry::max_backlog_bytes>("max_backlog_bytes", "maxBacklogBytes", Kind::size,
                                                       "The most bytes that the Topic's unfinished messages may have on each "
                                                       "Broker, such as 10GiB. It is at least 8MiB. Without it "

@@ -5,7 +5,9 @@
 #include <boost/json/value.hpp>
 
 #include "core/base/text_file.h"
+#include "core/declared/sources.h"
 #include "services/program/toml.h"
+#include "services/program/topics_sources.h"
 #include "services/program/zones.h"
 
 namespace rq::service {
@@ -65,16 +67,16 @@ std::string syntax_error(std::string_view text, const toml::parse_error& error) 
       follows_a_list ? "topics is already set; remove topics = [] when you add an entry" : explain_toml_error(text, error));
 }
 
-}  // namespace
+using RootReader = decltype(&declared::read_file_root);
 
-declared::Parsed parse_topics_text(std::string_view text, const declared::Reading& reading) {
+declared::Parsed parse_one_file(std::string_view text, const declared::Reading& reading, RootReader read_root) {
   const auto decoded = utf8_text(text);
   if (!decoded) return std::unexpected(fmt::format("it {}", decoded.error()));
   text = *decoded;
   try {
     const toml::table table = parse_toml_text(text);
     const boost::json::value root = json_of_toml(table);
-    auto document = declared::read_file_root(root, reading);
+    auto document = read_root(root, reading);
     if (document) return std::move(*document);
     const auto& [error, at] = document.error();
     const toml::source_index line = line_of_value(table, root, at);
@@ -82,6 +84,38 @@ declared::Parsed parse_topics_text(std::string_view text, const declared::Readin
   } catch (const toml::parse_error& error) {
     return std::unexpected(syntax_error(text, error));
   }
+}
+
+declared::Parsed parse_directory(const declared::Directory& directory, const declared::Reading& reading) {
+  // A volume that isn't mounted yet must not lift every limit.
+  if (directory.files.empty()) return std::unexpected("it has no .toml file; add one with topics = [] to declare no Topics");
+  declared::Document whole;
+  std::vector<declared::SourceFile> files;
+  for (const auto& [name, text] : directory.files) {
+    declared::Parsed parsed = parse_one_file(text, reading, &declared::read_source_root);
+    if (!parsed) return std::unexpected(fmt::format("{}: {}", name, parsed.error()));
+    for (const std::string& warning : parsed->warnings)
+      if (whole.warnings.size() < declared::Document::kWarningsMax)
+        whole.warnings.push_back(fmt::format("{}: {}", name, warning));
+    files.push_back({name, std::move(parsed->declarations)});
+  }
+  std::vector<const declared::SourceFile*> all;
+  for (const declared::SourceFile& file : files) all.push_back(&file);
+  auto merged = declared::merge_files(std::move(all), directory.dead_letter_suffix);
+  if (!merged) return std::unexpected(merged.error().front().text);
+  whole.declarations = reading.dev ? declared::on_dev_broker(merged->declarations) : std::move(merged->declarations);
+  return whole;
+}
+
+}  // namespace
+
+declared::Parsed parse_topics_text(std::string_view text, const declared::Reading& reading) {
+  const std::optional<declared::Directory> directory = declared::Directory::unpack(text);
+  return directory ? parse_directory(*directory, reading) : parse_one_file(text, reading, &declared::read_file_root);
+}
+
+declared::Parsed parse_topics_source(std::string_view text) {
+  return parse_one_file(text, {.zones = &real_zones()}, &declared::read_source_root);
 }
 
 declared::Parsed parse_topics_file(std::string_view text) { return parse_topics_text(text, {.zones = &real_zones()}); }

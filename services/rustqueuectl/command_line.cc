@@ -258,6 +258,7 @@ std::variant<CtlLine, int> parse_ctl_line(std::string_view program, std::vector<
     return 0;
   }
   if (words.generate.wanted()) return CtlLine{.command = {}, .generate = words.generate};
+  if (!words.check.paths.empty()) return CtlLine{.command = {}, .check = words.check};
   for (const char* flag : {"--brokers", "--lookup"})  // NSQ's tools add up such flags, but here one overrides that of an alias.
     if (app.count(flag) > 1)
       std::cerr << "Warning: only the last " << flag << " is used. Separate several addresses by commas.\n";

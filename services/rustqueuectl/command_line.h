@@ -26,6 +26,12 @@ struct NewCredentials {
   bool wanted() const { return !user.name.empty() || !secret_file.empty(); }
 };
 
+// The arguments of `check-topics`.
+struct TopicsCheck {
+  std::vector<std::string> paths{};
+  bool strict = false;
+};
+
 struct CtlLine {
   ctl::Command command;
   bool name_space_given = false;  // otherwise the context has it
@@ -33,6 +39,7 @@ struct CtlLine {
   std::optional<http::Url> server{};  // instead of these
   SecretFiles files{};
   NewCredentials generate{};    // instead of the command
+  TopicsCheck check{};          // likewise
   bool ids_from_input = false;  // Standard input has further ids for `command.ids`.
   bool names_target = false;    // A flag or a variable says something about the cluster, if only with an empty value.
   bool json_log = false;        // of a worker

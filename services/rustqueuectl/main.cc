@@ -12,6 +12,7 @@
 #include "core/ctl/ctl.h"
 #include "services/program/kube_config.h"
 #include "services/program/run.h"
+#include "services/rustqueuectl/check_topics.h"
 #include "services/rustqueuectl/command_line.h"
 #include "services/rustqueuectl/completion.h"
 #include "services/rustqueuectl/credentials.h"
@@ -108,6 +109,7 @@ int generate(const service::NewCredentials& asked) {
 
 int run(const service::CtlLine& line) {
   if (line.generate.wanted()) return generate(line.generate);
+  if (!line.check.paths.empty()) return service::check_topics(line.check);
   const std::vector<std::string>& worker = line.command.program;
   const auto fail = [&](const std::string& why) {
     return line.command.action == ctl::Action::consume ? service::fail_in_log(why, line.json_log) : service::fail(why);

@@ -78,6 +78,13 @@ void add_users(UsageBuilder& usage, CLI::App& app, NewCredentials& asked) {
   usage.add_examples(secret, "new-secret billing-2.secret");
 }
 
+void add_topics_check(UsageBuilder& usage, CLI::App& app, TopicsCheck& asked) {
+  CLI::App* check = app.add_subcommand("check-topics", "Check topics files as a Broker or the operator would, without a cluster");
+  check->add_option("PATH", asked.paths, "Files or directories, which are merged")->type_name("")->required()->check(not_blank());
+  check->add_flag("--strict", asked.strict, "Also fail on a warning");
+  usage.add_examples(check, "check-topics topics.toml\ncheck-topics shop/topics.toml billing/topics.toml   # do they conflict?");
+}
+
 void add_global(CLI::App& app, CtlWords& words) {
   const auto text = [&](const char* flag, std::string& value, const char* what, const char* type) {
     return app.add_option(flag, value, what)->type_name(type)->take_last();
@@ -110,7 +117,7 @@ void group_commands(CLI::App& app) {
   const std::pair<const char*, std::vector<const char*>> groups[] = {
       {"Look at the cluster", {"doctor", "topics", "brokers", "clients", "stats", "scrub"}},
       {"Work with messages", {"pub", "consume", "tail", "peek", "find", "cancel", "dead-letters", "keys"}},
-      {"Change Topics, Channels and Brokers", {"topic", "channel", "drain"}},
+      {"Change Topics, Channels and Brokers", {"topic", "channel", "drain", "check-topics"}},
       {"Manage users", {"users", "new-user", "new-secret"}},
       {"Operate on Kubernetes", {"status", "rollout", "maintenance", "storage"}},
       {"Other commands", {"help", "version", "completion"}}};
@@ -196,6 +203,7 @@ void describe_usage(CLI::App& app, CtlWords& words) {
       usage.command(&app, "scrub", Action::scrub, "Verify the checksums of each Broker's sealed segments (no timeout)", "scrub"));
   add_queue_commands(usage, app, words);
   add_users(usage, app, words.generate);
+  add_topics_check(usage, app, words.check);
 
   CLI::App* maintenance =
       usage.command(&app, "maintenance", Action::maintenance_begin, "Empty a Broker for maintenance, or return it to service",

@@ -25,6 +25,7 @@ struct CtlWords {
   std::string brokers{}, lookup{};
   SecretFiles files{};
   NewCredentials generate{};
+  TopicsCheck check{};
   std::string ttl{}, defer{}, grace{}, interval{};  // durations
   std::string proxies{};
   std::string since{};  // of --to and --from

@@ -9,6 +9,7 @@
 #include "core/config/values.h"
 #include "core/io/token_file.h"
 #include "services/program/topics_file.h"
+#include "services/program/topics_sources.h"
 #include "services/program/users_file.h"
 #include "services/rustqueued/config_file.h"
 
@@ -52,7 +53,7 @@ std::expected<std::vector<std::string>, std::string> check_topics_file(const bro
     if (!config.in_pod) return std::unexpected(fmt::format("topics file {}: {}", path, broker::kTopicsFileMissing));
     return std::vector{fmt::format("topics file {} does not exist, and counts as empty", path)};
   }
-  const auto text = read_text(path, "topics file", declared::kFileBytesMax);
+  const auto text = read_topics({path}, config.queue.dead_letter_suffix);
   if (!text) return std::unexpected(text.error());
   declared::Parsed parsed = topics_parser_of(config)(*text);
   if (!parsed) return std::unexpected(fmt::format("topics file {}: {}", path, parsed.error()));

@@ -64,9 +64,9 @@ def test_the_file_of_a_guide_limits_its_channel(workspace, page):
     assert f'rate = "{sender["rate"]}"' in text and broker.metric("rustqueue_topics_file_doubtful") == 0
 
 
-def test_a_limit_needs_a_home_except_under_dev(workspace):
+def test_a_limit_needs_a_home_also_under_dev(workspace):
     path = workspace.file("topics.toml", '[[topics]]\nname = "sms"\nchannels = [{ name = "sender", rate = "5/s" }]\n')
     config = workspace.file("broker.toml", f'[queue]\ntopics_file = "{path}"\n')
     refused = workspace.run("rustqueued", "--check-config", "--config", config, name="plain")
     assert refused.wait() == 1 and 'home is missing: the limit of Channel "sender" needs a home' in refused.output()
-    assert workspace.run("rustqueued", "--dev", "--check-config", "--config", config, name="dev").wait() == 0
+    assert workspace.run("rustqueued", "--dev", "--check-config", "--config", config, name="dev").wait() == 1

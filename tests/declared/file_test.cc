@@ -91,9 +91,10 @@ TEST(TopicsText, AnErrorNamesTheEntryAndTheKey) {
   EXPECT_EQ(error_of("\xff\xfe["), "it is not UTF-8 text; save it as UTF-8");
 }
 
-TEST(TopicsText, DevIsTheHomeOfEveryTopic) {
+TEST(TopicsText, DevIsTheHomeOfEveryTopicButRefusesWhatProductionWould) {
+  EXPECT_FALSE(service::parse_dev_topics_file("[[topics]]\nname = 'a'\nchannels = [{ name = 'c', rate = '5/Min' }]"));
   const Parsed parsed = service::parse_dev_topics_file(
-      "[[topics]]\nname = 'a'\nchannels = [{ name = 'c', rate = '5/Min' }]\n[[topics]]\nname = 'b'\nhome = 3");
+      "[[topics]]\nname = 'a'\nhome = 2\nchannels = [{ name = 'c', rate = '5/Min' }]\n[[topics]]\nname = 'b'\nhome = 3");
   ASSERT_TRUE(parsed) << parsed.error();
   EXPECT_EQ(parsed->declarations.entries()[0].channels[0].rate, (Rate{5, 60 * kSecond}));
   EXPECT_TRUE(parsed->declarations.entries()[1].at_home_on(1));

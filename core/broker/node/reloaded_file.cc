@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <cerrno>
 #include <utility>
 
 #include "core/base/check.h"
@@ -24,16 +25,31 @@ void ReloadedFile::settle(Now now) {
 
 void ReloadedFile::on_op(io::Op&) {
   if (std::exchange(parsing_, false)) return judge(apply(latest_.missing));
-  if (file_.poll({host_.disk, op_})) take_reading();
+  if (directory_) return on_directory();
+  if (file_.poll({host_.disk, op_})) on_file();
 }
 
-void ReloadedFile::take_reading() {
+void ReloadedFile::on_file() {
   using Result = io::FileRead::Result;
+  if (file_.result() == Result::failed && file_.error().os == EISDIR) begin_directory(directory_);
+  if (directory_) return on_directory();
   Reading reading{.content = {}, .failure = {}, .missing = file_.result() == Result::missing};
   if (file_.result() == Result::ok) reading.content = std::move(file_.content());
   if (file_.result() == Result::too_large)
     reading.failure = fmt::format("it is larger than the limit of {} MiB", bytes_max_ >> 20);
   if (file_.result() == Result::failed) reading.failure = storage::describe(file_.error());
+  take_reading(std::move(reading));
+}
+
+void ReloadedFile::on_directory() {
+  if (!directory_->poll({host_.disk, op_})) return;
+  Reading reading{.content = directory_->failure().empty() ? directory_->directory().packed() : "",
+                  .failure = directory_->failure()};
+  directory_.reset();
+  take_reading(std::move(reading));
+}
+
+void ReloadedFile::take_reading(Reading reading) {
   if (reading != latest_) {
     latest_ = std::move(reading);
     latest_judged_ = false;

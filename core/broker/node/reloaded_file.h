@@ -10,6 +10,7 @@
 #include <string>
 #include <string_view>
 
+#include "core/broker/node/directory_read.h"
 #include "core/io/file_read.h"
 
 namespace rq::broker {
@@ -37,6 +38,7 @@ class ReloadedFile {
   virtual void parse(std::string_view content) = 0;  // runs on a worker
   virtual std::string apply(bool missing) = 0;       // returns why the parsed content is invalid, or an empty string
   virtual void log_invalid() = 0;
+  virtual void begin_directory(std::optional<DirectoryRead>&) const {}  // Only the topics file may be a directory.
   bool ended() const { return next_at_ == Instant::never(); }
 
   io::Host& host_;
@@ -49,7 +51,9 @@ class ReloadedFile {
     bool operator==(const Reading&) const = default;
   };
   void on_op(io::Op& op);
-  void take_reading();
+  void on_file();
+  void on_directory();
+  void take_reading(Reading reading);
   void judge(const std::string& defect);
   static void run_parser(void* self) noexcept;
 
@@ -57,6 +61,7 @@ class ReloadedFile {
   const std::uint64_t bytes_max_;
   io::Op op_;
   io::FileRead file_;
+  std::optional<DirectoryRead> directory_;  // while one is being read
   Instant next_at_ = Instant::never();
   Reading latest_;
   bool judged_ = false, latest_judged_ = false, parsing_ = false;

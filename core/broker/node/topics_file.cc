@@ -18,14 +18,14 @@ void warn_of_excess(declared::Document& document, std::uint64_t topics_max) {
       fmt::format("it names {} Topics, but queue.max_topics is {}, so the others refuse publishes", exact, topics_max));
 }
 
-TopicsFile::TopicsFile(io::Host& host, std::optional<std::string> path, declared::FileParser parser, queue::Engine& engine,
-                       std::uint64_t topics_max, std::uint64_t feature_level, bool in_pod)
-    : ReloadedFile(host, "topics file", std::move(path).value_or(""), declared::kFileBytesMax),
+TopicsFile::TopicsFile(io::Host& host, const Config& config, declared::FileParser parser, queue::Engine& engine)
+    : ReloadedFile(host, "topics file", config.queue.topics_file.value_or(""), declared::kFileBytesMax),
       parser_(parser),
       engine_(engine),
-      topics_max_(topics_max),
-      feature_level_(feature_level),
-      in_pod_(in_pod) {
+      dead_letter_suffix_(config.queue.dead_letter_suffix),
+      topics_max_(config.queue.max_topics),
+      feature_level_(config.storage.feature_level),
+      in_pod_(config.in_pod) {
   RQ_CHECK(path_.empty() || parser_ != nullptr);
 }
 
@@ -46,6 +46,10 @@ std::string TopicsFile::apply(bool missing) {
   doubt_ = parsed_->warnings.empty() ? "" : parsed_->warnings.front();
   if (missing) doubt_ = path_ + " does not exist, and counts as empty";
   return {};
+}
+
+void TopicsFile::begin_directory(std::optional<DirectoryRead>& read) const {
+  read.emplace(path_, dead_letter_suffix_, declared::kFileBytesMax);
 }
 
 void TopicsFile::log_invalid() {

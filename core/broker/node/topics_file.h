@@ -1,5 +1,6 @@
-// Hands the topics file to the engine. A missing file is invalid, because a misspelt path would leave Topics without their
-// Channels. Only in a Pod is it an empty one, since the operator removes it from the ConfigMap before the Pods are replaced.
+// Hands the topics file, or a directory of them, to the engine. A missing file is invalid, because a misspelt path would leave
+// Topics without their Channels. Only in a Pod is it an empty one, since the operator removes it from the ConfigMap before the
+// Pods are replaced.
 #pragma once
 
 #include <cstdint>
@@ -9,6 +10,7 @@
 
 #include "core/base/crc32c.h"
 #include "core/broker/node/reloaded_file.h"
+#include "core/config/config.h"
 #include "core/declared/document.h"
 #include "core/queue/api/engine.h"
 
@@ -16,8 +18,7 @@ namespace rq::broker {
 
 class TopicsFile final : public ReloadedFile {
  public:
-  TopicsFile(io::Host& host, std::optional<std::string> path, declared::FileParser parser, queue::Engine& engine,
-             std::uint64_t topics_max, std::uint64_t feature_level, bool in_pod);
+  TopicsFile(io::Host& host, const Config& config, declared::FileParser parser, queue::Engine& engine);
 
   const std::string& doubt() const { return doubt_; }            // the first warning about the content in force
   bool take_change() { return std::exchange(changed_, false); }  // true once after the engine has got new declarations
@@ -26,9 +27,11 @@ class TopicsFile final : public ReloadedFile {
   void parse(std::string_view content) override { parsed_ = parser_(content); }
   std::string apply(bool missing) override;
   void log_invalid() override;
+  void begin_directory(std::optional<DirectoryRead>& read) const override;
 
   const declared::FileParser parser_;
   queue::Engine& engine_;
+  const std::string dead_letter_suffix_;
   const std::uint64_t topics_max_;
   const std::uint64_t feature_level_;
   const bool in_pod_;

@@ -186,7 +186,7 @@ spec:
                     properties:
                       name:
                         type: string
-                        description: "The Topic's name, or a prefix that ends in *. The exact name wins, and then the longest prefix. Entries do not merge."
+                        description: "The Topic's name, or a prefix that ends in *. The exact name wins, and then the longest prefix. Only entries of different files merge."
                         minLength: 1
                       maxBacklogBytes:
                         x-kubernetes-int-or-string: true
