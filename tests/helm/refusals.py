@@ -11,6 +11,7 @@ PINNED = "queue.kodoCompatibility.enabled requires queue.image pinned by @sha256
 DURABLE = "queue.kodoCompatibility.enabled requires queue.publishAckMode=durable"
 NAMELESS = "console.management.users requires console.management.userHeader, the header in which a proxy names them"
 UNKNOWN = 'queue.brokerConfig has the unknown key "%s".%s To remove a key, use --reset-then-reuse-values and set it to null'
+HOMELESS = " needs a home for the Topic, such as home: 1"
 OUTSIDE = {"enabled": True, "sourceRanges": ["203.0.113.0/24"]}
 BYPASSED = "queue.externalAccess.sourceRanges requires queue.networkPolicy.enabled and externalTrafficPolicy=Local, because node ports bypass the ranges of a Service"
 SWITCH = {"requireCredentials": True, "clientTlsSecretName": "tls"}
@@ -28,6 +29,15 @@ TEMPLATES: list[tuple[chart.Object, str]] = [
     ({"queue": {"brokerConfig": {"node_gap_bytes": "1Gi"}}}, UNKNOWN % ("node_gap_bytes", " Did you mean limits.node_gap_bytes?")),
     ({"queue": {"brokerConfig": {"queue.colour": "red"}}}, UNKNOWN % ("queue.colour", "")),
     ({"console": {"management": {"enabled": True, "users": ["operations"]}}}, NAMELESS),
+    *(({"queue": {"replicas": 3, "topics": [{"name": "t", **entry}]}}, 'queue.topics "t": ' + text) for entry, text in (
+        ({"channels": [{"name": "c", "maxRunningPerKey": 1}]}, 'maxRunningPerKey of Channel "c"' + HOMELESS),
+        ({"uniqueSeconds": 0}, "uniqueSeconds" + HOMELESS),
+        ({"schedule": "@daily Europe/Berlin"}, "schedule" + HOMELESS),
+        ({"home": 5}, "home is 5, but there are at most 3 Brokers"),
+        ({"home": 1, "schedule": "0 0 7 * * *"},
+         'schedule needs five fields (minute, hour, day of the month, month, day of the week), which a time zone may follow, but is "0 0 7 * * *"'),
+        ({"home": 1, "channels": [{"name": "c", "rate": "fast"}]}, 'rate of Channel "c" must be a rate such as 10/s, 500/m or 100/h, but is "fast"'))),
+    ({"queue": {"kodoCompatibility": KODO, "topics": [{"name": "t", "home": 1}]}}, 'queue.topics "t": home cannot be used with queue.kodoCompatibility.enabled'),
     ({"queue": {"replicas": 2, "minBrokers": 3}}, "queue.replicas is 2, which is below queue.minBrokers: lower that from 3 too"),
     ({"queue": {"replicas": 4, "maxBrokers": 3}}, "queue.replicas is 4, which is above queue.maxBrokers: raise that from 3 too"),
     ({"queue": {"replicas": 4, "kodoCompatibility": KODO}}, "queue.replicas is 4, but queue.kodoCompatibility.enabled requires 3"),
@@ -118,6 +128,10 @@ def two_spellings() -> Iterator[tuple[str, str | None]]:
 
 def cases() -> Iterator[tuple[str, str | None]]:
     yield from two_spellings()
+    limited = {"name": "c", "rate": "600 / Min", "ratePerKey": "2/s", "maxRunning": 1}
+    for schedule in ("30 2 * * MON-FRI", " 30 2 * * *  Europe/Berlin", "@daily"):
+        topics = [{"name": "t", "home": 3, "schedule": schedule, "channels": [limited, "plain"]}]
+        yield "limits and the schedule %s are accepted" % schedule, said({"queue": {"replicas": 3, "topics": topics}}) or None
     yield "an unknown key can be removed", said({"queue": {"brokerConfig": {"queue": {"max_defer": "7d"}}}}, "--set", "queue.brokerConfig.queue.max_defer=null") or None
     for values, wanted in TEMPLATES:
         found = said(values)

@@ -83,15 +83,14 @@ def drain(test: Any) -> None:
         test.queue.settled(3)
 
 
-@row("H4", "a maintenance and a scale-down wait while the Broker is a home, and say why", machine=True)
+@row("H4", "a maintenance waits and the chart refuses a scale-down while the Broker is a home, and both say why", machine=True)
 def stays(test: Any) -> None:
     upgrade(test, "--set-json", topics(3))
     test.queue.ctl("maintenance", BROKERS[2], "enable")
     says(test, f"{BROKERS[2]} is the home of homed")
     test.queue.ctl("maintenance", BROKERS[2], "disable")
-    upgrade(test, "--set", "queue.replicas=2")
-    says(test, "Broker 3 can't exist with at most 2 Brokers")
-    time.sleep(15)
+    refusal = test.queue.refusal("upgrade", {}, "--reuse-values", "--set", "queue.replicas=2")
+    need("home is 3, but there are at most 2 Brokers" in refusal, refusal)
     need(test.queue.broker_ready(BROKERS[2]), "the home is out of service")
-    upgrade(test, "--set-json", topics(1))
+    upgrade(test, "--set", "queue.replicas=2", "--set-json", topics(1))
     says(test, f"{BROKERS[2]} is draining")

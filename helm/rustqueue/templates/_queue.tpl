@@ -243,6 +243,7 @@ and does not say which came last, so they must agree. .seen has the values so fa
 {{- include "rustqueue.resetRefusals" . -}}
 {{- include "rustqueue.countRefusals" . -}}
 {{- include "rustqueue.keyRefusals" . -}}
+{{- include "rustqueue.topicRefusals" . -}}
 {{- include "rustqueue.accessRefusals" . -}}
 {{- include "rustqueue.crdRefusals" . -}}
 {{- if $kodo.enabled -}}
