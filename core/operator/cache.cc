@@ -63,10 +63,17 @@ Cache::Cache(kube::Client& client, const std::string& name_space, bool whole_clu
       nodes_(client, watch_of(kNodes, {}, false), trim_node),
       classes_(client, watch_of(kStorageClasses, {}, false), nullptr),
       volumes_(client, watch_of(api::kVolumes, {}, false), trim_volume),
+      topic_sources_(client,
+                     {.verb = kube::Verb::watch,
+                      .resource = kube::kConfigMaps,
+                      .name_space = name_space,
+                      .labels = std::string(kTopicsLabel)},
+                     nullptr),
       children_(informers(client, name_space, std::make_index_sequence<kChildren.size()>())),
       watched_{&queues_, &pods_, &claims_} {
   if (whole_cluster) watched_.insert(watched_.end(), {&nodes_, &classes_, &volumes_});
   for (kube::Informer& informer : children_) watched_.push_back(&informer);
+  watched_.push_back(&topic_sources_);
 }
 
 void Cache::start(Now now) {
@@ -194,6 +201,8 @@ Observation Cache::look_at(const Json& queue) const {
   std::ranges::sort(out.brokers, {}, &Pod::ordinal);
   for (const auto& [claim, object] : claims_.objects()) add_claim(out, object);
   for (const auto& [storage_class, object] : classes_.objects()) out.classes.push_back(&object);
+  for (const auto& [source, object] : topic_sources_.objects())
+    if (kube::text_at(object, {"metadata", "labels", kTopicsLabel}) == name) out.topic_sources.push_back(&object);
   look_at_nodes(out);
   return out;
 }

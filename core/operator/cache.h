@@ -37,6 +37,7 @@ class Cache {
   void forget(const kube::Resource& resource, const std::string& name, std::string_view uid);
   std::uint64_t queue_changes() const { return queues_.changes(); }
   std::uint64_t pod_changes() const { return pods_.changes(); }
+  std::uint64_t topic_source_changes() const { return topic_sources_.changes(); }
 
   // `queue` has to outlive it. Brokers' answers, tokens and the rest are for the caller.
   Observation look_at(const Json& queue) const;
@@ -49,7 +50,7 @@ class Cache {
   const std::string name_space_;
   const bool whole_cluster_;
   const Definitions& definitions_;  // read by somebody else
-  kube::Informer queues_, pods_, claims_, nodes_, classes_, volumes_;
+  kube::Informer queues_, pods_, claims_, nodes_, classes_, volumes_, topic_sources_;
   std::array<kube::Informer, 10> children_;
   std::vector<kube::Informer*> watched_;  // of these, all that are
   std::map<std::string, std::unique_ptr<kube::Informer>> secrets_;

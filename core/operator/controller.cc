@@ -17,7 +17,7 @@ constexpr std::int64_t kSecretNs = 200 * kMillisecond;  // until a Secret is kno
 }  // namespace
 
 Controller::Controller(io::Host& host, kube::Client& client, Cache& cache, TokenSource& tokens, users::FileParser users_parser,
-                       const io::Zones* zones, std::string queue)
+                       declared::FileParser topics_parser, const io::Zones* zones, std::string queue)
     : host_(host),
       client_(client),
       cache_(cache),
@@ -25,7 +25,8 @@ Controller::Controller(io::Host& host, kube::Client& client, Cache& cache, Token
       users_parser_(users_parser),
       zones_(zones),
       interview_(host),
-      queue_(std::move(queue)) {}
+      queue_(std::move(queue)),
+      topic_sources_(topics_parser) {}
 
 void Controller::wake(Now) { woken_ = true; }
 
@@ -72,6 +73,8 @@ void Controller::begin(Now now) {
   set_.reset();
   pods_.reset();
   claims_.reset();
+  config_.reset();
+  sources_.reset();
   looked_up_.clear();
   absent_brokers_.refusal.reset();
   absent_proxies_.refusal.reset();
@@ -113,6 +116,15 @@ void Controller::on_answer(kube::Event& event, Now now) {
     case Asked::claims:
       if (!done) return give_up(now);
       claims_ = std::move(event.items);
+      return read_more(now);
+    case Asked::config:
+      if (!done && event.failure.kind != kube::Failure::Kind::not_found) return give_up(now);
+      config_ = done ? std::move(event.object) : Json();
+      return read_more(now);
+    case Asked::topic_sources:
+      if (!done) return give_up(now);
+      sources_ = std::move(event.items);
+      std::ranges::sort(*sources_, {}, [](const Json& source) { return kube::name_of(source); });
       return read_more(now);
     case Asked::unseen:
       return on_unseen(event, now);
@@ -160,6 +172,13 @@ void Controller::read_more(Now now) {
   if (fresh_ && !pods_)
     return start(Asked::pods, {.verb = kube::Verb::list, .resource = kPods, .labels = selector_of(queue_, kBroker)}, now);
   if (fresh_ && !claims_) return start(Asked::claims, {.verb = kube::Verb::list, .resource = kClaims}, now);
+  // A watch that lags could bring back an older text of a source, or miss a source that a predecessor has applied.
+  if (fresh_ && !config_ && look(now).sourced != nullptr)
+    return start(Asked::config, {.verb = kube::Verb::get, .resource = kube::kConfigMaps, .name = config_name(queue_)}, now);
+  if (config_ && !sources_)
+    return start(Asked::topic_sources,
+                 {.verb = kube::Verb::list, .resource = kube::kConfigMaps, .labels = fmt::format("{}={}", kTopicsLabel, queue_)},
+                 now);
   ask(now);
 }
 
@@ -243,6 +262,15 @@ Observation Controller::look(Now now) {
   if (set_) out.objects.erase({kStatefulSets.plural, queue_});
   if (set_ && !set_->is_null()) out.objects[{kStatefulSets.plural, queue_}] = &*set_;
   if (pods_) out.brokers = *pods_;
+  if (sources_) {
+    const ObjectKey key{kube::kConfigMaps.plural, config_name(queue_)};
+    out.looked_up.insert(key);
+    out.objects.erase(key);
+    if (!config_->is_null()) out.objects[key] = &*config_;
+    out.topic_sources.clear();
+    for (const Json& source : *sources_) out.topic_sources.push_back(&source);
+  }
+  out.sourced = topic_sources_.merge(out);
   return out;
 }
 

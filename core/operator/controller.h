@@ -1,7 +1,8 @@
 // Keeps one cluster as its RustQueue says, pass after pass:
 //
-//   resting -> reading (the RustQueue; Pods, PVCs and StatefulSet, too, before anything disruptive) -> asking the Brokers
-//           -> doing the steps of the plan, one after another -> telling the status and Events -> resting
+//   resting -> reading (the RustQueue; Pods, PVCs and StatefulSet, too, before anything disruptive, and the ConfigMaps before
+//           their Topics change) -> asking the Brokers -> doing the steps of the plan, one after another -> telling the status
+//           and Events -> resting
 //
 //  I1 Without leading it does nothing; leading that ends in the middle of a pass ends the pass before its next step.
 //  I2 A step that failed is followed by none of its plan, but by what after_failure() says. Only a Service whose traffic
@@ -21,6 +22,7 @@
 #include "core/operator/broker_history.h"
 #include "core/operator/cache.h"
 #include "core/operator/interview.h"
+#include "core/operator/objects/topic_sources.h"
 
 namespace rq::op {
 
@@ -30,7 +32,7 @@ class Controller {
   static constexpr std::int64_t kMissingNs = 10 * kSecond;  // a Pod that is replaced is there again by then
 
   Controller(io::Host& host, kube::Client& client, Cache& cache, TokenSource& tokens, users::FileParser users_parser,
-             const io::Zones* zones, std::string queue);
+             declared::FileParser topics_parser, const io::Zones* zones, std::string queue);
 
   void wake(Now now);  // something changed: the next pass comes soon
   // --- the turn
@@ -45,6 +47,7 @@ class Controller {
   const std::string& queue() const { return queue_; }
   std::uint64_t passes() const { return passes_; }
   std::uint64_t failures() const { return failures_; }
+  std::uint64_t topic_merges() const { return topic_sources_.merges(); }
   const std::string& phase() const { return phase_; }
   bool doubts_volumes() const { return doubts_volumes_; }                 // A retained one may hold messages.
   std::optional<bool> external_ready() const { return external_ready_; }  // nothing: external access is off
@@ -63,6 +66,8 @@ class Controller {
     stateful_set,
     pods,
     claims,
+    config,
+    topic_sources,
     unseen,
     broker_refusals,
     proxy_refusals,
@@ -117,10 +122,12 @@ class Controller {
   Json object_;              // the RustQueue of this pass
   std::optional<Json> set_;  // fresh ones
   std::optional<std::vector<Pod>> pods_;
-  std::optional<std::vector<Json>> claims_;
+  std::optional<std::vector<Json>> claims_, sources_;
+  std::optional<Json> config_;
   std::map<ObjectKey, Json> looked_up_;  // objects that the watches do not show; null: there is none
   std::map<ObjectKey, Json> admitted_;   // the content of each object as the last write left it; kept between passes
   BrokerHistory history_;
+  TopicSources topic_sources_;
   Absence absent_brokers_, absent_proxies_;
   std::vector<Pod> asked_pods_;
   std::map<std::string, Answer> answers_;

@@ -30,7 +30,12 @@ std::string text_of_step(const Step& step) {
 }  // namespace
 
 void Controller::plan(Now now) {
-  Plan plan = reconcile(look(now));
+  const Observation seen = look(now);
+  if (fresh_ && seen.sourced != nullptr && !sources_) {  // The first source has appeared during this pass.
+    object_ = nullptr;
+    return begin(now);
+  }
+  Plan plan = reconcile(seen);
   if (plan.look_first) {
     RQ_CHECK(!fresh_);
     fresh_ = true;
@@ -39,6 +44,7 @@ void Controller::plan(Now now) {
   }
   adopt(std::move(plan));
   if (!plan_.unseen.empty()) return look_up_unseen(now);
+  for (Event& event : topic_sources_.take_events(seen, now.mono)) plan_.events.push_back(std::move(event));
   ++passes_;
   step(now);
 }
@@ -171,10 +177,11 @@ void Controller::on_told(kube::Event& event, Now now) {
 }
 
 kube::Request Controller::event_of(const Event& event, Now now) {
-  return kube::event_request({.api_version = api::kApiVersion,
-                              .kind = "RustQueue",
-                              .name = queue_,
-                              .uid = kube::uid_of(object_),
+  const bool about_queue = event.config_map.empty();
+  return kube::event_request({.api_version = about_queue ? api::kApiVersion : "v1",
+                              .kind = about_queue ? "RustQueue" : "ConfigMap",
+                              .name = about_queue ? queue_ : event.config_map,
+                              .uid = about_queue ? kube::uid_of(object_) : event.config_map_uid,
                               .name_space = client_.config().name_space,
                               .component = kManager,
                               .reason = event.reason,

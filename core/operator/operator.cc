@@ -102,8 +102,11 @@ void Operator::look_after_queues(Now now) {
   for (const auto& [name, object] : cache_.queues()) {
     auto& controller = controllers_[name];
     if (controller == nullptr)
-      controller = std::make_unique<Controller>(host_, client_, cache_, tokens_, options_.users_parser, options_.zones, name);
+      controller = std::make_unique<Controller>(host_, client_, cache_, tokens_, options_.users_parser, options_.topics_parser,
+                                                options_.zones, name);
   }
+  if (std::exchange(topic_source_changes_, cache_.topic_source_changes()) != cache_.topic_source_changes())
+    for (auto& [name, controller] : controllers_) controller->wake(now);
   // What a person changed, or a Pod that became ready, is worth a pass before its time.
   if (queue_changes_ == cache_.queue_changes() && pod_changes_ == cache_.pod_changes()) return;
   queue_changes_ = cache_.queue_changes();

@@ -22,6 +22,7 @@ struct Options {
   std::string token_seed;         // from the kernel's random numbers
   bool whole_cluster = true;      // it may read what is outside of its namespace
   users::FileParser users_parser = nullptr;
+  declared::FileParser topics_parser = nullptr;  // for one file of several
   const io::Zones* zones = nullptr;
 };
 
@@ -59,7 +60,7 @@ class Operator final : public io::Program {
   Cache cache_;
   TokenSource tokens_;
   std::map<std::string, std::unique_ptr<Controller>> controllers_;  // by RustQueue
-  std::uint64_t queue_changes_ = 0, pod_changes_ = 0;
+  std::uint64_t queue_changes_ = 0, pod_changes_ = 0, topic_source_changes_ = 0;
   bool led_ = false, told_ = false, stop_asked_ = false;
   bool has_reached_api_ = false;  // It stays true, since a restart or a missing endpoint would mend no outage of the server.
   std::string trouble_;

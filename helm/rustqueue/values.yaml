@@ -146,7 +146,7 @@ queue:
   # null turns it on where that is possible, but an upgrade never does.
   # Changing it restarts the Brokers. The Kodo profile refuses it.
   httpConsumers: null
-  # Topics and Channels with their limits (docs/operations/topics.md). The first use restarts the Brokers, and later changes do not.
+  # Topics and Channels with their limits (docs/operations/topics.md). Applications can also declare theirs in ConfigMaps.
   #   - {name: orders, maxBacklogBytes: 10GiB, keepFinishedSeconds: 24h, channels: [{name: billing, maxDeliveries: 5}, audit]}
   #   - {name: webhooks, home: 1, channels: [{name: send, rate: 600/m, maxRunning: 50}]}
   #   - {name: accounts, home: 1, channels: [{name: sync, maxRunningPerKey: 1}]}

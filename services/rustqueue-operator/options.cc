@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "core/base/text.h"
+#include "services/program/topics_sources.h"
 #include "services/program/users_file.h"
 #include "services/program/zones.h"
 #include "services/rustqueue-operator/command_line.h"
@@ -16,6 +17,7 @@ op::Options operator_options(const OperatorLine& line, kube::Config api) {
           .token_seed = {},
           .whole_cluster = line.cluster_read,
           .users_parser = &parse_users_file,
+          .topics_parser = &parse_topics_source,
           .zones = &real_zones()};
 }
 

@@ -4,6 +4,7 @@
 namespace rq::sim::ops {
 
 using MakePart = std::unique_ptr<Part>(Site&, Traffic&);
+MakePart app_topics;
 MakePart availability;
 MakePart cloud;
 MakePart console_pod;
@@ -45,6 +46,7 @@ Parts make_parts(Site& site, Traffic& traffic) {
   Parts parts;
   // clang-format off
   for (MakePart* make : {
+           app_topics,
            availability,
            cloud,
            console_pod,

@@ -10,7 +10,9 @@
 #include "core/base/base64.h"
 #include "core/operator/broker_history.h"
 #include "core/operator/cache.h"
+#include "core/operator/objects/topic_sources.h"
 #include "core/operator/pass/reconcile.h"
+#include "services/program/topics_sources.h"
 #include "services/program/users_file.h"
 #include "services/program/zones.h"
 #include "tests/operator/plain_spec.h"
@@ -164,11 +166,15 @@ class Scene {
     for (const Json& pod : gateways) out.gateways.push_back(&pod);
     out.refusal = refusal;
     out.proxy_refusal = proxy_refusal;
+    for (const auto& [name, source] : sources) out.topic_sources.push_back(&source);
+    out.sourced = topic_sources.merge(out);
     return out;
   }
 
   Json queue;
   std::map<std::pair<std::string_view, std::string>, Json> objects;
+  ObjectsByName sources;  // the ConfigMaps that declare Topics
+  TopicSources topic_sources{&service::parse_topics_source};
   std::map<std::int64_t, Pod> brokers;
   std::map<std::string, Answer> answers;
   std::vector<Claim> claims;

@@ -18,11 +18,27 @@ void load_topics(Scene& scene, const std::string& pod) {
 
 constexpr std::string_view kOrdersSpec = R"({"topics":[{"name":"orders","maxBacklogBytes":"1Gi"}]})";
 
-TEST(DeclaredInSpec, NothingChangesForAClusterWithoutThem) {
+// Leaves the queue as an earlier operator has created it, with Brokers that read no topics file.
+void settle_without_file(Scene& scene) {
+  scene.settle();
+  for (auto& [ordinal, pod] : scene.brokers) pod.inputs.clear();
+  scene.pass();
+  for (std::int64_t ordinal = 0; ordinal < scene.nodes; ++ordinal) scene.start(ordinal);
+  scene.settle();
+}
+
+TEST(DeclaredInSpec, ANewQueueReadsAnEmptyFile) {
   Scene scene;
   scene.settle();
   EXPECT_EQ(scene.condition("TopicsApplied"), "");
-  EXPECT_EQ(topics_text(scene), "");
+  EXPECT_TRUE(topics_text(scene).ends_with("topics = []\n"));
+}
+
+TEST(DeclaredInSpec, NothingChangesForAnOlderQueueWithoutThem) {
+  Scene scene;
+  settle_without_file(scene);
+  EXPECT_EQ(scene.phase(), "Ready");
+  EXPECT_EQ(scene.condition("TopicsApplied"), "");
   EXPECT_EQ(boost::json::serialize(scene.object(kStatefulSets, "q")).find("topics"), std::string::npos);
 }
 
@@ -137,7 +153,7 @@ TEST(DeclaredInSpec, AChangeWaitsForNoSilentBrokerAndCarriesNothingElse) {
 TEST(DeclaredInSpec, TakingBackAFirstUseEndsTheRolloutThatALoneBrokerBlocks) {
   Scene scene;
   scene.nodes = 1;
-  scene.settle();
+  settle_without_file(scene);
   scene.set("topics", topics_json(R"([{"name":"orders"}])"));
   scene.settle();
   EXPECT_EQ(scene.phase(), "RolloutBlocked");
@@ -147,6 +163,21 @@ TEST(DeclaredInSpec, TakingBackAFirstUseEndsTheRolloutThatALoneBrokerBlocks) {
   scene.settle();
   EXPECT_EQ(scene.phase(), "Ready");
   EXPECT_EQ(scene.condition("TopicsApplied"), "True NoneDeclared");
+}
+
+TEST(DeclaredInConfigMap, ItsHomeOutlastsALowerLimitOnBrokersAndTheConditionSaysSo) {
+  Scene scene;
+  scene.sources["shop"] = Object{{"metadata", Object{{"name", "shop"}, {"uid", "s1"}, {"resourceVersion", "1"}}},
+                                 {"data", Object{{"topics.toml", "[[topics]]\nname = 'orders'\nhome = 3"}}}};
+  scene.settle();
+  scene.set("maxBrokers", 2);
+  scene.settle();
+  EXPECT_EQ(scene.phase(), "Ready");
+  EXPECT_FALSE(scene.answers.at("q-2").drain->draining);
+  EXPECT_TRUE(scene.condition("TopicsApplied", "message").contains(R"(the home of "orders" is Broker 3, which no scale-down)"));
+  scene.sources.clear();
+  scene.settle();
+  EXPECT_TRUE(scene.answers.at("q-2").drain->draining);
 }
 
 class DeclaredOnBrokers : public Whole {
@@ -171,7 +202,7 @@ class DeclaredOnBrokers : public Whole {
   }
 };
 
-TEST_F(DeclaredOnBrokers, OnlyTheFirstUseRestartsThemAndABrokerThatJoinsHasThem) {
+TEST_F(DeclaredOnBrokers, NoChangeRestartsThemAndABrokerThatJoinsHasThem) {
   start_operator("op-a");
   create(R"({"image":"rq:1","maxBrokers":2})");
   ASSERT_TRUE(settles()) << story();
@@ -179,15 +210,13 @@ TEST_F(DeclaredOnBrokers, OnlyTheFirstUseRestartsThemAndABrokerThatJoinsHasThem)
   change(kOrdersSpec);
   ASSERT_TRUE(in_force()) << story();
   EXPECT_TRUE(has("q-0", "orders") && has("q-1", "orders"));
-  const std::string declared = lives();
-  EXPECT_NE(declared, plain);
   change(R"({"topics":[]})");
   confirm_turn_off();
   ASSERT_TRUE(in_force()) << story();
   change(R"({"topics":[{"name":"mail"}],"maxBrokers":3})");
   ASSERT_TRUE(in_force()) << story();
   EXPECT_TRUE(has("q-0", "mail") && has("q-1", "mail") && has("q-2", "mail") && has("q-0", "orders"));
-  EXPECT_EQ(lives(), declared);
+  EXPECT_EQ(lives(), plain);
 }
 
 }  // namespace

@@ -123,7 +123,7 @@ TEST(Reconcile, OP46_OP47_OP48_keeps_discovery_while_a_Broker_is_away) {
   scene.settle();
   scene.make_unready(1, "restarting", false);
   scene.objects.erase({"deployments", "q-discovery"});
-  scene.object(kube::kConfigMaps, "q-config").as_object()["data"] = Object{{"rustqueue.toml", "x"}};
+  scene.object(kube::kConfigMaps, "q-config").at("data").at("rustqueue.toml") = "x";
   scene.pass();
   EXPECT_EQ(scene.phase(), "Preflight");
   EXPECT_EQ(scene.done, Texts{"apply deployments/q-discovery"});

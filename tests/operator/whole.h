@@ -14,6 +14,7 @@
 #include "core/broker/broker.h"
 #include "core/operator/objects/names.h"
 #include "core/operator/operator.h"
+#include "services/program/topics_sources.h"
 #include "services/program/users_file.h"
 #include "sim/kit/program_process.h"
 #include "sim/kube/nodes/kubernetes.h"
@@ -43,7 +44,8 @@ class Whole : public testing::Test {
                                                       .identity = name,
                                                       .token_seed = name,
                                                       .whole_cluster = whole_cluster,
-                                                      .users_parser = &service::parse_users_file});
+                                                      .users_parser = &service::parse_users_file,
+                                                      .topics_parser = &service::parse_topics_source});
     });
     made->boot();
     return *made;

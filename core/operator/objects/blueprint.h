@@ -29,6 +29,7 @@ struct Blueprint {
   std::set<std::string> older_secrets;  // that Brokers mount until they are replaced
   std::string config;                   // of the Brokers
   std::optional<std::string> topics;    // their topics file, if they read one
+  std::string topic_sources;            // the record that goes with that file; empty: none
   bool needs_time_zones = false;        // for that file
   Array variables;                      // of the Brokers, from spec.brokerConfig
   Array defaults;                       // more of them, which are no part of the revision (installation.h)

@@ -108,6 +108,7 @@ Object config_map(const Blueprint& from, std::string_view leaving) {
   Object out = head_of(from, "v1", "ConfigMap", config_name(from.queue), kBroker);
   out["data"] = Object{{"rustqueue.toml", to_json(from.config)}};
   if (from.topics) out["data"].as_object()[to_json(kTopicsKey)] = to_json(*from.topics);
+  if (!from.topic_sources.empty()) out["data"].as_object()[to_json(kTopicSourcesKey)] = to_json(from.topic_sources);
   if (!leaving.empty()) out["data"].as_object()[to_json(kLeavingKey)] = to_json(leaving);
   return out;
 }

@@ -44,9 +44,11 @@ inline constexpr std::string_view kEmptiedAnnotation = "rustqueue.io/emptied";  
 inline constexpr std::string_view kSameNodeAnnotation = "rustqueue.io/prefer-same-node";
 // On a Pod of the chart that admits the same clients as the queue of this name.
 inline constexpr std::string_view kPeersLabel = "rustqueue.io/peers-of";
+inline constexpr std::string_view kTopicsLabel = "rustqueue.io/topics";  // on a ConfigMap: the queue for which it declares Topics
 inline constexpr std::string_view kModeLabel = "rustqueue.io/discovery-publisher-mode";
-inline constexpr std::string_view kTopicsKey = "topics.toml";      // in the Brokers' ConfigMap
-inline constexpr std::string_view kLeavingKey = "leaving-broker";  // there too: the Broker that starts drained
+inline constexpr std::string_view kTopicsKey = "topics.toml";               // in the Brokers' ConfigMap
+inline constexpr std::string_view kTopicSourcesKey = "topic-sources.json";  // there too: the last valid text of each source
+inline constexpr std::string_view kLeavingKey = "leaving-broker";           // there too: the Broker that starts drained
 
 inline constexpr std::string_view kGateway = "kodo-gateway", kRuntime = "runtime", kProbe = "capability-preflight";
 inline constexpr std::string_view kExternal = "external-access";

@@ -96,6 +96,8 @@ struct Definitions {
 using ObjectKey = std::pair<std::string_view, std::string>;  // resource and name
 using ObjectsByName = std::map<std::string, Json>;
 
+struct SourcedTopics;
+
 struct Observation {
   const Json& queue;  // the RustQueue
   WallTime wall{};
@@ -121,6 +123,8 @@ struct Observation {
   const Definitions* definitions = nullptr;
   users::FileParser users_parser = nullptr;
   const io::Zones* zones = nullptr;
+  std::vector<const Json*> topic_sources{};  // the ConfigMaps that declare Topics for it, by name
+  const SourcedTopics* sourced = nullptr;    // what they come to (topic_sources.h)
 
   const Json* object(const kube::Resource& resource, std::string_view name) const {
     const auto at = objects.find({resource.plural, std::string(name)});

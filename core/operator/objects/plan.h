@@ -32,10 +32,11 @@ struct Step {
   bool disrupts = false;
 };
 
-// A Kubernetes Event about the RustQueue.
+// A Kubernetes Event about the RustQueue, or about a ConfigMap that declares Topics for it.
 struct Event {
   std::string reason, message;
   bool warning = false;
+  std::string config_map{}, config_map_uid{};
 };
 
 struct Plan {

@@ -10,6 +10,7 @@
 #include "core/operator/objects/fingerprint.h"
 #include "core/operator/objects/live.h"
 #include "core/operator/objects/names.h"
+#include "core/operator/objects/topic_sources.h"
 
 namespace rq::op {
 namespace {
@@ -48,8 +49,9 @@ std::string_view recorded_protections(const Observation& seen) {
 // The file gets its entries before the StatefulSet records them, and the operator of 0.17.0 never did.
 bool brokers_have_topics(const Observation& seen, const Json* config) {
   const auto reads_file = [](const Pod& pod) { return pod.inputs.contains(fmt::format("\"{}\"", kTopicsInput)); };
-  return config != nullptr && kube::text_at(*config, {"data", kTopicsKey}).contains("[[topics]]") &&
-         std::ranges::any_of(seen.brokers, reads_file);
+  const bool in_file = config != nullptr && kube::text_at(*config, {"data", kTopicsKey}).contains("[[topics]]");
+  const bool from_spec = seen.sourced == nullptr || seen.sourced->had_spec_entries.value_or(true);
+  return in_file && from_spec && std::ranges::any_of(seen.brokers, reads_file);
 }
 
 }  // namespace

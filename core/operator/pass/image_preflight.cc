@@ -102,7 +102,7 @@ std::string missing_ability(const wire::Capabilities& has, const Blueprint& from
     if (const Answer* answer = seen.answer(pod)) level = std::max(level, answer->level);
   if (std::string unmet = unmet_demand(has, spec, level); !unmet.empty()) return unmet;
   if (spec.websocket.enabled && !has.live_feed) return "it has no live feed, but spec.websocket.enabled is true";
-  if (from.needs_time_zones && !has.time_zones) return "it knows no time zones, but a schedule in spec.topics has one";
+  if (from.needs_time_zones && !has.time_zones) return "it knows no time zones, but a declared schedule has one";
   if (spec.kodo.enabled && !has.kodo_gateway) return "it has no Kodo Gateway, but spec.kodoCompatibility.enabled is true";
   return {};
 }

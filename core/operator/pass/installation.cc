@@ -10,6 +10,8 @@ namespace {
 
 constexpr std::string_view kNewInstallation = "NewInstallation";
 
+}  // namespace
+
 bool is_marked(const Json& queue, const Json* set) {
   if (set != nullptr && is_own(*set, kube::name_of(queue))) return template_variable(*set, kNewInstallationVariable) == "true";
   if (kube::number_at(queue, {"status", "observedGeneration"}).value_or(-1) < 0) return true;
@@ -17,8 +19,6 @@ bool is_marked(const Json& queue, const Json* set) {
     return kube::text_at(condition, {"type"}) == kNewInstallation && kube::text_at(condition, {"status"}) == "True";
   });
 }
-
-}  // namespace
 
 std::string_view template_variable(const Json& set, std::string_view name) {
   for (const Json& container : kube::list_at(set, {"spec", "template", "spec", "containers"}))

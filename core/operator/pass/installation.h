@@ -18,6 +18,9 @@ namespace rq::op {
 // The mark, which is "true" in the Pod template of every StatefulSet that 0.17.0 or later has created.
 inline constexpr std::string_view kNewInstallationVariable = "RUSTQUEUE_OPERATOR_NEW_INSTALLATION";
 
+// Whether 0.17.0 or later has created the cluster. `set`: the Brokers' StatefulSet, or null.
+bool is_marked(const Json& queue, const Json* set);
+
 // The value of a variable in the Pod template of a StatefulSet; empty if it has none.
 std::string_view template_variable(const Json& set, std::string_view name);
 

@@ -75,6 +75,7 @@ class Pass {
   // ---- pass_steps.cc
   Plan finish();    // all objects, and what was chosen
   Plan conclude();  // the status
+  void add_topics();
   void add_choice();
   void put_back_all_but(std::string_view name, std::string_view emptied);  // and the Broker in maintenance
   void note_level();

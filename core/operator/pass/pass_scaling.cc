@@ -176,10 +176,10 @@ void Pass::maintain() {
     return broker_name(blueprint_.queue, static_cast<std::uint32_t>(each.first - 1)) == name;
   });
   if (home != topics_->homes().end() && !has_begun) {
-    take({.outcome = Outcome::blocked,
-          .message =
-              fmt::format("{} is the home of {}, which would take no publishes meanwhile: change `home` in spec.topics first",
-                          name, home->second)});
+    take(
+        {.outcome = Outcome::blocked,
+         .message = fmt::format("{} is the home of {}, which would take no publishes meanwhile: change `home` in its entry first",
+                                name, home->second)});
   } else {
     take(choose_maintenance(seen_, current_, name, has_begun, leaver_.kept_drained()));
   }

@@ -196,14 +196,28 @@ Step Pass::scale_to(std::int64_t brokers) const {
           .disrupts = brokers < current_};
 }
 
+void Pass::add_topics() {
+  const auto writes_config = [&](const Step& step) {
+    return step.request.resource == kube::kConfigMaps && step.request.name == config_name(blueprint_.queue);
+  };
+  add(topics_->steps(std::ranges::any_of(plan_.steps, writes_config)));
+  const auto write = std::ranges::find_if(plan_.steps, writes_config);
+  if (seen_.sourced == nullptr || write == plan_.steps.end()) return;
+  // A write that is stale, or that arrives late, would replace the last valid text of a source with an older one.
+  needs_fresh_ = true;
+  const Json* config = seen_.object(kube::kConfigMaps, write->request.name);
+  if (config == nullptr) return;
+  Json& metadata = write->request.body.as_object()["metadata"];
+  if (!metadata.is_object()) metadata.emplace_object();
+  metadata.get_object()["resourceVersion"] = to_json(kube::version_of(*config));
+}
+
 // Returns every Broker to service that has no reason to be out, and ends the plan with the step that was chosen.
 void Pass::add_choice() {
   add(guard_nodes(seen_));
   add(users_.steps());
   add(annotate_claims(seen_, blueprint_.spec));
-  add(topics_->steps(std::ranges::any_of(plan_.steps, [&](const Step& step) {
-    return step.request.resource == kube::kConfigMaps && step.request.name == config_name(blueprint_.queue);
-  })));
+  add_topics();
   // A Broker in maintenance that has restarted is drained again, whatever else this pass is about.
   const bool may_drain = cutover_ || !blueprint_.topology.profile;  // The Kodo gates are known only where a pass reaches them.
   if (const std::string maintained = maintained_broker(); !maintained.empty() && choice_.target == nullptr && may_drain)

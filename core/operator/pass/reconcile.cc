@@ -47,6 +47,7 @@ Pass::Pass(const Observation& seen)
   blueprint_.image = blueprint_.spec.target_image();
   dropped_ = dropped_protections(seen, blueprint_.spec);
   blueprint_.topics = topics_.emplace(seen, blueprint_.spec).text();
+  blueprint_.topic_sources = topics_->record();
   blueprint_.needs_time_zones = topics_->has_time_zones();
   describe_installation(seen.queue, set_, blueprint_);
   floor_ = level_.emplace(seen, set_, blueprint_).floor();
@@ -185,7 +186,8 @@ Plan Pass::fail(const std::string& why, std::string_view stall) {
   add(end_drained_starts(seen_, leaver_.kept_drained()));
   close_external();
   repair_budget();
-  for (Step& step : plan_.steps) step.best_effort = true;  // The status is to name the first failure.
+  if (!topics_->defect().empty() && dropped_.empty()) add_topics();  // A mistake in spec.topics holds up no other source.
+  for (Step& step : plan_.steps) step.best_effort = true;            // The status is to name the first failure.
   report_.phase = Phase::reconcile_error;
   report_.message = why;
   if (was_ == nullptr || kube::number_at(*was_, {"observedGeneration"}).value_or(-1) < 0) {
@@ -344,7 +346,7 @@ void Pass::want_nodes() {
   const auto home = last_running_home();
   if (home && std::cmp_equal(home->first, desired_) && desired_ > blueprint_.spec.min_brokers)
     report_.message +=
-        fmt::format(". The scale-down waits, because {} is the home of {}. To let it go, change `home` in spec.topics",
+        fmt::format(". The scale-down waits, because {} is the home of {}. To let it go, change `home` in its entry",
                     broker_name(blueprint_.queue, static_cast<std::uint32_t>(desired_ - 1)), home->second);
 }
 

@@ -12,6 +12,8 @@
 #include "core/declared/document.h"
 #include "core/operator/objects/fingerprint.h"
 #include "core/operator/objects/live.h"
+#include "core/operator/objects/topic_sources.h"
+#include "core/operator/pass/installation.h"
 
 namespace rq::op {
 namespace {
@@ -25,8 +27,8 @@ bool inputs_name_topics(std::string_view inputs) { return inputs.find(fmt::forma
 bool brokers_read_topics(const Observation& seen) {
   if (!seen.brokers.empty()) return std::ranges::any_of(seen.brokers, inputs_name_topics, &Pod::inputs);
   const Json* set = seen.object(kStatefulSets, kube::name_of(seen.queue));
-  return set != nullptr &&
-         inputs_name_topics(kube::text_at(*set, {"spec", "template", "metadata", "annotations", kInputsAnnotation}));
+  if (set == nullptr) return is_marked(seen.queue, set);
+  return inputs_name_topics(kube::text_at(*set, {"spec", "template", "metadata", "annotations", kInputsAnnotation}));
 }
 
 // One Broker speaks for all with its image, so a silent one holds nothing up. Admission may rename a Pod's image, so the
@@ -74,43 +76,71 @@ std::string defect_of_homes(const declared::Homes& homes, const Spec& spec) {
       topic, highest, spec.max_brokers, kCountSetting);
 }
 
+std::string defect_of_size(const declared::Declarations& declarations, const Spec& spec) {
+  if (const std::size_t bytes = declared::file_text(declarations).size(); bytes > kTopicsBytesMax)
+    return fmt::format("spec.topics makes a file of {} bytes, but the Brokers' ConfigMap has room for {}: use prefixes", bytes,
+                       kTopicsBytesMax);
+  const auto exact = std::ranges::count_if(declarations.entries(), &declared::Entry::exact);
+  return exact > spec.topics ? fmt::format("spec.topics names {} Topics, but spec.maxTopics is {}", exact, spec.topics) : "";
+}
+
+std::string first_few(std::vector<std::string> items) {
+  constexpr std::size_t kShownMax = 5;
+  if (const std::size_t all = items.size(); all > kShownMax) {
+    items.resize(kShownMax);
+    items.push_back(fmt::format("and {} more", all - kShownMax));
+  }
+  return fmt::format("{}", fmt::join(items, "; "));
+}
+
 }  // namespace
 
 TopicsFile::TopicsFile(const Observation& seen, const Spec& spec)
     : seen_(seen), config_map_(seen.object(kube::kConfigMaps, config_name(kube::name_of(seen.queue)))) {
-  const declared::Parsed parsed =
-      declared::read_entries(Json(spec.declared_topics), {.spelling = declared::Reading::Spelling::object, .zones = seen.zones});
-  if (!parsed) {
-    defect_ = "spec." + parsed.error();
-    return;
-  }
-  const std::vector<declared::Entry>& entries = parsed->declarations.entries();
+  const std::optional<declared::Declarations> of_spec = read_spec_topics(spec);
+  const SourcedTopics* sourced = seen.sourced;
+  // Without a record, only the stored file has the last valid spec.topics.
+  if (!of_spec && (sourced == nullptr || !sourced->had_spec_entries.has_value())) return;
+  const declared::Declarations& declarations = sourced != nullptr ? sourced->declarations : *of_spec;
+  const std::vector<declared::Entry>& entries = declarations.entries();
+  has_entries_ = !entries.empty();
+  if (!has_entries_ && !brokers_read_topics(seen)) return;
   if (std::ranges::any_of(entries, &declared::Entry::time_zone)) {  // I5
     const bool had_them = config_map_ != nullptr && kube::text_at(*config_map_, {"data", kTopicsKey}).contains(kZonesComment);
     has_time_zones_ = had_them || brokers_read_time_zones(seen, spec);
     withholds_schedules_ = !has_time_zones_;
   }
-  std::string text = fmt::format(
-      "# Written by the operator from spec.topics.\n{}{}", has_time_zones_ ? kZonesComment : "",
-      withholds_schedules_ ? declared::file_text(without_time_zones(entries)) : declared::file_text(parsed->declarations));
-  declared::Homes homes = parsed->declarations.homes();
-  defect_ = defect_of_homes(homes, spec);
-  if (const auto exact = std::ranges::count_if(entries, &declared::Entry::exact); exact > spec.topics)
-    defect_ = fmt::format("spec.topics names {} Topics, but spec.maxTopics is {}", exact, spec.topics);
-  if (text.size() > kBytesMax)
-    defect_ = fmt::format("spec.topics makes a file of {} bytes, but the Brokers' ConfigMap has room for {}: use prefixes",
-                          text.size(), kBytesMax);
-  has_entries_ = !entries.empty();
-  if (!defect_.empty() || !(has_entries_ || brokers_read_topics(seen))) return;
+  text_ =
+      fmt::format("# Written by the operator from spec.topics{}.\n{}{}", sourced != nullptr ? " and ConfigMaps" : "",
+                  has_time_zones_ ? kZonesComment : "",
+                  withholds_schedules_ ? declared::file_text(without_time_zones(entries)) : declared::file_text(declarations));
   keeps_history_ = std::ranges::any_of(entries, [](const declared::Entry& entry) { return entry.keep_finished_seconds > 0; });
+  crc32c_ = crc32c(bytes_of(*text_));
+  homes_ = declarations.homes();
+  // A ConfigMap keeps its home when somebody lowers the limit, and so does that Broker.
+  if (!homes_.empty() && std::cmp_greater(homes_.rbegin()->first, spec.max_brokers))
+    warning_ += fmt::format(R"(; the home of "{}" is Broker {}, which no scale-down removes although {} is {})",
+                            homes_.rbegin()->second, homes_.rbegin()->first, kCountSetting, spec.max_brokers);
+}
+
+// Nothing if it has a defect.
+std::optional<declared::Declarations> TopicsFile::read_spec_topics(const Spec& spec) {
+  declared::Parsed parsed =
+      declared::read_entries(Json(spec.declared_topics), {.spelling = declared::Reading::Spelling::object, .zones = seen_.zones});
+  defect_ = parsed ? defect_of_size(parsed->declarations, spec) : "spec." + parsed.error();
+  if (defect_.empty()) defect_ = defect_of_homes(parsed->declarations.homes(), spec);
+  if (!defect_.empty()) return std::nullopt;
   if (!parsed->warnings.empty()) warning_ = "; spec." + parsed->warnings.front();
-  crc32c_ = crc32c(bytes_of(text));
-  text_ = std::move(text);
-  homes_ = std::move(homes);
+  return std::move(parsed->declarations);
+}
+
+std::string_view TopicsFile::record() const {
+  return text_ && seen_.sourced != nullptr ? seen_.sourced->record : std::string_view();
 }
 
 bool TopicsFile::is_stored() const {
-  return config_map_ != nullptr && kube::text_at(*config_map_, {"data", kTopicsKey}) == text_;
+  return config_map_ != nullptr && kube::text_at(*config_map_, {"data", kTopicsKey}) == text_ &&
+         kube::text_at(*config_map_, {"data", kTopicSourcesKey}) == record();
 }
 
 // A kubelet refreshes a mounted ConfigMap about once a minute, and at once when the Pod changes.
@@ -121,6 +151,7 @@ std::vector<Step> TopicsFile::steps(bool writes_config_map) const {
   if (!is_stored()) {
     Object data;
     data[to_json(kTopicsKey)] = to_json(*text_);
+    if (!record().empty()) data[to_json(kTopicSourcesKey)] = to_json(record());
     if (!writes_config_map)
       out.push_back(merge_into(seen_, kube::kConfigMaps, kube::name_of(*config_map_), Object{{"data", std::move(data)}}));
     return out;
@@ -148,13 +179,15 @@ TopicsFile::Standing TopicsFile::standing_of(const Pod& pod) const {
 }
 
 std::optional<Condition> TopicsFile::condition(std::int64_t brokers) const {
-  constexpr std::size_t kShownMax = 5;
   constexpr const char* kReasons[] = {"InForce", "Pending", "Rejected"};
   if (!defect_.empty()) return Condition{kTopicsApplied, false, "Invalid", defect_};
-  if (!text_) {
-    const bool shown = shows_condition(seen_.queue, kTopicsApplied);
-    return shown ? std::optional(Condition{kTopicsApplied, true, "NoneDeclared", "spec.topics is empty"}) : std::nullopt;
+  if (seen_.sourced != nullptr && !seen_.sourced->refusals.empty()) {
+    std::vector<std::string> refusals;
+    for (const auto& [source, why] : seen_.sourced->refusals) refusals.push_back(refusal_text(source, why));
+    return Condition{kTopicsApplied, false, "SourceRefused", first_few(std::move(refusals))};
   }
+  if (!has_entries_ && seen_.sourced == nullptr && !shows_condition(seen_.queue, kTopicsApplied)) return std::nullopt;
+  if (!text_) return Condition{kTopicsApplied, true, "NoneDeclared", "spec.topics is empty"};
   std::vector<std::string> behind;
   Lag worst = Lag::none;
   if (std::ssize(seen_.brokers) < std::max<std::int64_t>(brokers, 1)) {
@@ -171,12 +204,9 @@ std::optional<Condition> TopicsFile::condition(std::int64_t brokers) const {
     behind.insert(standing.lag > worst ? behind.begin() : behind.end(), fmt::format("{} {}", pod.name, standing.why));
     worst = std::max(worst, standing.lag);
   }
-  if (const std::size_t all = behind.size(); all > kShownMax) {
-    behind.resize(kShownMax);
-    behind.push_back(fmt::format("and {} more", all - kShownMax));
-  }
-  const std::string message = behind.empty() ? "every Broker follows spec.topics"
-                                             : fmt::format("spec.topics is not in force: {}", fmt::join(behind, "; "));
+  const std::string_view subject = seen_.sourced != nullptr ? "the merged topics file" : "spec.topics";
+  const std::string message = behind.empty() ? fmt::format("every Broker follows {}", subject)
+                                             : fmt::format("{} is not in force: {}", subject, first_few(behind));
   return Condition{kTopicsApplied, behind.empty(), kReasons[static_cast<std::size_t>(worst)], message + warning_};
 }
 

@@ -1,7 +1,8 @@
-// The way of spec.topics to the Brokers: a file in their ConfigMap, which they reload without a restart.
+// The way of the declared Topics to the Brokers: a file in their ConfigMap, which they reload without a restart.
 //
-//  I1 Only the first use changes the revision. A Broker that reads the file keeps it in use, also when it has no entries.
-//  I2 Invalid entries are never written, so the last valid file stays.
+//  I1 A new queue's Brokers read the file from the start. In an older one, the first entry changes the revision. A Broker that
+//     reads the file keeps it in use, also when it has no entries.
+//  I2 Invalid entries are never written, so the last valid ones stay. Only those of spec.topics are a defect of the queue.
 //  I3 A change waits for no silent Broker and no preflight, because somebody may be raising a limit during an incident.
 //  I4 TopicsApplied follows what the Brokers report, and not what was written.
 //  I5 A Broker of 0.17.0 cannot start with a schedule that has a time zone. Such a schedule is left out until every Broker reads
@@ -22,12 +23,11 @@ namespace rq::op {
 
 class TopicsFile {
  public:
-  static constexpr std::size_t kBytesMax = 960 << 10;  // A ConfigMap holds 1 MiB.
-
   TopicsFile(const Observation& seen, const Spec& spec);
 
   const std::string& defect() const { return defect_; }             // names the entry and the key; empty: none
   const std::optional<std::string>& text() const { return text_; }  // while it is valid and in use
+  std::string_view record() const;                                  // of the sources, which goes with the text; empty: none
   bool keeps_history() const { return keeps_history_; }
   bool has_time_zones() const { return has_time_zones_; }  // The text has.
   const declared::Homes& homes() const { return homes_; }  // A Broker's node ID is its ordinal plus one.
@@ -42,6 +42,7 @@ class TopicsFile {
     Lag lag = Lag::none;
     std::string why{};
   };
+  std::optional<declared::Declarations> read_spec_topics(const Spec& spec);
   Standing standing_of(const Pod& pod) const;
   bool is_stored() const;
 

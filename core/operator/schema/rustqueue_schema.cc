@@ -115,8 +115,8 @@ constexpr Field kSpec[] = {
      .preset = "true"},
     {.name = "topics",
      .type = Type::list,
-     .about = "Topics and Channels with their limits. The first use replaces the Brokers one after another, and later changes "
-              "restart nothing. The condition TopicsApplied says when a change is in force.",
+     .about = "Topics and Channels with their limits. A change restarts nothing, except for the first use in a queue from "
+              "before 0.18.0. The condition TopicsApplied says when a change is in force.",
      .preset = "[]",
      .items = Type::object,
      .make_members = &declared_topic_fields},

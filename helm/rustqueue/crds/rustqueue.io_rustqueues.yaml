@@ -179,7 +179,7 @@ spec:
                   default: true
                 topics:
                   type: array
-                  description: "Topics and Channels with their limits. The first use replaces the Brokers one after another, and later changes restart nothing. The condition TopicsApplied says when a change is in force."
+                  description: "Topics and Channels with their limits. A change restarts nothing, except for the first use in a queue from before 0.18.0. The condition TopicsApplied says when a change is in force."
                   default: []
                   items:
                     type: object
