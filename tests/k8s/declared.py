@@ -1,4 +1,7 @@
-"""queue.topics: a limit that changes under running Brokers, a Broker that joins and leaves, and a rollback to the previous release."""
+"""queue.topics: a limit that changes under running Brokers, a Broker that joins and leaves, and a rollback to the previous release.
+
+Then two applications declare Topics in ConfigMaps of their own.
+"""
 import time
 from typing import Any
 
@@ -7,6 +10,7 @@ from tests.k8s.images import NEWER, RELEASED
 from tests.k8s.kube import at, need, until
 from tests.k8s.multi import BROKERS, ELIGIBLE, node_of, url
 from tests.k8s.rows import row
+from tests.support import ROOT
 
 MIB = 1 << 20
 PROXY = "http://rustqueue-proxy:4151"
@@ -146,3 +150,44 @@ def forward(test: Any) -> None:
     applied(test)
     test.rolled_out()
     need(fill(test) == 0, "the limit is not in force")
+
+
+def declare_billing(test: Any, lines: str) -> None:
+    test.kube.apply({"apiVersion": "v1", "kind": "ConfigMap", "data": {"topics.toml": '[[topics]]\nname = "emails"\n' + lines},
+                     "metadata": {"name": "billing-topics", "labels": {"rustqueue.io/topics": "rustqueue"}}})
+
+
+def emails_has(test: Any, *channels: str) -> None:
+    until("emails has the Channels %s" % (channels,),
+          lambda: sorted(channel["name"] for channel in figures(test, BROKERS[0], "emails")["channels"]) == sorted(channels), 180, 1)
+
+
+@row("T8", "the shop deploys its topics file, and another application adds a Channel, without Helm or a restart")
+def applications(test: Any) -> None:
+    before = lives(test)
+    test.kube.run("apply", "-k", str(ROOT / "examples/shop"))
+    emails_has(test, "sender")
+    declare_billing(test, 'channels = [{ name = "archive", max_running = 2 }]')
+    emails_has(test, "archive", "sender")
+    applied(test)
+    need(lives(test) == before and fill(test) == 0, "a Broker has restarted, or the limit of queue.topics is gone")
+
+
+@row("T9", "an invalid edit, a conflict and a restart of the operator change nothing, and describe says what is wrong")
+def mistakes(test: Any) -> None:
+    def file() -> str:
+        return str(test.kube.get("configmap", "rustqueue-config")["data"]["topics.toml"])
+
+    def described(cause: str) -> None:
+        until("describe says " + cause, lambda: cause in test.kube.run("describe", "configmap", "billing-topics"), 120, 1)
+    before = file()
+    declare_billing(test, 'chanels = ["archive"]')
+    described("did you mean channels?")
+    need("ConfigMap billing-topics is refused" in applied(test, "SourceRefused"), "the condition doesn't name the source")
+    test.kube.run("delete", "pod", "--selector", "app.kubernetes.io/component=operator")
+    declare_billing(test, "home = 2")
+    described("disagree about home")
+    need(file() == before, "the Brokers' file has changed")
+    test.kube.run("delete", "configmap", "billing-topics")
+    applied(test)
+    need("archive" not in file() and "sender" in file(), file())
