@@ -163,8 +163,9 @@ void Forwarder::begin(http::ExchangeId id) {
   if (exchange.route == HttpRoute::publish) exchange.topic = topic_of(exchange.target);
   // A library that puts several callers' publishes into one request does its own waiting, because any of them may cancel.
   exchange.patient = exchange.route == HttpRoute::publish && !request.headers.lists("Prefer", "wait=0");
-  exchange.safe = is_safe(request.method) || is_pull(exchange.route);
-  exchange.wants_json = exchange.wants_json || is_pull(exchange.route) || exchange.route == HttpRoute::find;
+  exchange.safe = is_safe(request.method) || is_pull(exchange.route) || exchange.route == HttpRoute::failed_list;
+  exchange.wants_json =
+      exchange.wants_json || is_pull(exchange.route) || exchange.route == HttpRoute::find || is_about_failed(exchange.route);
   if (exchange.route == HttpRoute::own) return;
   if (request.headers.lists("Via", via_))
     return refuse(exchange, 508, "E_PROXY_LOOP a broker advertises the address of this proxy");
@@ -219,6 +220,7 @@ void Forwarder::forward(Exchange& exchange, Now now) {
     return forward_by_unique_id(exchange, now);
   if (exchange.route == HttpRoute::cancel) return forward_cancel(exchange, now);
   if (exchange.route == HttpRoute::find) return forward_find(exchange, now);
+  if (is_about_failed(exchange.route)) return forward_failed(exchange, now);
   if (is_pull(exchange.route)) return forward_pull(exchange, now);
   const Inventory::Brokers& all = inventory_.all();
   if (exchange.route == HttpRoute::publish && limits_.message_bytes_max > 0) {

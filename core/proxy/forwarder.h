@@ -112,7 +112,7 @@ class Forwarder {
     std::vector<wire::Producer> tried;
     std::uint32_t unanswered = 0;           // Brokers that received a safe request and did not respond
     std::optional<http::Response> refusal;  // the response if it is given up
-    std::vector<BrokerResult> results;      // of HttpRoute::every_broker and cancel, in the order of `tried`
+    std::vector<BrokerResult> results;      // of a request to several Brokers, in the order of `tried`
     std::size_t listed_receipts = 0;        // of a request with `receipts`
     bool at_lost_broker = false;            // of a receipt: the address may be another Broker's by now
     std::unique_ptr<CancelPlan> cancel;
@@ -147,6 +147,9 @@ class Forwarder {
   void on_receipt_response(Exchange& exchange, http::Response response);
   void forward_find(Exchange& exchange, Now now);
   void on_find_response(Exchange& exchange, http::Response response);
+
+  // forwarder_failed.cc
+  void forward_failed(Exchange& exchange, Now now);
 
   // forwarder_homes.cc
   std::optional<Balancer::Choice> choose_for_home(const Exchange& exchange, std::uint64_t home, Instant now);

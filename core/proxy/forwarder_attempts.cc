@@ -9,6 +9,7 @@
 #include "core/base/probe.h"
 #include "core/base/text.h"
 #include "core/nsq/rejections.h"
+#include "core/proxy/failed_rules.h"
 #include "core/proxy/forwarder.h"
 #include "core/pull/response.h"
 #include "core/wire/error_body.h"
@@ -168,7 +169,8 @@ void Forwarder::start_attempt(Exchange& exchange, const wire::Producer& broker, 
   call.limits.connect_ns = last ? kLastConnectNs : kConnectNs;
   call.limits.all_ns = exchange.route == HttpRoute::publish ? slowness::kLongestCommitNs : kRequestNs;
   const bool is_one_of_many = exchange.asked_all && broker.node_id != balancer_.homes().of(exchange.topic);
-  if (has_one_broker(exchange.route) || is_one_of_many) call.limits.all_ns = kReceiptNs;
+  if (has_one_broker(exchange.route) || is_one_of_many || exchange.route == HttpRoute::failed_list)
+    call.limits.all_ns = kReceiptNs;
   if (exchange.tls) broker_tls_.secure(call, broker);
   const http::CallId id = client_.start(std::move(call), now);
   attempts_.emplace(id, Attempt{exchange.id, exchange.tried.size(), {}, 0});
@@ -260,7 +262,7 @@ void Forwarder::on_response(Exchange& exchange, std::size_t number, http::Respon
   const wire::Producer& broker = exchange.tried[number];
   if (exchange.tls) broker_tls_.on_response(join_host_port(broker.address, broker.http_port));
   if (!exchange.results.empty()) {
-    if (!exchange.cancel && !exchange.by_unique_id)
+    if (exchange.route == HttpRoute::every_broker)
       response.body.resize(std::min<std::size_t>(response.body.size(), kSmallAnswerBytes));
     response.body.shrink_to_fit();
     exchange.results_charge += response.body.size();
@@ -310,7 +312,8 @@ void Forwarder::on_failure(Exchange& exchange, std::size_t number, const http::C
   const bool arrived = failure.request_bytes > exchange.body.size();
   const bool own_limit = failure.reason == kResponseOverBudget || failure.reason == kResponseTooLong;
   // The failures of a request that has no choice of Broker must not steer the publishes.
-  if (!own_limit && !has_one_broker(exchange.route)) balancer_.on_failure(Port::http, broker, failure.reason, now.mono);
+  if (!own_limit && !has_one_broker(exchange.route) && !is_about_failed(exchange.route))
+    balancer_.on_failure(Port::http, broker, failure.reason, now.mono);
   // A burst of connects can outlast kConnectNs on a healthy Broker, and an administrative request can take long.
   if (failure.reason == http::kTimedOut) {
     const bool conclusive = exchange.route == HttpRoute::publish && failure.may_have_arrived();
@@ -354,6 +357,10 @@ void Forwarder::on_failed_handshake(Exchange& exchange, std::size_t number, cons
 void Forwarder::conclude_fan_out(Exchange& exchange, Now now) {
   if (exchange.by_unique_id) return advance_by_unique_id(exchange, now);
   if (!exchange.calls.empty()) return;
+  if (exchange.route == HttpRoute::failed_list)
+    return respond(exchange, merge_failed_pages(exchange.target, exchange.tried, exchange.results));
+  if (exchange.route == HttpRoute::failed_change)
+    return respond(exchange, relay_failed_change(exchange.tried.front(), exchange.results.front()));
   respond(exchange,
           exchange.cancel ? merge_cancel(std::move(*exchange.cancel), exchange.results) : merge_results(exchange.results));
 }

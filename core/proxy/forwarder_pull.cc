@@ -15,13 +15,6 @@
 #include "core/wire/whereabouts.h"
 
 namespace rq::proxy {
-namespace {
-
-http::Response broker_is_away(std::uint64_t node_id) {
-  return pull::unavailable(fmt::format("the Broker with the node id {} is down, or has left the cluster", node_id));
-}
-
-}  // namespace
 
 void Forwarder::take_lists() {
   Receives::Brokers brokers{.whole = !inventory_.stale() && inventory_.missing() == 0 && inventory_.stalled().empty(),

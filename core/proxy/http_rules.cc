@@ -13,6 +13,7 @@
 #include "core/pull/request.h"
 #include "core/wire/cancellation.h"
 #include "core/wire/error_body.h"
+#include "core/wire/failed_jobs.h"
 
 namespace rq::proxy {
 namespace {
@@ -40,6 +41,10 @@ bool is_overview(std::string_view path) {
                                             "/v1/drain",   "/config/",     "/v1/ws/topics/"};
   return is_lookup(path) || is_statistics(path) ||
          std::ranges::any_of(kPrefixes, [path](std::string_view prefix) { return path.starts_with(prefix); });
+}
+
+bool is_failed_path(std::string_view path) {
+  return path == wire::kFailedListPath || path == wire::kFailedRetryPath || path == wire::kFailedDiscardPath;
 }
 
 bool is_made_for_pages(std::string_view path) { return path == "/lookup" || path.starts_with("/v1/ws/topics/"); }
@@ -81,6 +86,8 @@ std::string failure_text(const BrokerResult& result) {
 
 HttpRoute route_of(std::string_view method, std::string_view path) {
   if (is_own_path(path)) return HttpRoute::own;
+  if (path == wire::kFailedListPath) return HttpRoute::failed_list;
+  if (is_failed_path(path)) return HttpRoute::failed_change;
   if (path == "/v1/peek" || path.starts_with("/v1/dead-letters") || path.starts_with("/v1/blocked-keys") ||
       path == "/v1/topics/policy" || path == "/v1/channels/rewind" || path == "/v1/manage/dead-letters" ||
       pull::verb_of(path) == pull::Verb::watch)
@@ -98,7 +105,7 @@ HttpRoute route_of(std::string_view method, std::string_view path) {
 }
 
 std::string_view only_method(std::string_view path) {
-  if (path == "/channel/delete") return "POST";
+  if (path == "/channel/delete" || is_failed_path(path)) return "POST";
   return path == "/stats" || is_own_path(path) ? "GET" : "";
 }
 
@@ -106,7 +113,7 @@ bool is_for_applications(std::string_view path) {
   constexpr std::string_view kPaths[] = {"/pub",     "/mpub", wire::kCancelPath, "/topic/create", "/channel/create",
                                          "/v1/find", "/ping", "/v1/health"};
   if (const auto verb = pull::verb_of(path)) return verb != pull::Verb::watch;
-  return std::ranges::count(kPaths, path) > 0;
+  return std::ranges::count(kPaths, path) > 0 || is_failed_path(path);
 }
 
 std::string advice_for(std::string_view path, std::string_view broker) {

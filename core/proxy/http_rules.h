@@ -19,19 +19,22 @@ namespace rq::proxy {
 using wire::kBrokerHeader;
 
 enum class HttpRoute : std::uint8_t {
-  own,           // the proxy responds itself
-  publish,       // to one Broker, or to another after a rejection
-  any_broker,    // to one Broker, because all have the same response
-  every_broker,  // Topic and Channel administration
-  cancel,        // to the Brokers that its ids name (cancel_rules.h)
-  receive,       // to a Broker that has a message for it (pull/receives.h)
-  receipt,       // to the Broker that gave out the receipt
-  find,          // to the Broker that its id names
-  only_broker,   // concerns one particular Broker, so it is forwarded only if there is no other
-  overview,      // likewise, for a read that would pass one Broker off as the whole queue
+  own,            // the proxy responds itself
+  publish,        // to one Broker, or to another after a rejection
+  any_broker,     // to one Broker, because all have the same response
+  every_broker,   // Topic and Channel administration
+  cancel,         // to the Brokers that its ids name (cancel_rules.h)
+  receive,        // to a Broker that has a message for it (pull/receives.h)
+  receipt,        // to the Broker that gave out the receipt
+  find,           // to the Broker that its id names
+  failed_list,    // to every Broker, or to the one that its id names (failed_rules.h)
+  failed_change,  // a retry or a discard, to the Broker that its ids name
+  only_broker,    // concerns one particular Broker, so it is forwarded only if there is no other
+  overview,       // likewise, for a read that would pass one Broker off as the whole queue
 };
 
 constexpr bool is_pull(HttpRoute route) { return route == HttpRoute::receive || route == HttpRoute::receipt; }
+constexpr bool is_about_failed(HttpRoute route) { return route == HttpRoute::failed_list || route == HttpRoute::failed_change; }
 // No other Broker can stand in for that of such a request.
 constexpr bool has_one_broker(HttpRoute route) { return route == HttpRoute::receipt || route == HttpRoute::find; }
 

@@ -6,6 +6,7 @@
 
 #include "core/base/host_port.h"
 #include "core/proxy/http_rules.h"
+#include "core/pull/response.h"
 
 namespace rq::proxy {
 
@@ -18,6 +19,10 @@ std::optional<http::Response> refusal_of_shared_node_id(const Inventory& invento
                                        join_host_port(second.address, second.http_port), first->node_id);
   if (!inventory.sources_agree()) return proxy_error(503, "E_NO_BROKER the instances of discovery disagree: " + both);
   return proxy_error(409, "E_SHARED_NODE_ID " + both + ", so an id could name two messages; give each Broker its own node.id");
+}
+
+http::Response broker_is_away(std::uint64_t node_id) {
+  return pull::unavailable(fmt::format("the Broker with the node id {} is down, or has left the cluster", node_id));
 }
 
 const wire::Producer* broker_of(std::uint64_t node_id, const Inventory& inventory) {

@@ -10,7 +10,7 @@ info:
     and `/v1/find` to the right one. With several Brokers, it refuses statistics, lookups and the other requests that concern
     one of them with 409 `E_BROKER_REQUIRED`. Outside `/v1/find` and the routes for workers, the proxy's own errors have the
     described form only if the request has exactly `Accept: application/json`. Its HTTPS port serves only the routes for
-    publishing, cancelling, finding, creating and workers, and the health checks.
+    publishing, cancelling, finding, creating, workers and failed jobs, and the health checks.
 
     `x-tokens` names the tokens that a route accepts. The route is open if none of them is configured. Later versions may add
     keys to any response.
@@ -19,9 +19,10 @@ info:
     also accept the token of a user who has the grant. A user without it gets 403 `E_FORBIDDEN`, and so does a web page whose
     origin isn't in `security.http_origins`.
 
-    The routes for workers need `queue.http_consumers`. They and `/topic/cancel` are then open on a Broker without AUTH, a policy
-    for client certificates or a publish token, even if it has an admin token. The proxy refuses every receive with 403 while any
-    Broker lacks that setting. It checks a page's origin against its own `--http-origins`, instead of the Broker's list.
+    The routes for workers and for failed jobs need `queue.http_consumers`. They and `/topic/cancel` are then open on a Broker without
+    AUTH, a policy for client certificates or a publish token, even if it has an admin token. The proxy refuses every receive
+    with 403 while any Broker lacks that setting. It checks a page's origin against its own `--http-origins`, instead of the
+    Broker's list.
 servers:
   - url: http://127.0.0.1:4151
 paths:
@@ -703,6 +704,77 @@ paths:
           content:
             application/json: {schema: {$ref: "#/components/schemas/Transfer"}}
         default: {$ref: "#/components/responses/Refused"}
+  /v1/dead-letters/list:
+    post:
+      operationId: listFailedJobs
+      tags: [dead_letters]
+      summary: List a Channel's failed jobs, for an application
+      description: >-
+        It admits whoever may receive from the dead-letter Topic. The proxy merges the pages of all Brokers.
+      x-tokens: [admin]
+      security: [{bearer: []}, {header: []}, {}]
+      parameters:
+        - $ref: "#/components/parameters/Topic"
+        - $ref: "#/components/parameters/Channel"
+        - $ref: "#/components/parameters/Via"
+        - name: id
+          in: query
+          description: Only the dead letters of this job. It can also be a dead letter's own ID.
+          schema: {$ref: "#/components/schemas/MessageId"}
+        - name: after
+          in: query
+          description: The `next` of the page before.
+          schema: {type: string}
+        - name: limit
+          in: query
+          description: The most jobs in the page.
+          schema: {type: integer, minimum: 1, maximum: 1000, default: 100}
+      responses:
+        "200":
+          description: One page, the oldest dead letter first.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/FailedPage"}}
+        default: {$ref: "#/components/responses/Refused"}
+  /v1/dead-letters/retry:
+    post:
+      operationId: retryFailedJobs
+      tags: [dead_letters]
+      summary: Retry chosen failed jobs, for an application
+      description: >-
+        It admits whoever may receive from the dead-letter Topic and publish to the Topic. It is safe to repeat.
+      x-tokens: [admin]
+      security: [{bearer: []}, {header: []}, {}]
+      parameters:
+        - $ref: "#/components/parameters/Topic"
+        - $ref: "#/components/parameters/Channel"
+        - $ref: "#/components/parameters/Via"
+        - $ref: "#/components/parameters/DeadLetterIds"
+      responses:
+        "200":
+          description: What was moved back into the Channel.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/FailedChange"}}
+        default: {$ref: "#/components/responses/Refused"}
+  /v1/dead-letters/discard:
+    post:
+      operationId: discardFailedJobs
+      tags: [dead_letters]
+      summary: Discard chosen failed jobs, for an application
+      description: >-
+        It admits whoever may receive from the dead-letter Topic. It is safe to repeat.
+      x-tokens: [admin]
+      security: [{bearer: []}, {header: []}, {}]
+      parameters:
+        - $ref: "#/components/parameters/Topic"
+        - $ref: "#/components/parameters/Channel"
+        - $ref: "#/components/parameters/Via"
+        - $ref: "#/components/parameters/DeadLetterIds"
+      responses:
+        "200":
+          description: What was discarded.
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/FailedChange"}}
+        default: {$ref: "#/components/responses/Refused"}
   /v1/blocked-keys:
     get:
       operationId: listBlockedKeys
@@ -1064,6 +1136,12 @@ components:
       required: true
       description: Up to 256 IDs, separated by commas.
       schema: {type: string, pattern: "^[0-9a-f]{16}(,[0-9a-f]{16})*$"}
+    DeadLetterIds:
+      name: id
+      in: query
+      required: true
+      description: Up to 256 values of `dead_letter_id`, separated by commas. They must share their first four digits.
+      schema: {type: string, pattern: "^[0-9a-f]{16}(,[0-9a-f]{16})*$"}
     WithRefused:
       name: with_refused
       in: query
@@ -1365,6 +1443,38 @@ components:
         remaining: {type: integer, format: int64}
         stopped: {type: string, description: Why it ended early.}
         subcode: {type: string, description: "With some reasons in `stopped`, a stable name as in an error."}
+        not_found: {type: array, description: The IDs that name no dead letter., items: {$ref: "#/components/schemas/MessageId"}}
+    FailedPage:
+      type: object
+      required: [total, partial, jobs]
+      properties:
+        node_id: {type: integer, format: int64, description: "Of the Broker, unless the proxy has merged the page."}
+        total: {type: integer, format: int64, description: The Channel's dead letters on the Brokers that responded.}
+        partial: {type: boolean, description: Whether Brokers are missing from this page.}
+        missing: {type: array, description: "Which ones, and why.", items: {type: string}}
+        next: {type: string, description: The `after` of the next page. The last one has none.}
+        jobs: {type: array, items: {$ref: "#/components/schemas/FailedJob"}}
+    FailedJob:
+      type: object
+      required: [id, dead_letter_id, position, failed_at_ms, size, body_base64]
+      properties:
+        id: {$ref: "#/components/schemas/MessageId"}
+        dead_letter_id: {$ref: "#/components/schemas/MessageId"}
+        position: {type: integer, format: int64, description: In its Broker's dead-letter Topic.}
+        failed_at_ms: {type: integer, format: int64}
+        attempts: {type: integer, format: int64}
+        cause: {type: string, description: "One of `attempts`, `age`, `rejected` and `moved`."}
+        error: {type: string, description: It is shown only to those who would get it from `/v1/dead-letters`.}
+        key: {type: string}
+        traceparent: {type: string}
+        size: {type: integer, format: int64, description: Of the whole body.}
+        body_base64: {type: string, format: byte, description: The first MiB of the body.}
+    FailedChange:
+      type: object
+      required: [node_id, count, not_found]
+      properties:
+        node_id: {type: integer, format: int64}
+        count: {type: integer, format: int64}
         not_found: {type: array, description: The IDs that name no dead letter., items: {$ref: "#/components/schemas/MessageId"}}
     Statistics:
       type: object

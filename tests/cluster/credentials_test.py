@@ -26,11 +26,17 @@ OF_SUBSCRIBERS = {"RDY": "RDY 2", "FIN": "FIN {}", "REQ": "REQ {} 0", "REJ": "RE
 UPGRADE = {"Connection": "Upgrade", "Upgrade": "websocket", "Sec-WebSocket-Version": "13",
            "Sec-WebSocket-Key": "MDEyMzQ1Njc4OWFiY2RlZg==", "Sec-WebSocket-Protocol": "rustqueue.live.v1"}
 FOR_APPLICATIONS = {"/pub", "/mpub", "/topic/cancel", "/topic/create", "/channel/create", "/v1/receive", "/v1/finish", "/v1/requeue",
-                    "/v1/reject", "/v1/extend", "/v1/find", "/ping", "/v1/health"}  # The proxy's HTTPS port serves only these.
+                    "/v1/reject", "/v1/extend", "/v1/find", "/ping", "/v1/health", "/v1/dead-letters/list", "/v1/dead-letters/retry",
+                    "/v1/dead-letters/discard"}  # The proxy's HTTPS port serves only these.
 STRANGERS = (None, "other.secret", "revoked.secret", "right.token")
 # Each user's grant, and the values of `channel` with which it may cancel or find. An empty one stands for all Channels.
 CANCELLERS = {"one": (("--subscribe", "t/c"), {"c"}), "prefix": (("--subscribe", "t/c*"), {"c", "cc"}),
               "all": (("--subscribe", "t/*"), {"c", "cc", "d", ""}), "producer": (("--publish", "t"), set())}
+# Each user's grants, the values of `via` with which it may use the dead letters of t/c, and whether it may retry them.
+SUPPORTERS = {"reader": (("--subscribe", "t.c.DLQ/*"), {"", "x", "y"}, False),
+              "support": (("--subscribe", "t.c.DLQ/*", "--publish", "t"), {"", "x", "y"}, True),
+              "triage": (("--subscribe", "t.c.DLQ/x", "--publish", "t"), {"x"}, True),
+              "everything": (("--subscribe", "*/*", "--publish", "*"), set(), True)}  # A prefix matches no dead-letter Topic.
 
 
 def routes():
@@ -51,6 +57,7 @@ class Guarded(Cluster):
             return new_user(name, "--publish", topic, "--subscribe", topic + "/*", *more)
         users = entry("right", "t", "--admin") + entry("other", "u")
         users += "".join(new_user(name, *grant) for name, (grant, _) in CANCELLERS.items())
+        users += "".join(new_user(name, *grants) for name, (grants, *_) in SUPPORTERS.items())
         security = {name + "_token_file": workspace.file(name + ".token", name + "-password") for name in ("registry", "console")}
         security |= {"users_file": workspace.file("users.toml", users + entry("revoked", "t", "--admin")),
                      "console_management_enabled": True, "console_dead_letters": True}
@@ -66,7 +73,7 @@ class Guarded(Cluster):
         self.opened_before = {(server, name): self.connect(server, "revoked.secret") for server in (self.broker, self.proxy) for name in GRANTED}
         self.broker.post("/topic/create?topic=t", headers=self.bearer("revoked.token"))
         workspace.file("users.toml", users)
-        until("the user is revoked", lambda: f"users={2 + len(CANCELLERS)}" in self.broker.output())
+        until("the user is revoked", lambda: f"users={2 + len(CANCELLERS) + len(SUPPORTERS)}" in self.broker.output())
 
     def read(self, name):
         return (self.folder / name).read_text()
@@ -170,6 +177,46 @@ def test_a_find_needs_a_grant_for_each_channel_that_it_shows(guarded, server, us
         assert status == (200 if allowed else 403) and b"private" not in answer
         shown = [each["channel"] for each in json.loads(answer).get("channels", [])]
         assert shown == ([] if not allowed else [channel] if channel else ["c", "cc", "d"])
+
+
+@pytest.mark.parametrize("server", ["broker", "proxy", "proxy_https"], indirect=True)
+@pytest.mark.parametrize("via", ["", "x", "y"])
+def test_failed_jobs_need_the_grants_for_doing_the_same_by_hand(guarded, server, via):
+    names = "?topic=t&channel=c" + f"&via={via}" * bool(via)
+    guarded.broker.post("/topic/delete?topic=t.c.DLQ", want=None)
+    if via:
+        guarded.broker.create("t.c.DLQ", "x", "y")
+
+    def ask(verb, user, more=""):
+        status, answer = server.request("POST", f"/v1/dead-letters/{verb}{names}{more}", None, guarded.bearer(user + ".token"))[:2]
+        return status, json.loads(answer)
+
+    def newest_letter():
+        guarded.broker.publish("t", ["private"])
+        total, job = ask("list", "right")[1]["total"], guarded.broker.post("/v1/receive?topic=t&channel=c&max=1")[1]
+        guarded.broker.post("/v1/reject?topic=t&channel=c&receipt=" + json.loads(job)["messages"][0]["receipt"], b"a private error")
+        return until("it is a dead letter", lambda: ask("list", "right")[1]["jobs"][total:])[0]
+
+    for user, (_, vias, may_publish) in SUPPORTERS.items():
+        for verb, allowed in (("retry", via in vias and may_publish), ("discard", via in vias)):
+            letter = newest_letter()
+            status, page = ask("list", user)
+            assert status == (200 if via in vias else 403) and letter.pop("error") == "a private error"
+            assert (letter in page.get("jobs", [])) == (via in vias) and "a private error" not in str(page), "only an admin sees errors"
+            status, change = ask(verb, user, "&id=" + letter["dead_letter_id"])
+            assert (status, change.get("count")) == ((200, 1) if allowed else (403, None)), (user, verb)
+            assert (letter["dead_letter_id"] in str(ask("list", "right"))) != allowed
+    assert re.search(r'admin_change route="/v1/dead-letters/retry" topic=t channel=c .* status=200 .* user=support', guarded.broker.output())
+
+
+@pytest.mark.parametrize("verb", ["list", "retry", "discard"])
+def test_failed_jobs_are_closed_where_receiving_is(workspace, verb):
+    """With only a publish token, its holder may not receive."""
+    target, token = f"/v1/dead-letters/{verb}?topic=t&channel=c&id=0001000000000001", workspace.file("publish.token", "password")
+    for name, config in {"queue.http_consumers": {"queue": {"http_consumers": False}},
+                         "security.users_file": {"queue": {"http_consumers": True}, "security": {"publish_token_file": token}}}.items():
+        broker = workspace.broker(config, data=name, name=name).wait_ready()
+        assert name.encode() in broker.post(target, headers={"Authorization": "Bearer password"}, want=403)[1]
 
 
 @pytest.mark.parametrize("server", ["broker", "proxy", "proxy_https"], indirect=True)

@@ -41,10 +41,11 @@ def test_it_has_every_public_route_of_the_code():
 @pytest.mark.parametrize("table, schema", [
     ("ChannelCounts", "ChannelStatistics"), ("TopicFigures|TopicCounts", "TopicStatistics"), ("DeclaredFigures", "Declaration"),
     ("Statistics", "Statistics"), ("Rewound", "Rewound"), ("DrainState", "Drain"), ("Holding", "Holding"),
-    ("Whereabouts", "Whereabouts"), ("Fate", "Fate")])
+    ("Whereabouts", "Whereabouts"), ("Fate", "Fate"), ("FailedPage", "FailedPage"), ("FailedJob", "FailedJob"),
+    ("FailedChange", "FailedChange")])
 def test_it_has_the_keys_of_each_table_of_fields(table, schema):
     """Many keys appear only in trouble, which a test of responses does not reach."""
-    source = "".join((ROOT / "core/wire" / name).read_text() for name in ("tables.cc", "whereabouts.cc"))
+    source = "".join((ROOT / "core/wire" / name).read_text() for name in ("tables.cc", "whereabouts.cc", "failed_jobs.cc"))
     keys = set(re.findall(r'field<&(?:%s)::\w+>\("(\w+)"' % table, source))
     if re.search("policy_fields<&(?:%s)::" % table, source):
         keys |= {"delivery_mode", "message_ttl_seconds"}
@@ -180,6 +181,20 @@ def use_dead_letters(call, ids):
     assert call("rewindChannel", since_ms=0, create=True, dry_run=True, **BILLING)["messages"]
 
 
+def use_failed_jobs(call):
+    """The dead-letter Topic has its Channel by now."""
+    letters = dict(BILLING, via="triage")
+    ids = [call("publish", b"m", ids=True, **ORDERS)["first_id"] for _ in range(2)]
+    for each in ids:
+        call("moveToDeadLetters", id=each, **BILLING)
+    first = call("listFailedJobs", limit=1, **letters)
+    [second] = call("listFailedJobs", after=first["next"], **letters)["jobs"]
+    assert [first["jobs"][0]["id"], second["id"]] == ids and call("listFailedJobs", id=ids[1], **letters)["jobs"] == [second]
+    assert call("retryFailedJobs", id=f"{ids[0]},{second['dead_letter_id']}", **letters) == {"node_id": 1, "count": 1, "not_found": ids[:1]}
+    assert [call("discardFailedJobs", id=first["jobs"][0]["dead_letter_id"], **letters)["count"] for _ in range(2)] == [1, 0]
+    assert "one Broker" in call("retryFailedJobs", want=400, id=ids[0] + ",0002000000000001", **letters)["detail"]
+
+
 def use_the_broker(call):
     until("a latency is known", lambda: call("getNsqStatistics", format="json", **BILLING)["topics"][0]["e2e_processing_latency"]["count"])
     call("getNsqStatistics", format="json", include_clients=False, include_mem=False)
@@ -205,6 +220,7 @@ def test_every_operation_and_parameter_works_as_described(broker):
     use_unique_ids(call)
     with broker.connect() as client:
         use_dead_letters(call, use_messages(call, client))
+        use_failed_jobs(call)
         use_the_broker(call)
     parameters = {"%s %s" % (name, each["name"]) for name, operation in OPERATIONS.items() for each in operation.get("parameters", [])}
     assert {*OPERATIONS, *parameters} - call.succeeded == set()

@@ -33,13 +33,13 @@ void AuditLog::Entry::add(std::string_view key, std::string_view value) {
 }
 
 bool AuditLog::covers(Route route) {
-  return is_management(route) || (token_class(route) == TokenClass::admin && route != Route::users);
+  return is_management(route) || is_for_failed_jobs(route) || (token_class(route) == TokenClass::admin && route != Route::users);
 }
 
 std::unique_ptr<AuditLog::Entry> AuditLog::entry_of(const Routed& routed, std::string peer) {
   auto entry = std::make_unique<Entry>();
   entry->peer = std::move(peer);
-  entry->reads = reads_messages(routed.route);
+  entry->reads = reads_messages(routed.route) || routed.route == Route::failed_list;
   if (routed.route == Route::topic_cancel) entry->cancelled = 0;
   entry->polls = entry->reads || entry->cancelled;
   entry->add("route", routed.target.path);

@@ -7,13 +7,14 @@
 #include "core/broker/http/http_api.h"
 #include "core/broker/node/refusals.h"
 #include "core/http/web_pages.h"
+#include "core/nsq/dead_letter_name.h"
 #include "core/nsq/names.h"
 
 namespace rq::broker {
 namespace {
 
 // Empty if the user may make this request.
-std::string missing_grant(const AuthGrants& grants, const Routed& routed) {
+std::string missing_grant(const AuthGrants& grants, const Routed& routed, std::string_view dead_letter_suffix) {
   using Permission = AuthGrants::Permission;
   const Route route = routed.route;
   if (!is_publish(route) && grants.user()->admin) return {};
@@ -28,6 +29,14 @@ std::string missing_grant(const AuthGrants& grants, const Routed& routed) {
   };
   // A request without valid names gets its usual error.
   if (pull_verb(route)) return topic.empty() || name("channel").empty() ? "" : lacking(Permission::subscribe, name("channel"));
+  if (is_for_failed_jobs(route)) {
+    if (topic.empty() || name("channel").empty()) return {};
+    // It takes what doing this by hand would. Without `via`, it affects every Channel that the dead-letter Topic has or gets.
+    const std::string letters = nsq::dead_letter_target(topic, name("channel"), dead_letter_suffix);
+    const std::string_view via = name("via").empty() ? "*" : name("via");
+    if (!grants.allows(Permission::subscribe, letters, via)) return AuthGrants::grant_text(Permission::subscribe, letters, via);
+    return route == Route::failed_retry ? lacking(Permission::publish, "") : "";
+  }
   if (topic.empty()) return is_publish(route) ? "" : "admin";
   if (route == Route::topic_create && grants.allows(Permission::subscribe, topic, "")) return {};
   if (route == Route::topic_create || is_publish(route)) return lacking(Permission::publish, "");
@@ -117,10 +126,11 @@ std::optional<http::Response> HttpApi::check_credential(Exchange& exchange) {
   };
   if (verdict == TokenClasses::Verdict::ok) {
     note_publish(true);
+    const bool needs_admin_token =
+        wanted == TokenClass::admin || (wanted == TokenClass::consumer && env_.config.security.guards_receives());
     if (exchange.audit && wanted == TokenClass::console && env_.config.security.console_token_file)
       exchange.audit->caller = "token=console";
-    if (exchange.audit && wanted == TokenClass::admin && env_.config.security.admin_token_file)
-      exchange.audit->caller = "token=admin";
+    if (exchange.audit && needs_admin_token && env_.config.security.admin_token_file) exchange.audit->caller = "token=admin";
     return std::nullopt;
   }
   if (comes_with_receiving(*exchange.routed) && env_.config.queue.http_consumers && !env_.config.security.guards_receives())
@@ -148,7 +158,8 @@ std::optional<http::Response> HttpApi::check_credential(Exchange& exchange) {
         401, "E_UNAUTHORIZED",
         "send the token of security.console_token_file or security.admin_token_file, or set the parameter "
         "channel to one from which you may receive over HTTP");
-  if (pull_verb(route) || comes_with_receiving(*exchange.routed)) return consumer_refusal(env_.config, route, !token.empty());
+  if (wanted == TokenClass::consumer || comes_with_receiving(*exchange.routed))
+    return consumer_refusal(env_.config, route, !token.empty());
   note_publish(false);
   if (const std::string detail = missing_token_file(env_.config.security, wanted); !detail.empty())
     return http::error_response(401, "E_UNAUTHORIZED", detail);
@@ -158,11 +169,21 @@ std::optional<http::Response> HttpApi::check_credential(Exchange& exchange) {
 std::optional<http::Response> HttpApi::check_user(Exchange& exchange, const AuthGrants& grants) {
   exchange.users_generation = env_.auth.users().generation();
   exchange.user = grants.identity();
+  exchange.user_is_admin = grants.user()->admin;
   if (exchange.audit) exchange.audit->caller = "user=" + grants.identity();
-  const std::string missing = missing_grant(grants, *exchange.routed);
+  const std::string missing = missing_grant(grants, *exchange.routed, env_.config.queue.dead_letter_suffix);
   if (missing.empty()) return std::nullopt;
   env_.auth.log_denial(server_.peer(exchange.id), grants.identity(), "missing grant: " + missing);
   return http::error_response(403, "E_FORBIDDEN", fmt::format("user {} lacks the grant: {}", grants.identity(), missing));
+}
+
+// Receiving a dead letter doesn't show its error, so only those see it who could also get it from GET /v1/dead-letters.
+bool HttpApi::may_see_errors(const Exchange& exchange) {
+  if (!env_.config.security.shows_bodies()) return false;
+  const http::Request& request = server_.request(exchange.id);
+  const std::string_view token = presented_token(request.header("Authorization"), request.header("X-RustQueue-Token"));
+  return exchange.user_is_admin ||
+         env_.tokens.check(TokenClass::admin, token, is_certified(exchange), now_.mono) == TokenClasses::Verdict::ok;
 }
 
 // A body can take much longer than a revocation may.

@@ -74,6 +74,8 @@ void HttpApi::act(Exchange& exchange) {
     case Route::dead_letters:
     case Route::blocked_keys:
       return act_peek(exchange);
+    case Route::failed_list:
+      return act_failed_list(exchange);
     case Route::key_retry:
       return act_key_retry(exchange);
     case Route::letters_redrive:
@@ -81,6 +83,8 @@ void HttpApi::act(Exchange& exchange) {
     case Route::letters_purge:
     case Route::letters_purge_ids:
     case Route::letters_move:
+    case Route::failed_retry:
+    case Route::failed_discard:
       return act_transfer(exchange);
     case Route::topic_cancel:
       return act_cancel(exchange);

@@ -211,7 +211,7 @@ std::optional<http::Response> HttpApi::refusal(Exchange& exchange) {
                                 "administration is protected, so the Console needs security.console_token_file");
   }
   if (route == Route::live_feed && !env_.config.websocket.enabled) return switched_off("websocket.enabled");
-  if (pull_verb(route) && !env_.config.queue.http_consumers) {
+  if ((pull_verb(route) || is_for_failed_jobs(route)) && !env_.config.queue.http_consumers) {
     log_refusal(env_.host, "queue.http_consumers");
     return pull::switched_off();
   }

@@ -125,7 +125,7 @@ class HttpApi {
     std::unique_ptr<Sending> sending;
     std::optional<access::Request::Operation> operation_kind;  // if its failures are recorded
     access::Cause cause = access::Cause::other;                // of its refusal
-    bool is_watch = false;
+    bool is_watch = false, user_is_admin = false;
     std::string user;
     bool held_again = false;
     std::uint64_t home = 0;  // for wire::kHomeHeader
@@ -171,6 +171,7 @@ class HttpApi {
   bool is_certified(const Exchange& exchange) const;
   std::optional<http::Response> check_credential(Exchange& exchange);
   std::optional<http::Response> check_user(Exchange& exchange, const AuthGrants& grants);
+  bool may_see_errors(const Exchange& exchange);
   void check_user_again(Exchange& exchange);
   void note_response(const Exchange& exchange, const http::Response& response, std::string_view setting = {});
   void act_users(Exchange& exchange);
@@ -203,6 +204,11 @@ class HttpApi {
   void act_rewind(Exchange& exchange);
   void act_policy(Exchange& exchange);
   void answer_policy(Exchange& exchange, const queue::AdminDone& done);
+
+  // http_failed.cc: dead letters, for applications
+  void act_failed_list(Exchange& exchange);
+  void answer_failed_list(Exchange& exchange, queue::PeekDone done);
+  void answer_failed_change(Exchange& exchange, const queue::TransferDone& done);
 
   // http_pull.cc: workers that pull
   void act_pull(Exchange& exchange);

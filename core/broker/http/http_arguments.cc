@@ -10,6 +10,7 @@
 #include "core/base/hex.h"
 #include "core/base/text.h"
 #include "core/nsq/names.h"
+#include "core/wire/failed_jobs.h"
 #include "core/wire/message_ids.h"
 #include "core/wire/narrowing.h"
 #include "core/wire/tail.h"
@@ -70,6 +71,13 @@ class Arguments {
     const std::optional<wire::Tail> value = wire::parse_tail(*text);
     if (!value) refuse("E_BAD_ARGUMENT", fmt::format("tail must be {}", wire::kTailSyntax));
     return value;
+  }
+
+  wire::FailedCursor cursor() {
+    const std::string* text = query_.find("after");
+    std::optional<wire::FailedCursor> value = wire::parse_failed_cursor(text != nullptr ? std::string_view(*text) : "");
+    if (!value) refuse("E_BAD_ARGUMENT", "after must be the `next` of an earlier page");
+    return std::move(value).value_or(wire::FailedCursor{});
   }
 
   template <class Value>
@@ -180,13 +188,21 @@ std::expected<queue::TransferRequest, http::Response> parse_transfer(Route route
   using Kind = queue::TransferRequest::Kind;
   Arguments arguments(query);
   queue::TransferRequest request;
-  request.kind = route == Route::letters_move ? Kind::move : is_purge(route) ? Kind::purge : Kind::redrive;
+  const bool removes = is_purge(route) || route == Route::failed_discard;
+  request.kind = route == Route::letters_move ? Kind::move : removes ? Kind::purge : Kind::redrive;
   request.topic = arguments.topic();
   request.channel = arguments.channel();
   if (request.kind == Kind::move) {
     request.ids = {arguments.id("id").value_or(0)};
     if (request.ids.front() == 0) arguments.refuse("E_BAD_ARGUMENT", "id must name the message to move");
     request.blocking = arguments.choice<bool>("blocking", {{"true", true}, {"false", false}}).value_or(false);
+  } else if (is_for_failed_jobs(route)) {
+    // A dead letter's own id works only once, so the request is safe to repeat.
+    request.strict = true;
+    request.via = arguments.optional_channel("via");
+    request.ids = arguments.ids("id must name the dead letters");
+    if (!std::ranges::all_of(request.ids, [&](auto id) { return wire::node_of(id) == wire::node_of(request.ids.front()); }))
+      arguments.refuse("E_BAD_ARGUMENT", "all ids must be of one Broker, which means that they share their first four digits");
   } else if (route == Route::letters_redrive_ids || route == Route::letters_purge_ids) {
     request.via = arguments.optional_channel("via");
     request.ids =
@@ -228,6 +244,19 @@ std::expected<queue::TransferRequest, http::Response> parse_console_transfer(Rou
   std::expected<queue::TransferRequest, http::Response> request = parse_transfer(route, query);
   if (request) request->strict = true;
   return request;
+}
+
+std::expected<queue::PeekRequest, http::Response> parse_failed_list(std::string_view query, std::uint64_t node_id) {
+  Arguments arguments(query);
+  queue::PeekRequest request{
+      .scope = queue::PeekRequest::Scope::dead_letters, .body_bytes = wire::kFailedBodyBytes, .strict = true};
+  request.topic = arguments.topic();
+  request.channel = arguments.channel();
+  request.via = arguments.optional_channel("via");
+  request.id = arguments.id("id");
+  request.from = std::max<std::uint64_t>(arguments.cursor()[node_id], 1);
+  request.limit = static_cast<std::uint32_t>(arguments.number("limit", 1, kPeekMessagesMax, wire::kFailedJobsDefault));
+  return arguments.result(std::move(request));
 }
 
 std::expected<queue::CancelRequest, http::Response> parse_cancel(std::string_view query) {

@@ -44,6 +44,7 @@ std::expected<queue::TransferRequest, http::Response> parse_transfer(Route route
 // The Console's forms of the routes for dead letters. `node_id` is this Broker's.
 std::expected<queue::PeekRequest, http::Response> parse_console_list(std::string_view query, std::uint64_t node_id);
 std::expected<queue::TransferRequest, http::Response> parse_console_transfer(Route route, std::string_view query);
+std::expected<queue::PeekRequest, http::Response> parse_failed_list(std::string_view query, std::uint64_t node_id);
 std::expected<queue::CancelRequest, http::Response> parse_cancel(std::string_view query);
 std::expected<RewindArguments, http::Response> parse_rewind(std::string_view query);
 std::expected<PolicyRequest, http::Response> parse_policy(std::string_view query);

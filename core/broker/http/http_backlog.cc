@@ -81,6 +81,7 @@ void HttpApi::on_done(queue::PeekDone& done) {
   if (!done.outcome.ok()) return refuse(*exchange, done.outcome);
   if (server_.output_bytes() > kOutputBytesMax) return respond(*exchange, peeks_unread());  // many may have asked at once
   if (exchange->routed->route == Route::blocked_keys) return respond(*exchange, blocked_keys_response(std::move(done)));
+  if (exchange->routed->route == Route::failed_list) return answer_failed_list(*exchange, std::move(done));
   std::uint64_t bytes = 0;
   std::vector<queue::ConsumerId> holders;
   for (const queue::PeekedMessage& message : done.messages) {
@@ -114,6 +115,7 @@ void HttpApi::act_transfer(Exchange& exchange) {
 void HttpApi::on_done(const queue::TransferDone& done) {
   Exchange* exchange = find_alive(take_waiter(done.waiter, done.outcome).exchange);
   if (exchange == nullptr) return;
+  if (is_for_failed_jobs(exchange->routed->route)) return answer_failed_change(*exchange, done);
   if (exchange->routed->route == Route::letters_move && done.outcome.code == queue::Code::busy && env_.gates.disk_pressure)
     return respond(*exchange, disk_pressure_refusal(env_.gates));
   if (!done.outcome.ok()) return refuse(*exchange, done.outcome);

@@ -65,6 +65,10 @@ constexpr Entry kRoutes[] = {
     {"/v1/dead-letters/redrive-one", "POST", Route::letters_redrive_ids, "topic, channel, via, id"},
     {"/v1/dead-letters/purge-ids", "POST", Route::letters_purge_ids, "topic, channel, via, id, with_refused"},
     {"/v1/dead-letters/move", "POST", Route::letters_move, "topic, channel, id, blocking"},
+    // For applications. The list is a POST, as a receive is, so that a web page can't read bodies without naming its origin.
+    {"/v1/dead-letters/list", "POST", Route::failed_list, "topic, channel, via, id, after, limit"},
+    {"/v1/dead-letters/retry", "POST", Route::failed_retry, "topic, channel, via, id"},
+    {"/v1/dead-letters/discard", "POST", Route::failed_discard, "topic, channel, via, id"},
     {"/v1/blocked-keys", "GET", Route::blocked_keys, "topic, channel, limit"},
     {"/v1/blocked-keys/retry", "POST", Route::key_retry, "topic, channel, id"},
     // For the Console, `via` would act on another consumer's messages, and `with_refused` on jobs that no list shows.
@@ -253,6 +257,9 @@ std::optional<http::Response> refuse_parameters(const Routed& routed) {
 
 bool is_publish(Route route) { return route == Route::pub || route == Route::mpub; }
 bool is_purge(Route route) { return route == Route::letters_purge || route == Route::letters_purge_ids; }
+bool is_for_failed_jobs(Route route) {
+  return route == Route::failed_list || route == Route::failed_retry || route == Route::failed_discard;
+}
 bool reads_messages(Route route) { return route == Route::peek || route == Route::dead_letters || route == Route::blocked_keys; }
 bool is_management(Route route) {
   return route == Route::manage_topic || route == Route::manage_channel || route == Route::fences_sync;
@@ -295,7 +302,7 @@ bool is_probe(Route route) {
 
 TokenClass token_class(Route route) {
   if (is_publish(route)) return TokenClass::publish;
-  if (pull_verb(route)) return TokenClass::consumer;
+  if (pull_verb(route) || is_for_failed_jobs(route)) return TokenClass::consumer;
   if (is_management(route)) return TokenClass::console;
   if (admin_action(route) || route == Route::drain_post || route == Route::storage_scrub || route == Route::config_put)
     return TokenClass::admin;

@@ -62,6 +62,9 @@ enum class Route : std::uint8_t {
   letters_purge,
   letters_purge_ids,
   letters_move,
+  failed_list,
+  failed_retry,
+  failed_discard,
   blocked_keys,
   key_retry,
   topic_policy,
@@ -100,10 +103,11 @@ bool serves_while_opening(Route route);
 bool is_probe(Route route);
 bool is_publish(Route route);
 bool is_purge(Route route);
-bool reads_messages(Route route);  // It may show bodies, keys or errors.
-bool is_lookup(Route route);       // /lookup and its kin
-bool is_json(Route route);         // takes a JSON body, if only an empty one
-bool is_management(Route route);   // exists only with security.console_management_enabled
+bool is_for_failed_jobs(Route route);  // an application's form of the routes for dead letters
+bool reads_messages(Route route);      // It may show bodies, keys or errors.
+bool is_lookup(Route route);           // /lookup and its kin
+bool is_json(Route route);             // takes a JSON body, if only an empty one
+bool is_management(Route route);       // exists only with security.console_management_enabled
 std::optional<pull::Verb> pull_verb(Route route);
 bool is_from_proxy(const http::Request& request);
 bool never_half_closes(const http::Request& request);  // It comes from the proxy or from one of our libraries.
