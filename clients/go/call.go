@@ -112,7 +112,7 @@ func (w *worker) run(group []heldJob) {
 		c.giveBack()
 		waitFor(c.ended, cleanupPeriod)
 	} else if c.live.Load() > 0 {
-		judge := judge{logger: w.logger}
+		judge := judge{logger: w.logger, backoff: w.config.Backoff}
 		if !time.Now().Before(deadline) {
 			judge.overran = w.config.Timeout
 		}

@@ -22,6 +22,9 @@ const (
 	deadConnectionTimeout = 10 * time.Second
 )
 
+// Only a probe finds a server that has vanished after it acknowledged a request, and Go's own come every 15 s.
+var keepAlive = net.KeepAliveConfig{Enable: true, Idle: deadConnectionTimeout, Interval: 2 * time.Second, Count: 3}
+
 // pools has an *http.Transport for each CA file. All clients share them, so one that is never closed costs nothing.
 var pools sync.Map
 
@@ -33,7 +36,7 @@ func poolFor(caFile string) (*http.Transport, error) {
 	pool, _ := pools.LoadOrStore(caFile, &http.Transport{
 		DialContext:         dial,
 		DialTLSContext:      trust.dialTLS,
-		MaxIdleConnsPerHost: mostConnections,
+		MaxIdleConnsPerHost: crowdedRequests,
 		IdleConnTimeout:     time.Minute,
 		DisableCompression:  true,
 	})
@@ -47,7 +50,7 @@ func dial(ctx context.Context, network, address string) (net.Conn, error) {
 		return nil, err
 	}
 	addresses, err := net.DefaultResolver.LookupHost(ctx, host)
-	dialer := net.Dialer{Timeout: connectTimeout, Control: detectDeadConnection}
+	dialer := net.Dialer{Timeout: connectTimeout, Control: detectDeadConnection, KeepAliveConfig: keepAlive}
 	for _, each := range addresses {
 		var connection net.Conn
 		if connection, err = dialer.DialContext(ctx, network, net.JoinHostPort(each, port)); err == nil {

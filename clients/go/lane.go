@@ -13,6 +13,8 @@ const (
 	longestTimeout   = 7 * time.Second
 	reportPeriod     = 15 * time.Minute // how long an outcome is retried
 	reportersPerLane = 8
+	// A job may start this soon after its lease was confirmed, whatever has failed since.
+	freshPeriod = time.Second
 
 	capAdvice = "For longer jobs, raise the Topic's max_lease_seconds or the Broker's queue.max_message_timeout_ms"
 	ttlOrCap  = "Either the Topic's TTL ends then, or the longest lease does. " + capAdvice
@@ -31,6 +33,7 @@ type lane struct {
 	unsent    []*lease          // The oldest outcome comes first.
 	renewing  bool
 	reporters int
+	failedAt  time.Time // when a request last failed
 }
 
 func newLane(leases *leases, topic string) *lane {
@@ -46,7 +49,7 @@ func newLane(leases *leases, topic string) *lane {
 func (l *lane) hold(d delivery) *lease {
 	now := time.Now()
 	held := &lease{id: d.job.ID, receipt: d.receipt, length: d.lease, lane: l, renewAt: now.Add(d.lease / 3), endsAt: now.Add(d.lease)}
-	held.retried = d.job.Attempts > 1
+	held.retried, held.confirmedAt = d.job.Attempts > 1, now
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if older := l.running[held.id]; older != nil {
@@ -61,11 +64,12 @@ func (l *lane) hold(d delivery) *lease {
 }
 
 // watch arranges for onLost to be called if the lease is lost. It returns false if the job mustn't start. One whose lease
-// has run out is given back, because another worker may have run it and its successors.
+// may be gone is given back, because another worker may have run it and its successors.
 func (l *lane) watch(held *lease, onLost func()) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if time.Now().After(held.endsAt) {
+	isInDoubt := l.failedAt.After(held.confirmedAt) && time.Since(held.confirmedAt) > freshPeriod
+	if isInDoubt || time.Now().After(held.endsAt) {
 		l.queueOutcome(held, giveBack)
 		return false
 	}
@@ -148,6 +152,7 @@ func (l *lane) renew(due []*lease) []*lease {
 
 func (l *lane) noteExtension(held *lease, sentAt time.Time, remaining time.Duration) {
 	held.renewAt, held.endsAt = sentAt.Add(min(held.length/3, remaining)), sentAt.Add(remaining)
+	held.confirmedAt = sentAt
 	if remaining < held.length/10*9 && !held.capped && !held.settled {
 		held.capped = true
 		l.logger.warn("the lease of job %s ends in %v and cannot be extended. %s", held.id, remaining, ttlOrCap)
@@ -248,6 +253,9 @@ func (l *lane) send(a action, leases []*lease) []result {
 	results, err := l.receipts.send(l.leases.ctx, a, receipts, max(timeout, shortestTimeout))
 	if err != nil && l.leases.ctx.Err() == nil {
 		l.logger.retrying(a.verb, err)
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		l.failedAt = time.Now()
 	}
 	return results
 }

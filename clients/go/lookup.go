@@ -111,29 +111,49 @@ func (c *Client) StatusUnique(ctx context.Context, topic, uniqueID string, optio
 }
 
 func (c *Client) status(ctx context.Context, query url.Values) (map[string]JobState, error) {
-	var body struct {
-		Status   string
-		Channels []struct {
-			Channel       string
-			State         JobState
-			RedrivenState JobState `json:"redriven_state"`
-			Cancelled     bool
-		}
-	}
-	if err := c.ask(ctx, request{method: http.MethodGet, path: "/v1/find", query: query}, &body); err != nil && !isUnknownJob(err) {
+	found, err := c.find(ctx, query)
+	if err != nil {
 		return nil, err
 	}
-	if body.Status == "elsewhere" {
-		return nil, &Error{message: "the job is on a Broker that this URL doesn't reach. Use the URL of its cluster's proxy"}
-	}
 	states := map[string]JobState{}
-	for _, each := range body.Channels {
-		states[each.Channel] = firstOf(each.RedrivenState, each.State)
-		if each.Cancelled {
-			states[each.Channel] = StateCancelled
-		}
+	for _, each := range found.Channels {
+		states[each.Channel] = each.state()
 	}
 	return states, nil
+}
+
+// whereabouts has no Channels if the Topic doesn't store the job.
+type whereabouts struct {
+	ID, Status    string
+	PublishedAtMs int64 `json:"published_at_ms"`
+	Channels      []fate
+}
+
+type fate struct {
+	Channel       string
+	State         JobState
+	RedrivenState JobState `json:"redriven_state"`
+	Cancelled     bool
+	Attempts      int
+	DueAtMs       int64  `json:"due_at_ms"`
+	LetterID      string `json:"letter_id"`
+}
+
+func (f fate) state() JobState {
+	if f.Cancelled {
+		return StateCancelled
+	}
+	return firstOf(f.RedrivenState, f.State)
+}
+
+func (c *Client) find(ctx context.Context, query url.Values) (found whereabouts, err error) {
+	if err := c.ask(ctx, request{method: http.MethodGet, path: "/v1/find", query: query}, &found); err != nil && !isUnknownJob(err) {
+		return found, err
+	}
+	if found.Status == "elsewhere" {
+		return found, &Error{message: "the job is on a Broker that this URL doesn't reach. Use the URL of its cluster's proxy"}
+	}
+	return found, nil
 }
 
 func isUnknownJob(err error) bool { return requestError(err).Code == "E_MESSAGE_NOT_FOUND" }

@@ -17,6 +17,7 @@ const (
 // judge turns what a handler returned into an outcome for each of its jobs.
 type judge struct {
 	logger  *logger
+	backoff func(attempts int, err error) time.Duration
 	overran time.Duration // the timeout, if the handler has reached it
 }
 
@@ -73,7 +74,7 @@ func (j judge) failure(jobs []Job, err error) outcome {
 	case permanent && len(jobs) == 1:
 		a.verb = "reject"
 	default: // In a batch, we can't tell which job is the permanently bad one. Each comes back alone, and then we can.
-		a.delay = retryDelay(jobs[0].Attempts)
+		a.delay = j.delay(&jobs[0], err)
 	}
 
 	if crash, ok := errors.AsType[*panicError](err); ok {
@@ -83,7 +84,7 @@ func (j judge) failure(jobs []Job, err error) outcome {
 		for i := range jobs {
 			j.logger.error(&jobs[i], "job %s of %q failed permanently on attempt %d: %s", jobs[i].ID, jobs[i].Topic, jobs[i].Attempts, text)
 		}
-	} else if !chosen {
+	} else {
 		which := "job " + jobs[0].ID
 		if len(jobs) > 1 {
 			which = fmt.Sprintf("a batch of %d jobs", len(jobs))
@@ -91,6 +92,19 @@ func (j judge) failure(jobs []Job, err error) outcome {
 		j.logger.warn("%s of %q failed on attempt %d: %s", which, jobs[0].Topic, jobs[0].Attempts, text)
 	}
 	return outcome{a, err}
+}
+
+func (j judge) delay(job *Job, err error) (delay time.Duration) {
+	if j.backoff == nil {
+		return retryDelay(job.Attempts)
+	}
+	defer func() {
+		if value := recover(); value != nil {
+			j.logger.error(job, "Backoff failed for job %s, so it gets the default delay: %v", job.ID, value)
+			delay = retryDelay(job.Attempts)
+		}
+	}()
+	return max(j.backoff(job.Attempts, err), 0)
 }
 
 // asBatchError doesn't use errors.As, because whatever wraps or joins a BatchError may be a failure of the other jobs.

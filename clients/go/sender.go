@@ -17,10 +17,12 @@ const (
 	// A new Topic has no Channel until a worker's receive reaches its Broker, so E_UNROUTED is retried for this long.
 	unroutedPeriod = 5 * time.Second
 
-	openPeriod      = 100 * time.Millisecond // An older request no longer makes publishes wait.
-	mostYields      = 4
-	mostRequests    = 32  // This bounds the memory of a line.
-	mostConnections = 256 // of all lines together
+	openPeriod   = 100 * time.Millisecond // An older request no longer makes publishes wait.
+	mostYields   = 4
+	mostRequests = 32 // This bounds the memory of a line.
+	// With this many requests in all lines together, each line still gets its own few. So stuck Topics can't starve another.
+	crowdedRequests = 256
+	ownRequests     = 2
 )
 
 // sender sends a client's requests and retries them. Publishes that would have to wait anyway share a request.
@@ -32,13 +34,13 @@ const (
 //
 // Once a try may have stored its jobs, all later ones repeat it exactly, so that the Topic's home can recognise them.
 type sender struct {
-	transport   *transport
-	logger      *logger
-	connections chan struct{} // has a value for each try that is under way
-	callers     atomic.Int64
+	transport *transport
+	logger    *logger
+	callers   atomic.Int64
 
-	mu    sync.Mutex // guards the lines, their flights and their calls
-	lines map[lineKey]*line
+	mu      sync.Mutex // guards the lines, their flights and their calls
+	lines   map[lineKey]*line
+	flights int // of all lines
 }
 
 // pending is one caller's wait for a response. With a job, it's a publish that may share a request instead of making its own.
@@ -78,6 +80,7 @@ type lineKey struct{ topic, kind string }
 
 type line struct {
 	lineKey
+	allFlights   *int // the sender's
 	waiting      list.List
 	waitingBytes int
 	flights      []*flight       // The oldest comes first.
@@ -106,6 +109,8 @@ func (l *line) pause(first *pending) time.Duration {
 	switch {
 	case open >= mostRequests || l.holdsBack(first):
 		return retryPeriod
+	case open >= ownRequests && *l.allFlights >= crowdedRequests:
+		return openPeriod
 	case open == 0 || first.job == nil || l.waitingBytes >= requestBytes:
 		return 0
 	case len(l.flights[open-1].calls) > l.waiting.Len()+1:
@@ -160,12 +165,12 @@ func (l *line) open(parent context.Context, calls []*pending) (context.Context, 
 		}
 	}
 	l.flights = append(l.flights, f)
+	*l.allFlights++
 	return ctx, f
 }
 
 func newSender(transport *transport, logger *logger) *sender {
-	connections := make(chan struct{}, mostConnections)
-	return &sender{transport: transport, logger: logger, connections: connections, lines: map[lineKey]*line{}}
+	return &sender{transport: transport, logger: logger, lines: map[lineKey]*line{}}
 }
 
 // send fills in the call's reply, unless it returns an error.
@@ -222,7 +227,7 @@ func (s *sender) enter(call *pending) *line {
 		key.kind = "unique"
 	}
 	if call.line = s.lines[key]; call.line == nil {
-		call.line = &line{lineKey: key, claimed: map[string]bool{}}
+		call.line = &line{lineKey: key, allFlights: &s.flights, claimed: map[string]bool{}}
 		s.lines[key] = call.line
 	}
 	return call.line
@@ -305,16 +310,14 @@ func (s *sender) fly(ctx context.Context, l *line, f *flight) {
 			break
 		}
 	}
+	s.flights--
 	l.free(f.keys)
 	s.tend(l)
 }
 
 // try returns whether some callers still wait for another one after the pause.
 func (s *sender) try(ctx context.Context, l *line, f *flight, pause time.Duration) bool {
-	select {
-	case s.connections <- struct{}{}:
-		defer func() { <-s.connections }()
-	case <-ctx.Done():
+	if ctx.Err() != nil {
 		return false
 	}
 	calls, r := s.build(l, f)

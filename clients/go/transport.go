@@ -24,9 +24,10 @@ const (
 	urlAdvice     = "Check that the URL names the HTTP port of a running proxy or Broker, or for https:// the proxy's HTTPS port"
 	timeoutAdvice = "The proxy may be waiting for a Broker, or the URL may be unreachable. " +
 		"Run rustqueuectl doctor to find out. The request may still have succeeded"
-	delayAdvice = "For longer delays, raise the Topic's max_defer_seconds"
-	sizeAdvice  = "Raise the size limit of what is in front of the queue, such as nginx's client_max_body_size"
-	ageAdvice   = "The server is too old for unique IDs. Upgrade the Brokers and the proxy to 0.18.0 or later"
+	delayAdvice     = "For longer delays, raise the Topic's max_defer_seconds"
+	sizeAdvice      = "Raise the size limit of what is in front of the queue, such as nginx's client_max_body_size"
+	ageAdvice       = "The server is too old for unique IDs. Upgrade the Brokers and the proxy to 0.18.0 or later"
+	failedAgeAdvice = "Failed jobs need Brokers and a proxy of 0.18.0 or later"
 )
 
 // After any other 5xx, the request may have had its effect.
@@ -237,6 +238,8 @@ func refusal(r request, reply *response) *Error {
 		message += ". " + sizeAdvice
 	case predatesUniqueIDs(r, code, body.Detail):
 		message += ". " + ageAdvice
+	case strings.HasPrefix(r.path, failedPath) && (code == "NOT_FOUND" || code == "E_NOT_FOUND" || code == "E_BROKER_REQUIRED"):
+		message += ". " + failedAgeAdvice
 	case adviceFor[code] != "" && body.Detail == "":
 		message += ". " + adviceFor[code]
 	case !retryable && (code == "" || code == "NOT_FOUND" || code == "METHOD_NOT_ALLOWED"):

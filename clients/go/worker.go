@@ -32,6 +32,9 @@ type WorkConfig struct {
 	BatchSize int
 	// OnError is called after every failed attempt, possibly by several goroutines at once.
 	OnError func(job *Job, err error)
+	// Backoff takes the number of the failed attempt and its error, and returns the delay until the next. By default, that
+	// doubles from a second to ten minutes.
+	Backoff func(attempts int, err error) time.Duration
 	// Health is kept up to date by the worker.
 	Health *Health
 }

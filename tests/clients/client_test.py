@@ -155,6 +155,33 @@ def test_rule_11_a_publish_replaces_a_connection_whose_other_end_has_vanished(st
     assert [each.connection for each in rig.relay.log] == [0, 1]
 
 
+@pytest.mark.parametrize("language", ["python", "golang"])  # Node gives every request on a reused connection 15 s.
+def test_rule_11_a_server_that_vanishes_after_it_got_the_request_is_noticed(start):
+    rig = start(proxy=False)
+    rig.relay.mistreat("pub", HANG)
+    producer = rig.producer(patience=60)
+    producer.send("publish", bodies=[b"job"])
+    until("the request has arrived", lambda: rig.relay.log)
+    time.sleep(0.5)  # The kernel may delay its acknowledgement.
+    rig.relay.drop_packets()
+    assert "error" not in producer.wait_for("result")[0]
+    assert rig.relay.log[1].began - rig.relay.log[0].began < 20
+
+
+@pytest.mark.parametrize("language", ["typescript"])  # Go has contexts, and Python cancels tasks.
+def test_rule_23_every_call_takes_a_signal(start):
+    rig = start()
+    producer = rig.producer()
+    id = producer.value("publish", bodies=[b"job"])
+    assert producer.value("abort_all", id=id, value=0) == [0, 0] and len(rig.relay.log) == 1, "an aborted signal sends nothing"
+    assert producer.value("abort_all", id=id, value=600) == [8, 0], "calls that end leave no listener"
+    rig.relay.fault = lambda request: HANG
+    assert producer.value("abort_all", id=id, value=0.3) == [0, 0]
+    until("their requests are aborted", lambda: all(each.ended for each in rig.relay.log))
+    producer.process.stdin.close()
+    assert producer.wait(4) == 0
+
+
 def test_rule_11_clients_release_their_connections(start):
     rig = start(proxy=False)
     producer = rig.producer()

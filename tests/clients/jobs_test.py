@@ -94,6 +94,14 @@ def test_rule_3_a_job_does_not_see_the_context_of_the_last_one(start):
     assert {each["tenant"] for each in rig.worker(concurrency=1).wait_for("start", 5)} == {None}
 
 
+@pytest.mark.parametrize("language", ["python", "python-async", "python-asyncio"])
+def test_rule_3_a_job_does_not_see_the_context_of_whoever_started_a_thread(start):
+    """A free-threaded Python has this setting by default."""
+    rig = start(proxy=False)
+    rig.put("job")
+    assert rig.worker({"PYTHON_THREAD_INHERIT_CONTEXT": "1"}, tenant="customer-1").wait_for("start")[0]["tenant"] is None
+
+
 @pytest.mark.parametrize("language", HANDLER_KINDS)
 def test_rule_7_a_handler_that_returns_after_its_cancellation_has_not_finished(start):
     rig = start(proxy=False, deliveries=1)

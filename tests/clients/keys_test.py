@@ -74,6 +74,21 @@ def test_rule_6_a_job_whose_lease_has_run_out_never_starts(limited):
     assert "old" in ran and not worker.events("start", "old")
 
 
+def test_rule_6_a_job_that_has_waited_through_its_brokers_crash_never_starts(limited):
+    """As above, but the lease would still have most of its minute."""
+    rig = limited(1)
+    rig.relay.fault = lambda request: CUT if request.verb == "finish" else None
+    worker = rig.worker()
+    put(rig, "other", "retried once retry 0.01")
+    worker.wait_for("done")
+    until("it reports", lambda: rig.relay.requests("finish"))
+    put(rig, "a", "old", "new")
+    until("the worker has the job", lambda: sum(each.status == 200 for each in rig.relay.requests("receive")) == 3)
+    rig.broker.kill()
+    until("it gives the job back", lambda: "false" in [each.query.get("attempt") for each in rig.relay.requests("requeue")], 20)
+    assert not worker.events("start", "old")
+
+
 @pytest.mark.parametrize("language", UNAWAITED)
 def test_rule_15_publishes_that_are_not_awaited_keep_their_order(start):
     """The first request is lost, and one with a bad job is refused."""

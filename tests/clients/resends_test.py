@@ -57,7 +57,7 @@ def test_rule_10_a_resend_is_recognised_after_a_crash(rig):
     assert rig.waiting() == {id: "once"}
 
 
-@pytest.mark.parametrize("language", ["python-asyncio", "golang"])  # The others can't cancel a call.
+@pytest.mark.parametrize("language", ["python-asyncio", "typescript", "golang"])  # A Python thread can't cancel its call.
 @pytest.mark.parametrize("first", [LOSE_RESPONSE, 429])
 def test_rule_15_a_caller_who_gives_up_stays_only_in_a_request_that_may_be_stored(rig, first):
     """Every other caller gives up after half a second. Until then, all tries but the first of each request are refused."""

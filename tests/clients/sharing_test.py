@@ -119,3 +119,16 @@ def test_rule_17_status_follows_a_job_through_the_proxy(start):
     until("each job has its state", lambda: states() == ["finished", "in_flight", "dead_letter", "deferred", "cancelled"])
     assert producer.value("status", id=ids["done"]) == {"workers": "finished", "audit": "waiting"}
     assert producer.value("status", id=f"{int(ids['done'], 16) + 1000:016x}") == {}
+
+
+@pytest.mark.parametrize("stuck", [HANG, 429], ids=["hung", "full"])
+def test_rule_15_any_number_of_stuck_topics_delays_no_other(start, stuck):
+    """A delayed publish goes alone, so these Topics want 300 requests. The last Topic's calls begin when that many wait."""
+    rig = start(proxy=False)
+    rig.relay.fault = lambda request: None if request.query["topic"] == "jobs" else stuck
+    jobs = [job for topic in numbered("stuck", 10) for job in jobs_of(["x"] * 30, topic, delay=1)] + jobs_of(["y"] * 20, delay=1)
+    results = rig.producer(patience=6).value("publish_at_once", jobs=jobs)
+    assert ["error" in each for each in results] == [True] * 300 + [False] * 20
+    began = min(each.began for each in rig.relay.log)
+    assert max(each.ended for each in rig.relay.log if each.status == 200) < began + 4
+    assert len({each.headers["X-RustQueue-Request-Id"] for each in rig.relay.log if each.began < began + 2}) <= 256 + 2 * 10 + 20

@@ -12,7 +12,7 @@ from tests.support.report import Report
 PYTHON, TYPESCRIPT, GO = (ROOT / "clients" / name for name in ("python", "typescript", "go"))
 GENERATED = ROOT / "build/typescript-declarations"
 # The declarations of the other modules would only show users what they can't import.
-PUBLIC = ("api.d.ts", "client.d.ts", "errors.d.ts", "index.d.ts", "testing.d.ts")
+PUBLIC = ("api.d.ts", "client.d.ts", "errors.d.ts", "index.d.ts", "testing.d.ts", "topic.d.ts")
 
 
 def findings(folder, *command):
@@ -33,6 +33,11 @@ def typescript_tools():
     return installed / ".bin"
 
 
+@build.one_at_a_time
+def python_tools():
+    return modules.environment(ROOT / "build/lint/venv", ROOT / "tests/lint/requirements.txt", ROOT / "tests/requirements.txt")
+
+
 def stale_declarations():
     committed = {path.name: path.read_text() for path in (TYPESCRIPT / "types").glob("*")}
     wanted = {name: (GENERATED / name).read_text() for name in PUBLIC}
@@ -41,7 +46,7 @@ def stale_declarations():
 
 def main():
     report, fix = Report(), sys.argv[1:] == ["--fix"]
-    tools = modules.environment(ROOT / "build/lint/venv", ROOT / "tests/lint/requirements.txt", ROOT / "tests/requirements.txt")
+    tools = python_tools()
     tsc = typescript_tools() / "tsc"
     ruff = ["--no-cache", "--quiet", "rustqueue"]
     if fix:

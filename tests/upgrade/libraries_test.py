@@ -2,13 +2,14 @@
 
 In the other direction, today's libraries never let that release's servers ignore a unique ID.
 """
-import json, subprocess, sys
+import json, shutil, subprocess, sys
 
 import pytest
 
 from tests.clients.drivers import ENVIRONMENT, LANGUAGES, Driver
 from tests.clients.rig import CONFIG, NAMES, Rig, numbered, once_each
 from tests.compat import build
+from tests.support import ROOT
 from tests.support.broker import merge
 from tests.support.cluster import Cluster
 from tests.support.program import Program
@@ -17,11 +18,17 @@ from tests.support.web import get
 from tests.upgrade.versions import old_files
 
 
-@pytest.fixture(scope="module")
-def source(shared):
-    old_files(shared.folder, "clients", "tests/clients/drivers")
-    build.go_build(shared.folder / "tests/clients/drivers/go", shared.folder / "go-driver", ".")
-    return shared.folder
+@pytest.fixture(scope="module", params=["released", "today"])
+def source(request, shared):
+    """The released drivers are programs for the released libraries, and must also run on today's."""
+    folder = shared.folder / request.param
+    folder.mkdir()
+    old_files(folder, "clients", "tests/clients/drivers")
+    if request.param == "today":
+        shutil.rmtree(folder / "clients")
+        (folder / "clients").symlink_to(ROOT / "clients")
+    build.go_build(folder / "tests/clients/drivers/go", folder / "go-driver", ".")
+    return folder
 
 
 class ReleasedDriver(Driver):
@@ -35,7 +42,7 @@ class ReleasedDriver(Driver):
 
 
 @pytest.mark.parametrize("language", LANGUAGES)
-def test_a_released_library_works_against_the_new_servers(source, workspace, language):
+def test_a_released_program_works_against_the_new_servers(source, workspace, language):
     cluster = Cluster(workspace, merge(CONFIG, {"queue": {"message_timeout_ms": 6000}})).complete()
     cluster.create("jobs", "workers")
     producer = ReleasedDriver(source, cluster, language, "call")
@@ -68,3 +75,19 @@ def test_the_released_servers_never_ignore_a_unique_id(versions, workspace, lang
     assert [each for each in refused if "too old for unique IDs" not in each.get("error", "")] == []
     assert rig.total("depth") == 0
     assert producer.value("status", id=producer.value("publish", bodies=[b"plain"])) == {"workers": "waiting"}
+
+
+@pytest.mark.parametrize("brokers", [1, 2])
+@pytest.mark.parametrize("language", LANGUAGES)
+def test_the_released_servers_are_too_old_for_failed_jobs(versions, workspace, language, brokers):
+    workspace.programs = versions.old
+    assert "0.18.0 or later" in Rig(workspace, language, brokers).producer().call("typed_failed", channel="workers")["error"]
+
+
+def test_a_released_broker_makes_the_list_of_failed_jobs_partial(versions, workspace):
+    rig = Rig(workspace, "python", 2)
+    rig.broker.stop()
+    rig.broker.argv[0] = versions.old / "rustqueued"
+    rig.broker.start().wait_ready()
+    producer = rig.producer()
+    until("the list names it", lambda: "older than 0.18.0" in str(producer.value("typed_failed", channel="workers")["missing"]))

@@ -7,17 +7,23 @@
 
 from ._client import AsyncClient, Client
 from ._errors import Error, PartialPublish, Permanent, RetryAfter, Snooze
-from ._job import Job, JobId, Message
+from ._failed import FailedJob, FailedPage, JobDetails
+from ._job import Job, JobId, Message, TypedJob
 from ._requests import CancelResult, JobState
+from ._topic import AsyncTopic, Topic
 from ._worker import AsyncWorker, Worker
 
 __all__ = [
     "AsyncClient",
+    "AsyncTopic",
     "AsyncWorker",
     "CancelResult",
     "Client",
     "Error",
+    "FailedJob",
+    "FailedPage",
     "Job",
+    "JobDetails",
     "JobId",
     "JobState",
     "Message",
@@ -25,5 +31,7 @@ __all__ = [
     "Permanent",
     "RetryAfter",
     "Snooze",
+    "Topic",
+    "TypedJob",
     "Worker",
 ]

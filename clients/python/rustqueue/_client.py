@@ -5,13 +5,16 @@ import functools
 import math
 import os
 from collections.abc import Awaitable, Callable, Iterable, Iterator, Mapping, Sequence
+from typing import cast, overload
 
-from . import _requests
+from . import _failed, _requests
 from ._errors import Error, PartialPublish, require_seconds
+from ._failed import Chosen, FailedPage, JobDetails, Steps
 from ._job import Job, JobId, Key, Message, Traceparent, UniqueId
 from ._requests import CancelResult, Encoded, JobState
 from ._sender import Call, Sender
-from ._settings import ErrorHook, Settings
+from ._settings import BackoffHook, ErrorHook, Settings
+from ._topic import AsyncTopic, Decode, Encode, Topic
 from ._transport import Transport
 from ._worker import AsyncWorker, Worker
 
@@ -75,6 +78,7 @@ class _BaseClient[W]:
         timeout: float = 600,
         grace: float = 20,
         on_error: ErrorHook | None = None,
+        backoff: BackoffHook | None = None,
     ) -> W:
         """Makes a worker that calls `handler` for each job. Start it with `run()`.
 
@@ -90,8 +94,10 @@ class _BaseClient[W]:
             timeout: After how many seconds a handler is cancelled.
             grace: How many seconds running handlers get when the worker stops.
             on_error: Is called with the job and the exception after every failed attempt.
+            backoff: Takes the number of the failed attempt and its exception, and returns the seconds until the next.
+                By default, the delay doubles from a second to ten minutes.
         """
-        settings = Settings(_names(topics), channel, handler, concurrency, timeout, grace, on_error)
+        settings = Settings(_names(topics), channel, handler, concurrency, timeout, grace, on_error, backoff)
         return self._make_worker(self._transport, settings)
 
     def batch_worker(
@@ -105,6 +111,7 @@ class _BaseClient[W]:
         timeout: float = 600,
         grace: float = 20,
         on_error: ErrorHook | None = None,
+        backoff: BackoffHook | None = None,
     ) -> W:
         """Like `worker`, but `handler` gets up to `size` jobs at once. It never waits for a batch to fill.
 
@@ -112,7 +119,7 @@ class _BaseClient[W]:
         fail. Jobs that have been delivered before arrive one at a time, so a bad job costs the rest of its batch only
         one attempt.
         """
-        settings = Settings(_names(topics), channel, handler, concurrency, timeout, grace, on_error, size)
+        settings = Settings(_names(topics), channel, handler, concurrency, timeout, grace, on_error, backoff, size)
         return self._make_worker(self._transport, settings)
 
     @property
@@ -132,6 +139,28 @@ class Client(_BaseClient[Worker]):
 
     def __exit__(self, *_: object) -> None:
         self.close()
+
+    @overload
+    def topic[T](self, name: str, payload: type[T]) -> Topic[T]: ...
+    @overload
+    def topic[T](self, name: str, *, encode: Encode[T], decode: Decode[T]) -> Topic[T]: ...
+    def topic[T](
+        self,
+        name: str,
+        payload: type[T] | None = None,
+        *,
+        encode: Encode[T] | None = None,
+        decode: Decode[T] | None = None,
+    ) -> Topic[T]:
+        """Returns a typed handle for one kind of job. It sends no request.
+
+        Args:
+            name: The Topic.
+            payload: A dataclass, which is sent as JSON. Workers check the type of each field, and ignore unknown ones.
+            encode: For any other payload, makes its body. With Pydantic, that's `Email.model_dump_json`.
+            decode: Does the reverse, as `Email.model_validate_json` does. If it raises, the job becomes a dead letter.
+        """
+        return Topic(self, name, payload, encode, decode)
 
     def publish(
         self,
@@ -216,6 +245,56 @@ class Client(_BaseClient[Worker]):
             return self._sender.wait(_finding(_requests.about(topic, id, unique_id, channel)))
         return {}
 
+    def details(
+        self, topic: str, channel: str, id: str | None = None, *, unique_id: UniqueId = None
+    ) -> JobDetails | None:
+        """Like `status` for one Channel, but with the job's attempts, its due time and the error of its dead letter.
+
+        The result is None if the Topic doesn't store the job.
+        """
+        return self._follow(_failed.detailing(topic, channel, id, unique_id))
+
+    def failed(
+        self, topic: str, channel: str, *, after: str | None = None, limit: int | None = None, via: str | None = None
+    ) -> FailedPage:
+        """Returns one page of a Channel's dead letters, from all Brokers. Check `partial` before you rely on it.
+
+        A user's token needs the right to subscribe to the dead-letter Topic.
+
+        Args:
+            topic: The Topic that the jobs were published to.
+            channel: The Channel in which they failed.
+            after: The `next` of the page before.
+            limit: The most jobs in the page, up to 1,000. The default is 100.
+            via: If the dead-letter Topic has Channels of its own, the one whose unfinished messages you mean.
+        """
+        return self._sender.wait(_failed.listing(topic, channel, after=after, limit=limit, via=via))
+
+    def retry(self, topic: str, channel: str, jobs: Chosen, *, via: str | None = None) -> int:
+        """Moves dead letters back into their Channel with fresh attempts, and returns how many it moved.
+
+        `jobs` is a job's ID, a `FailedJob`, or several of them. Those that aren't dead letters any more are skipped.
+        A user's token needs the right to publish to the Topic, and what `failed` needs.
+        """
+        return self._follow(_failed.changing("retry", topic, channel, jobs, via))
+
+    def discard(self, topic: str, channel: str, jobs: Chosen, *, via: str | None = None) -> int:
+        """Like `retry`, but deletes the dead letters. It doesn't need the right to publish."""
+        return self._follow(_failed.changing("discard", topic, channel, jobs, via))
+
+    def _follow[T](self, steps: Steps[T]) -> T:
+        try:
+            call = next(steps)
+            while True:
+                try:
+                    result = self._sender.wait(call)
+                except Error as error:
+                    call = steps.throw(error)
+                else:
+                    call = steps.send(result)
+        except StopIteration as end:
+            return cast(T, end.value)
+
 
 class AsyncClient(_BaseClient[AsyncWorker]):
     """A `Client` for asyncio. Its calls don't use the loop's thread pool, and you can cancel them like any other."""
@@ -227,6 +306,21 @@ class AsyncClient(_BaseClient[AsyncWorker]):
 
     async def __aexit__(self, *_: object) -> None:
         self.close()
+
+    @overload
+    def topic[T](self, name: str, payload: type[T]) -> AsyncTopic[T]: ...
+    @overload
+    def topic[T](self, name: str, *, encode: Encode[T], decode: Decode[T]) -> AsyncTopic[T]: ...
+    def topic[T](
+        self,
+        name: str,
+        payload: type[T] | None = None,
+        *,
+        encode: Encode[T] | None = None,
+        decode: Decode[T] | None = None,
+    ) -> AsyncTopic[T]:
+        """See `Client.topic`."""
+        return AsyncTopic(self, name, payload, encode, decode)
 
     async def publish(
         self,
@@ -285,6 +379,39 @@ class AsyncClient(_BaseClient[AsyncWorker]):
         with _unless_unknown():
             return await self._sender.wait_async(_finding(_requests.about(topic, id, unique_id, channel)))
         return {}
+
+    async def details(
+        self, topic: str, channel: str, id: str | None = None, *, unique_id: UniqueId = None
+    ) -> JobDetails | None:
+        """See `Client.details`."""
+        return await self._follow(_failed.detailing(topic, channel, id, unique_id))
+
+    async def failed(
+        self, topic: str, channel: str, *, after: str | None = None, limit: int | None = None, via: str | None = None
+    ) -> FailedPage:
+        """See `Client.failed`."""
+        return await self._sender.wait_async(_failed.listing(topic, channel, after=after, limit=limit, via=via))
+
+    async def retry(self, topic: str, channel: str, jobs: Chosen, *, via: str | None = None) -> int:
+        """See `Client.retry`."""
+        return await self._follow(_failed.changing("retry", topic, channel, jobs, via))
+
+    async def discard(self, topic: str, channel: str, jobs: Chosen, *, via: str | None = None) -> int:
+        """See `Client.discard`."""
+        return await self._follow(_failed.changing("discard", topic, channel, jobs, via))
+
+    async def _follow[T](self, steps: Steps[T]) -> T:
+        try:
+            call = next(steps)
+            while True:
+                try:
+                    result = await self._sender.wait_async(call)
+                except Error as error:
+                    call = steps.throw(error)
+                else:
+                    call = steps.send(result)
+        except StopIteration as end:
+            return cast(T, end.value)
 
 
 def _names(topics: str | Sequence[str]) -> tuple[str, ...]:

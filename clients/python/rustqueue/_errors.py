@@ -35,12 +35,16 @@ class PartialPublish(Error):
 
 
 class Permanent(Exception):
-    """Raise this in a handler when retrying won't help. The job becomes a dead letter with this message."""
+    """Raise this in a handler when retrying won't help. The job becomes a dead letter with this message.
+
+    With `raise Permanent("why") from error`, the dead letter and the log also have that error.
+    """
 
 
 class RetryAfter(Exception):
     """Raise this in a handler to choose the delay before the next attempt. It counts as a failed attempt.
 
+    Raise it `from` the error that caused it, so that the log and `on_error` get that too.
     With `pause_key`, no other job of its key starts during the delay either. The Channel needs a limit for each key.
     """
 

@@ -10,6 +10,7 @@ from collections.abc import Coroutine, Iterator
 from typing import Any
 
 from ._exit import force_exit_with_loop_if
+from ._threads import new_thread
 
 
 class EventLoop:
@@ -69,10 +70,7 @@ class EventLoop:
         with self._lock:
             if not self._loop:
                 started: concurrent.futures.Future[asyncio.AbstractEventLoop] = concurrent.futures.Future()
-                serve = self._serve(started)
-                self._thread = threading.Thread(
-                    target=asyncio.run, args=(serve,), name="rustqueue-asyncio", daemon=True
-                )
+                self._thread = new_thread("rustqueue-asyncio", asyncio.run, self._serve(started))
                 self._thread.start()
                 self._loop = started.result()
             return self._loop

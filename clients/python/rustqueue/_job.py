@@ -83,11 +83,23 @@ class Job:
 
     def __reduce__(self) -> tuple[object, ...]:
         values = {each.name: getattr(self, each.name) for each in dataclasses.fields(self) if each.name != "cancelled"}
-        return _unpickle, (values, self.cancelled.is_set())
+        return _unpickle, (type(self), values, self.cancelled.is_set())
 
 
-def _unpickle(values: dict[str, Any], cancelled: bool) -> Job:
-    job = Job(**values)
+@dataclass(frozen=True, kw_only=True, slots=True)
+class TypedJob[T](Job):
+    """What the handler of a `Topic` receives. For a unit test, make your own: `TypedJob(data=email)`.
+
+    Attributes:
+        data: The payload.
+    """
+
+    data: T = field(repr=False)
+    body: bytes = field(default=b"", repr=False)
+
+
+def _unpickle(kind: type[Job], values: dict[str, Any], cancelled: bool) -> Job:
+    job = kind(**values)
     if cancelled:
         job.cancelled.set()
     return job

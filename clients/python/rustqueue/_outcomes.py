@@ -6,10 +6,11 @@ import traceback
 from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 
-from ._errors import Permanent, RetryAfter, Snooze
+from ._errors import Permanent, RetryAfter, Snooze, checked_delay
 from ._job import Job
 from ._receipts import FINISH, Action
 from ._retry import log
+from ._settings import BackoffHook
 
 LONGEST_DELAY = 600
 ERROR_CHARACTERS = 1000  # A dead letter keeps less, and the log has the whole error.
@@ -23,19 +24,21 @@ class Outcome(NamedTuple):
 SUCCESS = Outcome(FINISH)
 
 
-def after_return(jobs: Sequence[Job], failures: object) -> list[Outcome]:
+def after_return(jobs: Sequence[Job], failures: object, backoff: BackoffHook | None) -> list[Outcome]:
     """Only the jobs that a batch handler names fail."""
     if failures is None:
         return [SUCCESS] * len(jobs)
     if not isinstance(failures, Mapping) or not failures.keys() <= {job.id for job in jobs}:
         # Finishing the batch could lose a job that the handler meant to fail.
         mistake = TypeError("a batch handler must return None, or a dict whose keys are IDs of its jobs")
-        return after_error(jobs, mistake)
+        return after_error(jobs, mistake, backoff)
     errors = [(job, failures.get(job.id)) for job in jobs]
-    return [SUCCESS if error is None else after_error([job], _as_exception(error))[0] for job, error in errors]
+    return [SUCCESS if error is None else after_error([job], _as_exception(error), backoff)[0] for job, error in errors]
 
 
-def after_error(jobs: Sequence[Job], error: BaseException, timeout: float | None = None) -> list[Outcome]:
+def after_error(
+    jobs: Sequence[Job], error: BaseException, backoff: BackoffHook | None, timeout: float | None = None
+) -> list[Outcome]:
     """All the jobs get equal outcomes, so that they share a request. `timeout` is set if the handler has overrun it."""
     if isinstance(error, Snooze) and timeout is None:
         return [Outcome(_requeue_as_asked(error)._replace(keeps_attempt=True))] * len(jobs)
@@ -47,7 +50,7 @@ def after_error(jobs: Sequence[Job], error: BaseException, timeout: float | None
     elif isinstance(error, Permanent) and len(jobs) == 1:
         action = Action("reject", text)
     else:  # In a batch, we can't tell which job is the permanently bad one. Each comes back alone, and then we can.
-        action = Action("requeue", text, _retry_delay_ms(jobs[0].attempts))
+        action = Action("requeue", text, _retry_delay_ms(jobs[0], error, backoff))
     _log(jobs, action, error)
     return [Outcome(action, error)] * len(jobs)
 
@@ -63,7 +66,7 @@ def _log(jobs: Sequence[Job], action: Action, error: BaseException) -> None:
         for job in jobs:
             text = 'job %s of "%s" failed permanently on attempt %d: %s'
             log.error(text, job.id, job.topic, job.attempts, action.error, exc_info=trace, extra=_fields(job))
-    elif not isinstance(error, RetryAfter):
+    else:
         which = f"job {first.id}" if len(jobs) == 1 else f"a batch of {len(jobs)} jobs"
         text = '%s of "%s" failed on attempt %d: %s'
         log.warning(text, which, first.topic, first.attempts, action.error, exc_info=trace, extra=_fields(first))
@@ -73,8 +76,13 @@ def _fields(job: Job) -> dict[str, object]:
     return {"job_id": job.id, "job_topic": job.topic, "job_attempt": job.attempts}
 
 
-def _retry_delay_ms(attempts: int) -> int:
-    seconds = min(2.0 ** min(attempts - 1, 10), LONGEST_DELAY)
+def _retry_delay_ms(job: Job, error: BaseException, backoff: BackoffHook | None) -> int:
+    if backoff:
+        try:
+            return math.ceil(checked_delay(backoff(job.attempts, error)) * 1000)
+        except BaseException:
+            log.exception("backoff failed for job %s, so it gets the default delay", job.id, extra=_fields(job))
+    seconds = min(2.0 ** min(job.attempts - 1, 10), LONGEST_DELAY)
     return round(1000 * seconds * random.uniform(0.8, 1.2))
 
 
@@ -86,7 +94,8 @@ def _describe(error: BaseException) -> str:
     """An exception's methods are the application's code too, so they can fail."""
     try:
         if isinstance(error, Permanent | RetryAfter):
-            return str(error)
+            text, cause = str(error), error.__cause__
+            return text if cause is None or (str(cause) and str(cause) in text) else f"{text} ({_describe(cause)})"
         text = "".join(traceback.format_exception_only(error)).strip()
         members = getattr(error, "exceptions", None)
         if isinstance(members, tuple):  # Only a group's members say what happened.

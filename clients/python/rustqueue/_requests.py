@@ -208,14 +208,18 @@ def find(query: Mapping[str, str]) -> Request:
     return Request("/v1/find", query, method="GET")
 
 
-def states(response: Response) -> dict[str, JobState]:
-    found = json.loads(response.body)
+def whereabouts(response: Response) -> dict[str, Any]:
+    found: dict[str, Any] = json.loads(response.body)
     if found["status"] == "elsewhere":
         raise Error("the job is on a Broker that this URL doesn't reach. Use the URL of its cluster's proxy")
-    return {each["channel"]: _state(each) for each in found.get("channels", ())}
+    return found
 
 
-def _state(channel: dict[str, Any]) -> JobState:
+def states(response: Response) -> dict[str, JobState]:
+    return {each["channel"]: state_of(each) for each in whereabouts(response).get("channels", ())}
+
+
+def state_of(channel: dict[str, Any]) -> JobState:
     return JobState("cancelled" if channel.get("cancelled") else channel.get("redriven_state", channel["state"]))
 
 

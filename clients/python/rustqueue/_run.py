@@ -15,6 +15,7 @@ from ._receipts import GIVE_BACK
 from ._receiver import Receiver
 from ._settings import Settings
 from ._slots import STUCK_SECONDS, Held, Slots
+from ._threads import new_thread
 from ._transport import Transport
 
 TICK = 0.05
@@ -37,7 +38,7 @@ class Run:
         self._leases = Leases(transport, settings.channel, self._fail)
         self._intake = Intake(settings.jobs_per_call)
         self._slots = Slots(settings, self._leases, self._event_loop, self._gate)
-        self._receiving = threading.Thread(target=self._keep_receiving, name="rustqueue-receiver", daemon=True)
+        self._receiving = new_thread("rustqueue-receiver", self._keep_receiving)
 
     def until_stopped(self) -> None:
         self._receiving.start()

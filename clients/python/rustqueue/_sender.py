@@ -30,7 +30,9 @@ from ._transport import TIMEOUT_ADVICE, Request, Response, Transport, Tries
 
 OPEN_SECONDS = 0.1  # An older request no longer makes publishes wait.
 MOST_REQUESTS = 32  # This bounds the memory and the threads of a lane.
-MOST_CONNECTIONS = 256  # Of all lanes together.
+# With this many requests in all lanes together, each lane still gets its own few. So stuck Topics can't starve another.
+CROWDED_REQUESTS = 256
+OWN_REQUESTS = 2
 # A new Topic has no Channel until a worker's receive reaches its Broker, so E_UNROUTED is retried for this long.
 UNROUTED_SECONDS = 5.0
 
@@ -76,6 +78,7 @@ class Flight:
 @dataclass(eq=False, slots=True)
 class Lane:
     key: tuple[str, str]
+    all_flights: set[Flight]  # Those of the other lanes too.
     waiting: collections.OrderedDict[Call[Any], None] = field(default_factory=collections.OrderedDict)
     waiting_bytes: int = 0
     flights: list[Flight] = field(default_factory=list)  # The oldest comes first.
@@ -91,6 +94,8 @@ class Lane:
         first = first or next(iter(self.waiting))
         if len(self.flights) >= MOST_REQUESTS or not self.claimed.isdisjoint(first.keys):
             return math.inf
+        if len(self.flights) >= OWN_REQUESTS and len(self.all_flights) >= CROWDED_REQUESTS:
+            return OPEN_SECONDS
         if not self.flights or not first.job or self.waiting_bytes >= REQUEST_BYTES:
             return 0
         allowed = 1 if len(self.flights[-1].calls) > len(self.waiting) + 1 else 2
@@ -115,6 +120,7 @@ class Lane:
     def open(self, calls: Sequence[Call[Any]]) -> Flight:
         flight = Flight(dict.fromkeys(calls), time.monotonic(), set())
         self.flights.append(flight)
+        self.all_flights.add(flight)
         for call in calls:
             call.flight, call.has_flown = flight, True
             self.claimed |= call.keys
@@ -129,9 +135,9 @@ class Sender:
         self._transport = transport
         self._timeout = timeout
         self._warnings = Warnings()
-        self._connections = threading.Semaphore(MOST_CONNECTIONS)
         self._lock = threading.Lock()  # Guards the lanes, their flights and their calls.
         self._lanes: dict[tuple[str, str], Lane] = {}
+        self._flights: set[Flight] = set()
 
     def wait[T](self, call: Call[T]) -> T:
         call.deadline = time.monotonic() + self._timeout
@@ -189,7 +195,7 @@ class Sender:
 
     def _enter(self, call: Call[Any]) -> Lane:
         key = (call.topic, _kind_of(call))
-        call.lane = self._lanes.get(key) or self._lanes.setdefault(key, Lane(key))
+        call.lane = self._lanes.get(key) or self._lanes.setdefault(key, Lane(key, self._flights))
         return call.lane
 
     def _leave(self, call: Call[Any]) -> None:
@@ -238,19 +244,19 @@ class Sender:
         finally:
             with self._lock:
                 lane.flights.remove(flight)
+                self._flights.remove(flight)
                 lane.claimed -= flight.keys
                 self._tend(lane)
 
     def _try(self, lane: Lane, flight: Flight, backoff: Backoff) -> float:
         """Returns the pause before the next try, or 0 if there is none."""
-        with self._connections:
-            with self._lock:
-                calls = list(flight.calls)
-            try:
-                if calls:
-                    self._exchange(lane, flight, calls)
-            except Exception as error:
-                return self._after_failure(lane, flight, calls, error, backoff)
+        with self._lock:
+            calls = list(flight.calls)
+        try:
+            if calls:
+                self._exchange(lane, flight, calls)
+        except Exception as error:
+            return self._after_failure(lane, flight, calls, error, backoff)
         return 0
 
     def _exchange(self, lane: Lane, flight: Flight, calls: list[Call[Any]]) -> None:

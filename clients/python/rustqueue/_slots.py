@@ -21,7 +21,7 @@ from ._receipts import GIVE_BACK
 from ._receiver import Delivery
 from ._retry import log
 from ._settings import NO_GENERATORS, Settings
-from ._threads import spawn
+from ._threads import new_thread, spawn
 
 STUCK_SECONDS = 10  # How long a handler may ignore its timeout.
 
@@ -144,7 +144,7 @@ class Slots:
         self._starting.put(call)
         if self._threads < len(self._running) + len(self._stuck):
             self._threads += 1
-            threading.Thread(target=self._serve, name="rustqueue-handler", daemon=True).start()
+            new_thread("rustqueue-handler", self._serve).start()
 
     def _serve(self) -> None:
         while call := self._starting.get():
@@ -194,15 +194,16 @@ class Slots:
             self._changed.notify_all()
 
     def _judge(self, call: Call, result: object, error: BaseException | None) -> list[Outcome]:
+        backoff = self._settings.backoff
         if time.monotonic() >= call.deadline:
             # A handler that obeys its cancellation returns without having done its work.
             error = TimeoutError("the handler returned too late") if error is None else error
-            return after_error(call.jobs, error, self._settings.timeout)
+            return after_error(call.jobs, error, backoff, self._settings.timeout)
         if inspect.isgenerator(result) or inspect.isasyncgen(result):
             error = TypeError(NO_GENERATORS)
         if error is not None:
-            return after_error(call.jobs, error)
-        return after_return(call.jobs, result if self._settings.batch_size else None)
+            return after_error(call.jobs, error, backoff)
+        return after_return(call.jobs, result if self._settings.batch_size else None, backoff)
 
     def _report_failures(self, call: Call, outcomes: Sequence[Outcome]) -> None:
         if not (on_error := self._settings.on_error):

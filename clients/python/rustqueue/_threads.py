@@ -1,6 +1,7 @@
 """Daemon threads that are reused. Unlike those of a ThreadPoolExecutor, they never keep the process alive."""
 
 import collections
+import contextvars
 import functools
 import os
 import queue
@@ -12,6 +13,11 @@ IDLE_SECONDS = 5.0
 Inbox = queue.SimpleQueue[Callable[[], object]]
 
 
+def new_thread(name: str, work: Callable[..., object], *arguments: object) -> threading.Thread:
+    """In a free-threaded Python, it would otherwise inherit its starter's context, and pass that on to jobs."""
+    return threading.Thread(target=work, args=arguments, name=name, daemon=True, context=contextvars.Context())
+
+
 def spawn(work: Callable[..., object], *arguments: object) -> None:
     """Calls `work` on another thread at once."""
     idle = _idle_threads(os.getpid())
@@ -19,7 +25,7 @@ def spawn(work: Callable[..., object], *arguments: object) -> None:
         inbox = idle.pop()
     except IndexError:
         inbox = Inbox()
-        threading.Thread(target=_serve, args=(inbox, idle), name="rustqueue", daemon=True).start()
+        new_thread("rustqueue", _serve, inbox, idle).start()
     inbox.put(functools.partial(work, *arguments))
 
 

@@ -35,6 +35,8 @@ ADVICE = {
     "MSG_TOO_BIG": "A body must not exceed the Broker's queue.max_message_bytes",
 }
 AGE_ADVICE = "The server is too old for unique IDs. Upgrade the Brokers and the proxy to 0.18.0 or later"
+FAILED_PATH = "/v1/dead-letters/"
+FAILED_AGE_ADVICE = "Failed jobs need Brokers and a proxy of 0.18.0 or later"
 # After any other 5xx, the request may have had its effect.
 UNTOUCHED = {"E_NO_BROKER", "E_DRAINING", "E_CONNECTION_LIMIT", "E_AUTH_UNAVAILABLE"}
 CLOSED = (ConnectionError, ssl.SSLEOFError, ssl.SSLZeroReturnError)
@@ -204,6 +206,8 @@ def _refusal(request: Request, response: Response) -> Error:
         message += f". {SIZE_ADVICE}"
     elif _predates_unique_ids(request, code, str(detail)):
         message += f". {AGE_ADVICE}"
+    elif request.path.startswith(FAILED_PATH) and code in ("NOT_FOUND", "E_NOT_FOUND", "E_BROKER_REQUIRED"):
+        message += f". {FAILED_AGE_ADVICE}"
     elif code in ADVICE and not detail:
         message += f". {ADVICE[code]}"
     elif code in ("", "NOT_FOUND", "METHOD_NOT_ALLOWED") and not retryable:

@@ -37,18 +37,45 @@
  */
 
 /**
+ * A job's message ID, or its unique ID.
+ *
+ * @typedef {string | { uniqueId: UniqueId }} JobName
+ */
+
+/**
+ * @typedef {object} CallOptions
+ * @property {AbortSignal | undefined} [signal] Makes the call reject with the signal's reason. A request that has already
+ *   reached a Broker can still take effect.
+ */
+
+/**
  * @typedef {object} RequestOptions
  * @property {number} [delayMs] How long no worker gets the job. A negative delay means now.
  * @property {((id: string, index: number) => void) | undefined} [onDuplicate] Is called before the publish returns, for
  *   each job whose unique ID was already taken. `index` is its position in the input of `publishMany`, or 0.
  */
 
-/** @typedef {Attributes & RequestOptions} PublishManyOptions */
+/** @typedef {Attributes & RequestOptions & CallOptions} PublishManyOptions */
 
 /**
  * With `replace`, the job is stored even if its `uniqueId` is taken, and the job that had it is cancelled.
  *
  * @typedef {PublishManyOptions & { uniqueId?: UniqueId | undefined, replace?: boolean | undefined }} PublishOptions
+ */
+
+/**
+ * @template T
+ * @typedef {object} TopicOptions
+ * @property {(value: unknown) => T | Promise<T>} [parse] Checks a decoded body, as a schema library's `parse` does. If it
+ *   throws, the job becomes a dead letter. Without it, any JSON passes for a `T`.
+ */
+
+/**
+ * @template T
+ * @typedef {Omit<PublishManyOptions, 'key'> & {
+ *   key?: Attributes['key'] | ((data: T) => Attributes['key']),
+ *   uniqueId?: (data: T) => UniqueId | undefined,
+ * }} TopicPublishManyOptions
  */
 
 /**
@@ -74,6 +101,64 @@
  */
 
 /**
+ * One job in one Channel, as plain data for `JSON.stringify`.
+ *
+ * @typedef {object} JobDetails
+ * @property {string} id The ID that its publish returned.
+ * @property {JobState} state
+ * @property {number} attempts How often it was delivered. It's 0 once it has finished.
+ * @property {Date | undefined} publishedAt
+ * @property {Date | undefined} dueAt When a deferred job is due.
+ * @property {string | undefined} error The last error of a dead letter, if your token may see it.
+ */
+
+/**
+ * `channel` is where the jobs failed. If its dead-letter Topic has Channels of its own, `via` names the one whose
+ * unfinished messages you mean.
+ *
+ * @typedef {CallOptions & { channel: string, via?: string | undefined }} ChannelOptions
+ */
+
+/**
+ * `after` is the `next` of the page before. `limit` is the most jobs in the page, up to 1,000, and defaults to 100.
+ *
+ * @typedef {ChannelOptions & { after?: string | null | undefined, limit?: number | undefined }} FailedOptions
+ */
+
+/**
+ * A dead letter.
+ *
+ * @typedef {object} FailedJob
+ * @property {string} id The ID that the job's publish returned.
+ * @property {string} deadLetterId The ID of this failure. If the job fails again after a retry, it gets another.
+ * @property {Date} failedAt When it became a dead letter.
+ * @property {number} attempts How often it was delivered, or 0 if the Broker no longer knows.
+ * @property {'attempts' | 'age' | 'rejected' | 'moved' | undefined} cause
+ * @property {string | undefined} error The text of its last error, if there was one and your token may see it.
+ * @property {string | undefined} key The key that it was published with.
+ * @property {Uint8Array} body The first MiB of its body.
+ * @property {number} size The length of its whole body.
+ */
+
+/**
+ * Some of a Channel's dead letters, the oldest first.
+ *
+ * @template [J=FailedJob]
+ * @typedef {object} FailedPage
+ * @property {J[]} jobs It can be short or empty although more pages follow.
+ * @property {string | undefined} next Pass it as `after` to get the next page. The last one has none.
+ * @property {number} total How many dead letters the Channel has, on the Brokers that responded.
+ * @property {boolean} partial Whether a Broker's dead letters are missing, for example because it's down.
+ * @property {string[]} missing Says which Brokers those are, and why.
+ */
+
+/**
+ * A job's ID, a job that `failed` returned, or several of them.
+ *
+ * @typedef {string | { deadLetterId: string } | readonly (string | { deadLetterId: string })[]} Chosen
+ */
+
+/**
  * What a cancellation found.
  * - `cancelled`: The job won't be delivered again. A worker may already have started it.
  * - `finished`: It has already run, or was already cancelled.
@@ -96,6 +181,8 @@
  * @property {number} [timeoutMs] When a handler's signal is aborted. Defaults to ten minutes.
  * @property {number} [graceMs] How long running handlers get when the worker stops. Defaults to 20 seconds.
  * @property {((job: Job, error: unknown) => unknown) | undefined} [onError] Is called after every failed attempt.
+ * @property {((attempts: number, error: unknown) => number) | undefined} [backoff] Takes the number of the failed attempt
+ *   and its error, and returns the milliseconds until the next. By default, the delay doubles from a second to ten minutes.
  */
 
 /**
@@ -121,6 +208,13 @@
  *   worker is shutting down. The job then counts as unfinished, even if the handler returns.
  * @property {() => string} text Decodes the body as UTF-8.
  * @property {<T = unknown>() => T} json Decodes the body. Throws `Permanent` if it isn't JSON.
+ */
+
+/**
+ * What the handler of a `Topic` receives.
+ *
+ * @template T
+ * @typedef {Job & { data: T }} TypedJob
  */
 
 /**

@@ -5,18 +5,30 @@ const { inspect } = require('node:util');
 
 const { resolveEndpoint } = require('./endpoint.js');
 const { PartialPublish, QueueError } = require('./errors.js');
+const { FailedJobs } = require('./failed.js');
 const { Log } = require('./log.js');
-const { cancelResult, checkedUniqueId, chunks, deferMs, encode, publish, states, stored } = require('./requests.js');
+const {
+  cancelResult,
+  checkedUniqueId,
+  chunks,
+  deferMs,
+  encode,
+  encodeJson,
+  isUnknownJob,
+  publish,
+  states,
+  stored,
+} = require('./requests.js');
 const { Warnings } = require('./retry.js');
 const { Sender } = require('./sender.js');
 const { batchSettings, refuseUnknown, singleSettings } = require('./settings.js');
+const { Topic } = require('./topic.js');
 const { Transport } = require('./transport.js');
 const { QueueWorker } = require('./worker.js');
 
-// Without a limit, Promise.all() over many Topics would open a connection for each.
-const CONNECTIONS = 256;
-const PUBLISH_MANY_OPTIONS = ['delayMs', 'key', 'traceparent', 'onDuplicate'];
+const PUBLISH_MANY_OPTIONS = ['delayMs', 'key', 'traceparent', 'onDuplicate', 'signal'];
 const PUBLISH_OPTIONS = [...PUBLISH_MANY_OPTIONS, 'uniqueId', 'replace'];
+const CHANGE_OPTIONS = ['channel', 'via', 'signal'];
 
 /** A connection to a queue. Make one and share it. It doesn't keep the process alive. */
 class Client {
@@ -33,7 +45,7 @@ class Client {
       throw new RangeError(`timeoutMs must be a positive number, not ${inspect(timeoutMs)}`);
     }
     this.#endpoint = resolveEndpoint(options);
-    this.#transport = new Transport(this.#endpoint, CONNECTIONS);
+    this.#transport = new Transport(this.#endpoint);
     this.#log = new Log(logger);
     this.#sender = new Sender(this.#transport, timeoutMs, new Warnings((message) => this.#log.warn(message)));
   }
@@ -46,6 +58,18 @@ class Client {
   /** Closes the idle connections, which all clients share. A later request opens a new one. */
   close() {
     this.#transport.closeIdle();
+  }
+
+  /**
+   * Returns a typed handle for one kind of job, whose payload is sent as JSON. It sends no request.
+   *
+   * @template T
+   * @param {string} name
+   * @param {import('./api.js').TopicOptions<T>} [options]
+   * @returns {Topic<T>}
+   */
+  topic(name, options = {}) {
+    return new Topic(this, name, options);
   }
 
   /**
@@ -68,6 +92,7 @@ class Client {
       topic,
       () => publish(topic, [job], delayMs, replace),
       (response) => /** @type {import('./requests.js').Stored} */ (stored(response, [job])[0]),
+      options.signal,
       delayMs > 0 || replace ? undefined : job, // Either applies to a whole request, so such a job goes alone.
       replace ? { keys: [...(claim?.keys ?? []), `\0${job.uniqueId}`] } : claim, // No valid key begins like that.
     );
@@ -84,9 +109,7 @@ class Client {
    * @returns {Promise<string>}
    */
   async publishJson(topic, value, options) {
-    const json = JSON.stringify(value);
-    if (json === undefined) throw new TypeError(`cannot encode ${typeof value} as JSON`);
-    return await this.publish(topic, json, options);
+    return await this.publish(topic, encodeJson(value), options);
   }
 
   /**
@@ -118,14 +141,18 @@ class Client {
       for (const chunk of chunks(jobs, (job) => job.framedBytes)) {
         const request = () => publish(topic, chunk, delayMs);
         const decode = (/** @type {import('./transport.js').Response} */ response) => stored(response, chunk);
-        const results = await this.#sender.send(topic, request, decode, undefined, claim?.lane ? undefined : claim);
+        const unclaimed = claim?.lane ? undefined : claim;
+        const results = await this.#sender.send(topic, request, decode, options.signal, undefined, unclaimed);
         for (const { id, isDuplicate } of results) {
           if (isDuplicate) options.onDuplicate?.(id, ids.length);
           ids.push(id);
         }
       }
     } catch (error) {
-      throw ids.length > 0 && error instanceof QueueError ? new PartialPublish(ids, error) : error;
+      if (ids.length === 0) throw error;
+      const isAborted = options.signal?.aborted && error === options.signal.reason;
+      const cause = isAborted ? new QueueError('the call was aborted', { cause: error }) : error;
+      throw cause instanceof QueueError ? new PartialPublish(ids, cause) : cause;
     } finally {
       if (claim) this.#sender.free(claim);
     }
@@ -138,14 +165,14 @@ class Client {
    * Cancelling by `uniqueId` in all Channels frees that ID at once.
    *
    * @param {string} topic
-   * @param {string | { uniqueId: import('./api.js').UniqueId }} job Its message ID or its unique ID.
-   * @param {{ channel?: string }} [options]
+   * @param {import('./api.js').JobName} job Its message ID or its unique ID.
+   * @param {import('./api.js').CallOptions & { channel?: string }} [options]
    * @returns {Promise<import('./api.js').CancelResult>}
    */
   async cancel(topic, job, options = {}) {
     const query = about(topic, job, options);
     try {
-      return await this.#sender.send(topic, () => ({ path: '/topic/cancel', query }), cancelResult);
+      return await this.#sender.send(topic, () => ({ path: '/topic/cancel', query }), cancelResult, options.signal);
     } catch (error) {
       if (isUnknownJob(error)) return 'unknown';
       throw error;
@@ -159,18 +186,73 @@ class Client {
    * the Topic has no Channel, the state is under the name ''. An unknown Topic or Channel is an error.
    *
    * @param {string} topic
-   * @param {string | { uniqueId: import('./api.js').UniqueId }} job Its message ID or its unique ID.
-   * @param {{ channel?: string }} [options]
+   * @param {import('./api.js').JobName} job Its message ID or its unique ID.
+   * @param {import('./api.js').CallOptions & { channel?: string }} [options]
    * @returns {Promise<Map<string, import('./api.js').JobState>>}
    */
   async status(topic, job, options = {}) {
     const query = about(topic, job, options);
     try {
-      return await this.#sender.send(topic, () => ({ method: 'GET', path: '/v1/find', query }), states);
+      return await this.#sender.send(topic, () => ({ method: 'GET', path: '/v1/find', query }), states, options.signal);
     } catch (error) {
       if (isUnknownJob(error)) return new Map();
       throw error;
     }
+  }
+
+  /**
+   * Like `status` for one Channel, but with the job's attempts, its due time and the error of its dead letter. The result
+   * is undefined if the Topic doesn't store the job.
+   *
+   * @param {string} topic
+   * @param {import('./api.js').JobName} job Its message ID or its unique ID.
+   * @param {import('./api.js').CallOptions & { channel: string }} options
+   * @returns {Promise<import('./api.js').JobDetails | undefined>}
+   */
+  async details(topic, job, options) {
+    const query = about(topic, job, options);
+    return await new FailedJobs(this.#sender, topic, options).details(query);
+  }
+
+  /**
+   * Returns one page of a Channel's dead letters, from all Brokers. Check `partial` before you rely on it.
+   *
+   * A user's token needs the right to subscribe to the dead-letter Topic.
+   *
+   * @param {string} topic
+   * @param {import('./api.js').FailedOptions} options
+   * @returns {Promise<import('./api.js').FailedPage>}
+   */
+  async failed(topic, options) {
+    refuseUnknown(options, [...CHANGE_OPTIONS, 'after', 'limit']);
+    return await new FailedJobs(this.#sender, topic, options).list(options);
+  }
+
+  /**
+   * Moves dead letters back into their Channel with fresh attempts, and returns how many it moved. Jobs that aren't dead
+   * letters any more are skipped. A user's token needs the right to publish to the Topic, and what `failed` needs.
+   *
+   * @param {string} topic
+   * @param {import('./api.js').Chosen} jobs
+   * @param {import('./api.js').ChannelOptions} options
+   * @returns {Promise<number>}
+   */
+  async retry(topic, jobs, options) {
+    refuseUnknown(options, CHANGE_OPTIONS);
+    return await new FailedJobs(this.#sender, topic, options).change('retry', jobs);
+  }
+
+  /**
+   * Like `retry`, but deletes the dead letters. It doesn't need the right to publish.
+   *
+   * @param {string} topic
+   * @param {import('./api.js').Chosen} jobs
+   * @param {import('./api.js').ChannelOptions} options
+   * @returns {Promise<number>}
+   */
+  async discard(topic, jobs, options) {
+    refuseUnknown(options, CHANGE_OPTIONS);
+    return await new FailedJobs(this.#sender, topic, options).change('discard', jobs);
   }
 
   /**
@@ -214,21 +296,16 @@ function checkPublishOptions(options, known) {
 
 /**
  * @param {string} topic
- * @param {string | { uniqueId: import('./api.js').UniqueId }} job
+ * @param {import('./api.js').JobName} job
  * @param {{ channel?: string }} options
  * @returns {import('./transport.js').Query}
  */
 function about(topic, job, options) {
-  refuseUnknown(options, ['channel']);
+  refuseUnknown(options, ['channel', 'signal']);
   const where = options.channel === undefined ? {} : { channel: options.channel };
   if (typeof job !== 'object' || job === null) return { topic, id: job, ...where };
   refuseUnknown(job, ['uniqueId']);
   return { topic, unique_id: checkedUniqueId(job.uniqueId), ...where };
-}
-
-/** @param {unknown} error */
-function isUnknownJob(error) {
-  return error instanceof QueueError && error.code === 'E_MESSAGE_NOT_FOUND';
 }
 
 /**

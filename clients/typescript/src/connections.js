@@ -25,16 +25,13 @@ class Timeout extends Error {}
 /** @type {Map<string, http.Agent>} */
 const agents = new Map();
 
-/**
- * @param {import('./endpoint.js').Endpoint} endpoint
- * @param {number} maxSockets Further requests wait for a connection.
- */
-function agentFor(endpoint, maxSockets) {
+/** @param {import('./endpoint.js').Endpoint} endpoint */
+function agentFor(endpoint) {
   const secure = endpoint.url.startsWith('https:');
-  const key = `${secure} ${maxSockets} ${endpoint.caFile}`;
+  const key = `${secure} ${endpoint.caFile}`;
   let agent = agents.get(key);
   if (!agent) {
-    agent = secure ? new TlsAgent(endpoint, maxSockets) : new http.Agent({ ...OPTIONS, maxSockets });
+    agent = secure ? new TlsAgent(endpoint) : new http.Agent(OPTIONS);
     agents.set(key, agent);
   }
   return agent;
@@ -45,12 +42,9 @@ class TlsAgent extends https.Agent {
   #caFile;
   #ca;
 
-  /**
-   * @param {import('./endpoint.js').Endpoint} endpoint
-   * @param {number} maxSockets
-   */
-  constructor({ caFile, ca }, maxSockets) {
-    super({ ...OPTIONS, maxSockets });
+  /** @param {import('./endpoint.js').Endpoint} endpoint */
+  constructor({ caFile, ca }) {
+    super(OPTIONS);
     this.#caFile = caFile;
     this.#ca = ca;
   }

@@ -12,6 +12,7 @@ const { GIVE_BACK } = require('./outcomes.js');
 const { Condition, sharedNow } = require('./waiting.js');
 
 const HEARTBEAT_MS = 1000;
+const FRESH_MS = 1000; // A job may start this soon after its lease was confirmed, whatever has failed since.
 
 /** @typedef {import('./network/thread.js').Command} Command */
 /** @typedef {import('./network/thread.js').Report} Report */
@@ -23,6 +24,8 @@ const HEARTBEAT_MS = 1000;
  * @typedef {object} Held
  * @property {import('./network/receiver.js').Delivery} delivery
  * @property {number} endsAt When the lease ends without another renewal, by `sharedNow()`.
+ * @property {number} confirmedAt By its delivery or a renewal.
+ * @property {boolean} doubted A request to its Broker has failed since then.
  * @property {boolean} lost
  * @property {() => void} [onLost]
  */
@@ -88,12 +91,13 @@ class Courier {
   }
 
   /**
-   * Gives the job back if its lease has run out, because another worker may have run it and its successors.
+   * Gives the job back if its lease may be gone, because another worker may have run it and its successors.
    *
    * @param {Held} held
    */
   mayStart(held) {
-    if (sharedNow() < held.endsAt) return !held.lost;
+    const now = sharedNow();
+    if (now < held.endsAt && !(held.doubted && now > held.confirmedAt + FRESH_MS)) return !held.lost;
     this.settle(held, GIVE_BACK);
     return false;
   }
@@ -146,6 +150,8 @@ class Courier {
         this.#received = report.deliveries.map((delivery) => ({
           delivery,
           endsAt: report.at + delivery.leaseMs,
+          confirmedAt: report.at,
+          doubted: false,
           lost: false,
         }));
         for (const held of this.#received) this.#held.set(held.delivery.receipt, held);
@@ -159,6 +165,9 @@ class Courier {
         break;
       case 'extended':
         this.#onExtended(report);
+        break;
+      case 'doubted':
+        for (const held of report.receipts.map((receipt) => this.#held.get(receipt))) if (held) held.doubted = true;
         break;
       case 'confirmed':
         this.#confirmed = true;
@@ -176,7 +185,7 @@ class Courier {
   /** @param {{ receipt: string, endsAt: number }} extension */
   #onExtended({ receipt, endsAt }) {
     const held = this.#held.get(receipt);
-    if (held) held.endsAt = endsAt;
+    if (held) Object.assign(held, { endsAt, confirmedAt: sharedNow(), doubted: false });
   }
 
   /** @param {string} receipt */

@@ -13,9 +13,12 @@ const MEMBERS = 10;
  * @param {unknown} error
  */
 function summary(error) {
-  return guarded(() =>
-    error instanceof Permanent || error instanceof RetryAfter ? error.message : line(error, DEPTH),
-  );
+  return guarded(() => {
+    if (!(error instanceof Permanent || error instanceof RetryAfter)) return line(error, DEPTH);
+    const { message, cause } = /** @type {{ message: string, cause: any }} */ (error);
+    const isSaid = cause === undefined || (cause?.message && message.includes(cause.message));
+    return isSaid ? message : `${message} (${line(cause, DEPTH - 1)})`;
+  });
 }
 
 /**

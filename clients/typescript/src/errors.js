@@ -52,11 +52,13 @@ class Permanent extends Error {
 class RetryAfter extends Error {
   /**
    * @param {number} delayMs
-   * @param {string | { message?: string, pauseKey?: boolean }} [options] A string is the message.
+   * @param {string | { message?: string, pauseKey?: boolean, cause?: unknown }} [options] A string is the message. The log
+   *   and `onError` also get the `cause`.
+   * @param {{ pauseKey?: boolean, cause?: unknown }} [more] The options that follow a message, as with `Error`.
    */
-  constructor(delayMs, options = {}) {
-    const { message, pauseKey = false } = typeof options === 'string' ? { message: options } : options;
-    super(message ?? `the handler asked for a retry after ${delayMs} ms`);
+  constructor(delayMs, options = {}, more = {}) {
+    const { message, pauseKey = false, cause } = typeof options === 'string' ? { ...more, message: options } : options;
+    super(message ?? `the handler asked for a retry after ${delayMs} ms`, cause === undefined ? {} : { cause });
     this.name = 'RetryAfter';
     /** The delay before the next attempt. */
     this.delayMs = checkedDelay(delayMs);

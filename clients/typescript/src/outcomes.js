@@ -1,7 +1,7 @@
 // Turns what a handler returned or threw into an outcome for each of its jobs.
 'use strict';
 
-const { types } = require('node:util');
+const { inspect, types } = require('node:util');
 
 const { details, summary } = require('./error-text.js');
 const { Permanent, RetryAfter, Snooze } = require('./errors.js');
@@ -75,15 +75,31 @@ class Judge {
         const failed = `job ${job.id} of "${job.topic}" failed permanently on attempt ${job.attempts}`;
         this.#log.error(`${failed}: ${prefix}${details(error)}`, job);
       }
-    } else if (!(error instanceof RetryAfter)) {
+    } else {
       const which = jobs.length === 1 ? `job ${first.id}` : `a batch of ${jobs.length} jobs`;
       this.#log.warn(`${which} of "${first.topic}" failed on attempt ${first.attempts}: ${prefix}${details(error)}`);
     }
     for (const job of jobs) void this.#report(job, error);
 
     if (rejected) return [{ verb: 'reject', error: text }];
-    const delay = error instanceof RetryAfter ? delayAsAsked(error) : { delayMs: whole(retryDelayMs(first.attempts)) };
+    const delay = error instanceof RetryAfter ? delayAsAsked(error) : { delayMs: whole(this.#backoffMs(first, error)) };
     return jobs.map(() => ({ verb: 'requeue', error: text, ...delay }));
+  }
+
+  /**
+   * @param {Job} job
+   * @param {unknown} error
+   */
+  #backoffMs(job, error) {
+    const { backoff = retryDelayMs } = this.#settings;
+    try {
+      const delayMs = backoff(job.attempts, error);
+      if (Number.isFinite(delayMs)) return Math.max(0, delayMs);
+      throw new RangeError(`it must return a number of milliseconds, not ${inspect(delayMs)}`);
+    } catch (failure) {
+      this.#log.error(`backoff failed for job ${job.id}, so it gets the default delay: ${details(failure)}`, job);
+      return retryDelayMs(job.attempts);
+    }
   }
 
   /**

@@ -47,6 +47,13 @@ function encode(content, attributes) {
   return { body, key, traceparent, uniqueId, framedBytes };
 }
 
+/** @param {unknown} value */
+function encodeJson(value) {
+  const json = JSON.stringify(value);
+  if (json === undefined) throw new TypeError(`cannot encode ${typeof value} as JSON`);
+  return json;
+}
+
 /**
  * Returns a key or a unique ID as text. The Broker checks all but its length, which has to fit a byte.
  *
@@ -199,19 +206,36 @@ function cancelResult(response) {
   return JSON.parse(response.body.toString()).results[0].result;
 }
 
+/** @param {Response} response */
+function whereabouts(response) {
+  const found = JSON.parse(response.body.toString());
+  if (found.status === 'elsewhere') {
+    throw new QueueError("the job is on a Broker that this URL doesn't reach. Use the URL of its cluster's proxy");
+  }
+  return found;
+}
+
 /**
  * @param {Response} response
  * @returns {Map<string, import('./api.js').JobState>}
  */
 function states(response) {
-  const { status, channels = [] } = JSON.parse(response.body.toString());
-  if (status === 'elsewhere') {
-    throw new QueueError("the job is on a Broker that this URL doesn't reach. Use the URL of its cluster's proxy");
-  }
   const found = new Map();
-  for (const each of channels)
-    found.set(each.channel, each.cancelled ? 'cancelled' : (each.redriven_state ?? each.state));
+  for (const each of whereabouts(response).channels ?? []) found.set(each.channel, stateOf(each));
   return found;
+}
+
+/**
+ * @param {any} channel
+ * @returns {import('./api.js').JobState}
+ */
+function stateOf(channel) {
+  return channel.cancelled ? 'cancelled' : (channel.redriven_state ?? channel.state);
+}
+
+/** @param {unknown} error */
+function isUnknownJob(error) {
+  return error instanceof QueueError && error.code === 'E_MESSAGE_NOT_FOUND';
 }
 
 module.exports = {
@@ -221,8 +245,12 @@ module.exports = {
   chunks,
   deferMs,
   encode,
+  encodeJson,
   isPlain,
+  isUnknownJob,
   publish,
+  stateOf,
   states,
   stored,
+  whereabouts,
 };

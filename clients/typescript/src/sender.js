@@ -19,6 +19,9 @@ const { LONGEST_TIMER_MS } = require('./waiting.js');
 const OPEN_MS = 100; // An older request no longer makes publishes wait.
 const WORTH_SPLITTING = 32; // jobs
 const MOST_REQUESTS = 32; // This bounds the memory of a lane.
+// With this many requests in all lanes together, each lane still gets its own few. So stuck Topics can't starve another.
+const CROWDED_REQUESTS = 256;
+const OWN_REQUESTS = 2;
 // A new Topic has no Channel until a worker's receive reaches its Broker, so E_UNROUTED is retried for this long.
 const UNROUTED_MS = 5000;
 
@@ -86,10 +89,13 @@ class Lane {
   /**
    * How long the next request has to wait, unless another one ends. Two can be open, but the second mustn't be much
    * smaller than the first, because each costs an fsync.
+   *
+   * @param {boolean} isCrowded
    */
-  pauseMs() {
+  pauseMs(isCrowded) {
     const first = /** @type {Call} */ (this.waiting.values().next().value);
     if (this.flights.length >= MOST_REQUESTS || this.#holdsBack(first)) return Infinity;
+    if (isCrowded && this.flights.length >= OWN_REQUESTS) return OPEN_MS;
     const oldestOpen = this.flights.at((this.flights.at(-1)?.calls.size ?? 0) > this.waiting.size + 1 ? -1 : -2);
     if (!oldestOpen || !first.job || this.waitingBytes >= REQUEST_BYTES) return 0;
     return oldestOpen.began + OPEN_MS - performance.now();
@@ -156,6 +162,7 @@ class Sender {
   #warnings;
   /** @type {Map<string, Lane>} */
   #lanes = new Map();
+  #flights = 0; // of all lanes
 
   /**
    * @param {import('./transport.js').Transport} transport
@@ -173,20 +180,44 @@ class Sender {
    * @param {string} topic
    * @param {() => Request} request
    * @param {(response: Response) => T} decode
+   * @param {AbortSignal} [signal]
    * @param {Encoded} [job]
    * @param {Claim} [claim]
    * @returns {Promise<T>}
    */
-  send(topic, request, decode, job, claim) {
+  send(topic, request, decode, signal, job, claim) {
     if (typeof topic !== 'string') throw new TypeError(`the Topic must be a string, not ${topic}`);
+    if (signal !== undefined && typeof signal?.addEventListener !== 'function') {
+      throw new TypeError('signal must be an AbortSignal');
+    }
     return new Promise((resolve, reject) => {
+      if (signal?.aborted) throw signal.reason;
       const lane = this.#laneOf(topic, job, claim);
       const deadline = performance.now() + this.#timeoutMs;
       const timer = setTimeout(() => this.#timeOut(call), this.#timeoutMs);
       /** @type {Call} */
       const call = { job, claim, request, decode, deadline, timer, resolve, reject, lane, flight: undefined };
+      if (signal) this.#watch(call, signal);
       this.#enqueue(call);
     });
+  }
+
+  /**
+   * The listener goes as soon as the call has ended, because an application may use one signal for all its calls.
+   *
+   * @param {Call} call
+   * @param {AbortSignal} signal
+   */
+  #watch(call, signal) {
+    const onAbort = () => this.#giveUp(call, signal.reason);
+    signal.addEventListener('abort', onAbort);
+    for (const end of /** @type {const} */ (['resolve', 'reject'])) {
+      const settle = call[end];
+      call[end] = (result) => {
+        signal.removeEventListener('abort', onAbort);
+        settle(result);
+      };
+    }
   }
 
   /** @param {Claim} claim It was kept. */
@@ -223,7 +254,9 @@ class Sender {
   /** @param {Lane} lane */
   #tend(lane) {
     let pauseMs = 0;
-    while (lane.waiting.size > 0 && (pauseMs = lane.pauseMs()) <= 0) void this.#fly(lane, lane.open());
+    while (lane.waiting.size > 0 && (pauseMs = lane.pauseMs(this.#flights >= CROWDED_REQUESTS)) <= 0) {
+      void this.#fly(lane, lane.open());
+    }
     clearTimeout(lane.timer);
     if (lane.waiting.size > 0) {
       if (pauseMs < Infinity) lane.timer = setTimeout(() => this.#tend(lane), pauseMs);
@@ -232,15 +265,22 @@ class Sender {
     }
   }
 
+  /** @param {Call} call */
+  #timeOut(call) {
+    const { lane } = call;
+    const silence = `the Topic "${lane.topic}" got no response from ${this.#transport.url} in time. ${TIMEOUT_ADVICE}`;
+    this.#giveUp(call, lane.error ?? new QueueError(silence, { retryable: true }));
+  }
+
   /**
    * Leaves the caller out of all further tries, unless they must repeat one.
    *
    * @param {Call} call
+   * @param {unknown} reason
    */
-  #timeOut(call) {
+  #giveUp(call, reason) {
     const { lane, flight } = call;
-    const silence = `the Topic "${lane.topic}" got no response from ${this.#transport.url} in time. ${TIMEOUT_ADVICE}`;
-    fail([call], lane.error ?? new QueueError(silence, { retryable: true }));
+    fail([call], reason);
     if (!flight) {
       lane.remove(call);
       this.#tend(lane);
@@ -255,6 +295,7 @@ class Sender {
    */
   async #fly(lane, flight) {
     const backoff = new Backoff();
+    this.#flights++;
     while (flight.calls.size > 0) {
       try {
         await this.#try(lane, flight);
@@ -263,6 +304,7 @@ class Sender {
         if (flight.calls.size > 0) await sleep(pauseMs, undefined, { ref: false });
       }
     }
+    this.#flights--;
     lane.flights.splice(lane.flights.indexOf(flight), 1);
     for (const key of flight.keys) lane.claimed.delete(key);
     this.#tend(lane);

@@ -21,6 +21,7 @@ const STUCK_MS = 10_000;
  * @property {number} timeoutMs
  * @property {number} graceMs
  * @property {import('./api.js').WorkerOptions['onError']} onError
+ * @property {import('./api.js').WorkerOptions['backoff']} backoff
  * @property {number} size The most jobs in one call of the handler.
  * @property {(jobs: Job[]) => unknown} handler A handler of single jobs is wrapped to look like one of batches.
  */
@@ -53,15 +54,17 @@ function batchSettings({ size = BATCH_LIMIT, ...options }, handler) {
  * @returns {Omit<Settings, 'handler'>}
  */
 function checked(options, size, handler) {
-  refuseUnknown(options, ['topics', 'channel', 'concurrency', 'timeoutMs', 'graceMs', 'onError']);
-  const { channel, concurrency = 8, timeoutMs = 600_000, graceMs = 20_000, onError } = options;
+  refuseUnknown(options, ['topics', 'channel', 'concurrency', 'timeoutMs', 'graceMs', 'onError', 'backoff']);
+  const { channel, concurrency = 8, timeoutMs = 600_000, graceMs = 20_000, onError, backoff } = options;
   const topics = [options.topics].flat();
   if (topics.length === 0 || topics.some((topic) => typeof topic !== 'string')) {
     throw new TypeError('topics must name at least one Topic');
   }
   if (typeof channel !== 'string') throw new TypeError('channel must name a Channel');
-  if (typeof handler !== 'function') throw new TypeError(`the handler must be a function, not ${typeof handler}`);
-  if (types.isGeneratorFunction(handler)) throw new TypeError(NO_GENERATORS);
+  checkHandler(handler);
+  if (backoff !== undefined && (typeof backoff !== 'function' || types.isAsyncFunction(backoff))) {
+    throw new TypeError(`backoff must be a plain function that returns milliseconds, not ${inspect(backoff)}`);
+  }
   if (onError !== undefined && typeof onError !== 'function') {
     throw new TypeError(`onError must be a function, not ${typeof onError}`);
   }
@@ -74,7 +77,13 @@ function checked(options, size, handler) {
   if (!Number.isInteger(size) || size < 1 || size > BATCH_LIMIT) {
     throw new RangeError(`size must be a whole number from 1 to ${BATCH_LIMIT}, not ${inspect(size)}`);
   }
-  return { topics, channel, concurrency, timeoutMs, graceMs, onError, size };
+  return { topics, channel, concurrency, timeoutMs, graceMs, onError, backoff, size };
+}
+
+/** @param {unknown} handler */
+function checkHandler(handler) {
+  if (typeof handler !== 'function') throw new TypeError(`the handler must be a function, not ${typeof handler}`);
+  if (types.isGeneratorFunction(handler)) throw new TypeError(NO_GENERATORS);
 }
 
 /**
@@ -89,4 +98,4 @@ function refuseUnknown(options, known) {
   if (unknown) throw new TypeError(`there is no option "${unknown}", only ${known.join(', ')}`);
 }
 
-module.exports = { BATCH_LIMIT, STUCK_MS, batchSettings, refuseUnknown, singleSettings };
+module.exports = { BATCH_LIMIT, STUCK_MS, batchSettings, checkHandler, refuseUnknown, singleSettings };

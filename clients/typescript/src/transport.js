@@ -21,6 +21,8 @@ const TIMEOUT_ADVICE =
 const DELAY_ADVICE = "For longer delays, raise the Topic's max_defer_seconds";
 const SIZE_ADVICE = "Raise the size limit of what is in front of the queue, such as nginx's client_max_body_size";
 const AGE_ADVICE = 'The server is too old for unique IDs. Upgrade the Brokers and the proxy to 0.18.0 or later';
+const FAILED_PATH = '/v1/dead-letters/';
+const FAILED_AGE_ADVICE = 'Failed jobs need Brokers and a proxy of 0.18.0 or later';
 // After any other 5xx, the request may have had its effect.
 const UNTOUCHED = ['E_NO_BROKER', 'E_DRAINING', 'E_CONNECTION_LIMIT', 'E_AUTH_UNAVAILABLE'];
 // The server sends these codes without an explanation.
@@ -67,16 +69,13 @@ class Transport {
   /** @type {Record<string, string>} */
   #headers;
 
-  /**
-   * @param {import('./endpoint.js').Endpoint} endpoint
-   * @param {number} [maxSockets] Further requests wait for a connection.
-   */
-  constructor(endpoint, maxSockets = Infinity) {
+  /** @param {import('./endpoint.js').Endpoint} endpoint */
+  constructor(endpoint) {
     const { url, token, name } = endpoint;
     const { hostname, port, path } = urlToHttpOptions(new URL(url));
     this.url = url;
     this.#protocol = url.startsWith('https:') ? https : http;
-    this.#agent = agentFor(endpoint, maxSockets);
+    this.#agent = agentFor(endpoint);
     this.#server = { host: hostname ?? '', port };
     this.#prefix = path?.replace(/\/$/, '');
     // A flat list would be a little faster, but the tracers that wrap http.request turn it into headers called 0, 1, 2.
@@ -240,6 +239,8 @@ function refusal(request, { status, body }) {
     message += `. ${SIZE_ADVICE}`;
   } else if (predatesUniqueIds(request, code, detail)) {
     message += `. ${AGE_ADVICE}`;
+  } else if (request.path.startsWith(FAILED_PATH) && ['NOT_FOUND', 'E_NOT_FOUND', 'E_BROKER_REQUIRED'].includes(code)) {
+    message += `. ${FAILED_AGE_ADVICE}`;
   } else if (ADVICE.has(code) && !detail) {
     message += `. ${ADVICE.get(code)}`;
   } else if (['', 'NOT_FOUND', 'METHOD_NOT_ALLOWED'].includes(code) && !retryable) {
@@ -274,4 +275,4 @@ function parseError(body) {
   return { code: '', detail: body.toString('utf8', 0, 200).replace(/\s+/g, ' ').trim() };
 }
 
-module.exports = { DELAY_ADVICE, TIMEOUT_ADVICE, Transport, Tries, header };
+module.exports = { DELAY_ADVICE, FAILED_PATH, TIMEOUT_ADVICE, Transport, Tries, header };

@@ -59,6 +59,19 @@ export type Attributes = {
  * Meanwhile, a publish with that name stores nothing, and returns the first job's ID.
  */
 export type UniqueId = string | number | bigint;
+/**
+ * A job's message ID, or its unique ID.
+ */
+export type JobName = string | {
+    uniqueId: UniqueId;
+};
+export type CallOptions = {
+    /**
+     * Makes the call reject with the signal's reason. A request that has already
+     * reached a Broker can still take effect.
+     */
+    signal?: AbortSignal | undefined;
+};
 export type RequestOptions = {
     /**
      * How long no worker gets the job. A negative delay means now.
@@ -70,13 +83,24 @@ export type RequestOptions = {
      */
     onDuplicate?: ((id: string, index: number) => void) | undefined;
 };
-export type PublishManyOptions = Attributes & RequestOptions;
+export type PublishManyOptions = Attributes & RequestOptions & CallOptions;
 /**
  * With `replace`, the job is stored even if its `uniqueId` is taken, and the job that had it is cancelled.
  */
 export type PublishOptions = PublishManyOptions & {
     uniqueId?: UniqueId | undefined;
     replace?: boolean | undefined;
+};
+export type TopicOptions<T> = {
+    /**
+     * Checks a decoded body, as a schema library's `parse` does. If it
+     * throws, the job becomes a dead letter. Without it, any JSON passes for a `T`.
+     */
+    parse?: ((value: unknown) => T | Promise<T>) | undefined;
+};
+export type TopicPublishManyOptions<T> = Omit<PublishManyOptions, "key"> & {
+    key?: Attributes["key"] | ((data: T) => Attributes["key"]);
+    uniqueId?: (data: T) => UniqueId | undefined;
 };
 /**
  * A body for `publishMany` with a key, a trace context or a unique ID of its own.
@@ -98,6 +122,115 @@ export type Message = Attributes & {
  * - `skipped`: It was never meant for this Channel, which started later.
  */
 export type JobState = "waiting" | "deferred" | "in_flight" | "finished" | "cancelled" | "dead_letter" | "letter_removed" | "finished_or_letter" | "skipped" | "discarded" | "finished_or_discarded";
+/**
+ * One job in one Channel, as plain data for `JSON.stringify`.
+ */
+export type JobDetails = {
+    /**
+     * The ID that its publish returned.
+     */
+    id: string;
+    state: JobState;
+    /**
+     * How often it was delivered. It's 0 once it has finished.
+     */
+    attempts: number;
+    publishedAt: Date | undefined;
+    /**
+     * When a deferred job is due.
+     */
+    dueAt: Date | undefined;
+    /**
+     * The last error of a dead letter, if your token may see it.
+     */
+    error: string | undefined;
+};
+/**
+ * `channel` is where the jobs failed. If its dead-letter Topic has Channels of its own, `via` names the one whose
+ * unfinished messages you mean.
+ */
+export type ChannelOptions = CallOptions & {
+    channel: string;
+    via?: string | undefined;
+};
+/**
+ * `after` is the `next` of the page before. `limit` is the most jobs in the page, up to 1,000, and defaults to 100.
+ */
+export type FailedOptions = ChannelOptions & {
+    after?: string | null | undefined;
+    limit?: number | undefined;
+};
+/**
+ * A dead letter.
+ */
+export type FailedJob = {
+    /**
+     * The ID that the job's publish returned.
+     */
+    id: string;
+    /**
+     * The ID of this failure. If the job fails again after a retry, it gets another.
+     */
+    deadLetterId: string;
+    /**
+     * When it became a dead letter.
+     */
+    failedAt: Date;
+    /**
+     * How often it was delivered, or 0 if the Broker no longer knows.
+     */
+    attempts: number;
+    cause: "attempts" | "age" | "rejected" | "moved" | undefined;
+    /**
+     * The text of its last error, if there was one and your token may see it.
+     */
+    error: string | undefined;
+    /**
+     * The key that it was published with.
+     */
+    key: string | undefined;
+    /**
+     * The first MiB of its body.
+     */
+    body: Uint8Array;
+    /**
+     * The length of its whole body.
+     */
+    size: number;
+};
+/**
+ * Some of a Channel's dead letters, the oldest first.
+ */
+export type FailedPage<J = FailedJob> = {
+    /**
+     * It can be short or empty although more pages follow.
+     */
+    jobs: J[];
+    /**
+     * Pass it as `after` to get the next page. The last one has none.
+     */
+    next: string | undefined;
+    /**
+     * How many dead letters the Channel has, on the Brokers that responded.
+     */
+    total: number;
+    /**
+     * Whether a Broker's dead letters are missing, for example because it's down.
+     */
+    partial: boolean;
+    /**
+     * Says which Brokers those are, and why.
+     */
+    missing: string[];
+};
+/**
+ * A job's ID, a job that `failed` returned, or several of them.
+ */
+export type Chosen = string | {
+    deadLetterId: string;
+} | readonly (string | {
+    deadLetterId: string;
+})[];
 /**
  * What a cancellation found.
  * - `cancelled`: The job won't be delivered again. A worker may already have started it.
@@ -135,6 +268,11 @@ export type WorkerOptions = {
      * Is called after every failed attempt.
      */
     onError?: ((job: Job, error: unknown) => unknown) | undefined;
+    /**
+     * Takes the number of the failed attempt
+     * and its error, and returns the milliseconds until the next. By default, the delay doubles from a second to ten minutes.
+     */
+    backoff?: ((attempts: number, error: unknown) => number) | undefined;
 };
 /**
  * `size` is the most jobs in one call of the handler. It defaults to 100, which is also the limit.
@@ -195,6 +333,12 @@ export type Job = {
      * Decodes the body. Throws `Permanent` if it isn't JSON.
      */
     json: <T = unknown>() => T;
+};
+/**
+ * What the handler of a `Topic` receives.
+ */
+export type TypedJob<T> = Job & {
+    data: T;
 };
 /**
  * The job is done when the handler returns. If it throws, the job is retried with a growing delay, unless the error is

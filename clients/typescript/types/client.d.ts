@@ -7,6 +7,15 @@ export class Client {
     /** Closes the idle connections, which all clients share. A later request opens a new one. */
     close(): void;
     /**
+     * Returns a typed handle for one kind of job, whose payload is sent as JSON. It sends no request.
+     *
+     * @template T
+     * @param {string} name
+     * @param {import('./api.js').TopicOptions<T>} [options]
+     * @returns {Topic<T>}
+     */
+    topic<T>(name: string, options?: import("./api.js").TopicOptions<T>): Topic<T>;
+    /**
      * Stores a job, and returns its ID once it's on disk. Concurrent calls share their requests. Network errors and
      * overload are retried. That can store the job twice, unless its Topic has a home.
      *
@@ -41,13 +50,11 @@ export class Client {
      * Cancelling by `uniqueId` in all Channels frees that ID at once.
      *
      * @param {string} topic
-     * @param {string | { uniqueId: import('./api.js').UniqueId }} job Its message ID or its unique ID.
-     * @param {{ channel?: string }} [options]
+     * @param {import('./api.js').JobName} job Its message ID or its unique ID.
+     * @param {import('./api.js').CallOptions & { channel?: string }} [options]
      * @returns {Promise<import('./api.js').CancelResult>}
      */
-    cancel(topic: string, job: string | {
-        uniqueId: import("./api.js").UniqueId;
-    }, options?: {
+    cancel(topic: string, job: import("./api.js").JobName, options?: import("./api.js").CallOptions & {
         channel?: string;
     }): Promise<import("./api.js").CancelResult>;
     /**
@@ -57,15 +64,54 @@ export class Client {
      * the Topic has no Channel, the state is under the name ''. An unknown Topic or Channel is an error.
      *
      * @param {string} topic
-     * @param {string | { uniqueId: import('./api.js').UniqueId }} job Its message ID or its unique ID.
-     * @param {{ channel?: string }} [options]
+     * @param {import('./api.js').JobName} job Its message ID or its unique ID.
+     * @param {import('./api.js').CallOptions & { channel?: string }} [options]
      * @returns {Promise<Map<string, import('./api.js').JobState>>}
      */
-    status(topic: string, job: string | {
-        uniqueId: import("./api.js").UniqueId;
-    }, options?: {
+    status(topic: string, job: import("./api.js").JobName, options?: import("./api.js").CallOptions & {
         channel?: string;
     }): Promise<Map<string, import("./api.js").JobState>>;
+    /**
+     * Like `status` for one Channel, but with the job's attempts, its due time and the error of its dead letter. The result
+     * is undefined if the Topic doesn't store the job.
+     *
+     * @param {string} topic
+     * @param {import('./api.js').JobName} job Its message ID or its unique ID.
+     * @param {import('./api.js').CallOptions & { channel: string }} options
+     * @returns {Promise<import('./api.js').JobDetails | undefined>}
+     */
+    details(topic: string, job: import("./api.js").JobName, options: import("./api.js").CallOptions & {
+        channel: string;
+    }): Promise<import("./api.js").JobDetails | undefined>;
+    /**
+     * Returns one page of a Channel's dead letters, from all Brokers. Check `partial` before you rely on it.
+     *
+     * A user's token needs the right to subscribe to the dead-letter Topic.
+     *
+     * @param {string} topic
+     * @param {import('./api.js').FailedOptions} options
+     * @returns {Promise<import('./api.js').FailedPage>}
+     */
+    failed(topic: string, options: import("./api.js").FailedOptions): Promise<import("./api.js").FailedPage>;
+    /**
+     * Moves dead letters back into their Channel with fresh attempts, and returns how many it moved. Jobs that aren't dead
+     * letters any more are skipped. A user's token needs the right to publish to the Topic, and what `failed` needs.
+     *
+     * @param {string} topic
+     * @param {import('./api.js').Chosen} jobs
+     * @param {import('./api.js').ChannelOptions} options
+     * @returns {Promise<number>}
+     */
+    retry(topic: string, jobs: import("./api.js").Chosen, options: import("./api.js").ChannelOptions): Promise<number>;
+    /**
+     * Like `retry`, but deletes the dead letters. It doesn't need the right to publish.
+     *
+     * @param {string} topic
+     * @param {import('./api.js').Chosen} jobs
+     * @param {import('./api.js').ChannelOptions} options
+     * @returns {Promise<number>}
+     */
+    discard(topic: string, jobs: import("./api.js").Chosen, options: import("./api.js").ChannelOptions): Promise<number>;
     /**
      * Makes a worker that calls `handler` for each job. Start it with `run()`.
      *
@@ -85,3 +131,4 @@ export class Client {
     batchWorker(options: import("./api.js").BatchWorkerOptions, handler: import("./api.js").BatchHandler): import("./api.js").Worker;
     #private;
 }
+import { Topic } from "./topic.js";

@@ -41,11 +41,17 @@ export class QueueError extends Error {
 export class RetryAfter extends Error {
     /**
      * @param {number} delayMs
-     * @param {string | { message?: string, pauseKey?: boolean }} [options] A string is the message.
+     * @param {string | { message?: string, pauseKey?: boolean, cause?: unknown }} [options] A string is the message. The log
+     *   and `onError` also get the `cause`.
+     * @param {{ pauseKey?: boolean, cause?: unknown }} [more] The options that follow a message, as with `Error`.
      */
     constructor(delayMs: number, options?: string | {
         message?: string;
         pauseKey?: boolean;
+        cause?: unknown;
+    }, more?: {
+        pauseKey?: boolean;
+        cause?: unknown;
     });
     /** The delay before the next attempt. */
     delayMs: number;

@@ -1,6 +1,7 @@
 // Drives the TypeScript library, as ../README.md describes.
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { createHash } from 'node:crypto';
+import { getEventListeners } from 'node:events';
 import { existsSync, writeSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { createInterface } from 'node:readline';
@@ -53,6 +54,8 @@ async function handle(job, batch = 1) {
   if (action === 'permanent') throw new Permanent('the job is hopeless');
   if (action === 'mixed') throw new AggregateError([new Permanent('the job is hopeless'), new Error('no database')], 'the commit failed');
   if (action === 'retry') throw new RetryAfter(1000 * argument);
+  if (action === 'caused') throw new RetryAfter(1000 * argument, 'try later', { cause: new Error('the disk is full') });
+  if (action === 'doomed') throw new Permanent('the job is hopeless', { cause: new Error('the disk is full') });
   if (action === 'snooze' && !existsSync('go')) throw new Snooze(1000 * argument);
   if (action === 'throttled') throw new RetryAfter(1000 * argument, { pauseKey: true });
   if (action === 'backoff' && !existsSync('go')) throw new Snooze(1000 * argument, { pauseKey: true });
@@ -89,15 +92,34 @@ function onError(job, error) {
   throw new Error('the hook failed');
 }
 
+/** @param {any} value */
+function parseEmail({ to, copies }) {
+  if (typeof to !== 'string') throw new TypeError('to must be a string');
+  return { to, copies };
+}
+
+/** @param {import('../../../clients/typescript').TypedJob<{ to: string, copies: number }>} job */
+function handleTyped({ id, key = null, data }) {
+  if (data.copies < 0) throw new Permanent('too few copies');
+  emit({ event: 'done', name: data.to, id, key, data });
+}
+
 function watchHealth(worker) {
   let last = false;
   const look = () => worker.healthy !== last && emit({ event: 'health', healthy: (last = !last) });
   setInterval(look, 10).unref();
 }
 
-function work(queue, { topics, channel, concurrency, timeout, grace, size, handler, on_error, health, serves }) {
+function work(queue, { topics, channel, concurrency, timeout, grace, size, handler, on_error, health, serves, backoff }) {
   const options = { topics, channel, concurrency, timeoutMs: milliseconds(timeout), graceMs: milliseconds(grace) };
   if (on_error) options.onError = onError;
+  if (backoff) {
+    options.backoff = (attempts, error) => {
+      emit({ event: 'backoff', attempts, text: error.message });
+      return milliseconds(backoff[attempts - 1]);
+    };
+  }
+  if (handler === 'typed') return queue.topic(topics[0], { parse: parseEmail }).worker({ channel }, handleTyped).run();
   if (serves) createServer().listen(0, '127.0.0.1');
   const handlers = {
     script: size === undefined ? (job) => handle(job) : handleBatch,
@@ -137,7 +159,76 @@ async function publishAtOnce(queue, jobs, callers = jobs.length) {
   return results;
 }
 
+/**
+ * Returns the IDs of the remaining publishes.
+ *
+ * @param {Client} queue
+ * @param {string} topic
+ * @param {Buffer[]} bodies
+ */
+async function cancelEveryOther(queue, topic, bodies) {
+  const signal = AbortSignal.timeout(500);
+  const calls = bodies.map((body, index) => queue.publish(topic, body, index % 2 ? { signal } : {}));
+  await Promise.allSettled(calls.filter((_, index) => index % 2));
+  emit({ event: 'cancelled' });
+  return Promise.all(calls.filter((_, index) => index % 2 === 0));
+}
+
+/**
+ * Makes every call with a signal. Returns those that didn't reject with its reason, and how many listeners it has left.
+ *
+ * @param {import('../../../clients/typescript').Topic<object>} topic
+ * @param {string} id
+ * @param {AbortSignal} signal
+ */
+async function abortAll(topic, id, signal) {
+  const options = { channel: 'workers', signal };
+  const calls = { publish: topic.publish({}, { signal }), publishMany: topic.publishMany([{}], { signal }), failed: topic.failed(options) };
+  for (const name of ['cancel', 'status', 'details', 'retry', 'discard']) calls[name] = topic[name](id, options);
+  const results = await Promise.allSettled(Object.values(calls));
+  const others = Object.keys(calls).filter((_, index) => !signal.aborted || results[index].reason !== signal.reason);
+  return [others.length, getEventListeners(signal, 'abort').length];
+}
+
+/**
+ * Results go through JSON, as an application would send them to a browser.
+ *
+ * @param {import('../../../clients/typescript').Topic<{ to: string }>} emails
+ * @param {any} line
+ */
+async function callTyped(emails, { op, channel, id, value, delay, unique_id: uniqueId, key, after, limit, via }) {
+  const job = uniqueId ? { uniqueId } : id;
+  const seconds = (text) => (text ? Date.parse(text) / 1000 : null);
+  if (op === 'typed_publish') return emails.publish(value, { delayMs: milliseconds(delay), uniqueId, key });
+  if (op === 'typed_publish_many') return emails.publishMany(value, { key: ({ to }) => to, uniqueId: ({ to }) => to });
+  if (op === 'typed_status') return Object.fromEntries(await emails.status(job, { channel }));
+  if (op === 'typed_cancel') return emails.cancel(job, { channel });
+  if (op === 'typed_retry') return emails.retry(value, { channel, via });
+  if (op === 'typed_discard') return emails.discard(value, { channel, via });
+  if (op === 'typed_details') {
+    const details = await emails.details(job, { channel });
+    if (!details) return null;
+    const { publishedAt, dueAt, error = null, ...rest } = JSON.parse(JSON.stringify(details));
+    return { ...rest, published_at: seconds(publishedAt), due_at: seconds(dueAt), error };
+  }
+  if (op === 'typed_failed') {
+    const { jobs, next = null, ...page } = await emails.failed({ channel, after, limit, via });
+    const shown = ({ deadLetterId, failedAt, body, error = null, key = null, data = null, ...rest }) => (
+      { ...rest, dead_letter_id: deadLetterId, failed_at: failedAt / 1000, body: body.toString('utf8', 0, 100), error, key, data });
+    return { ...page, next, jobs: jobs.map(shown) };
+  }
+  let [count, retried] = [0, 0];
+  do {
+    const page = await emails.failed({ channel, after, limit: 1000 });
+    count += page.jobs.length;
+    retried += await emails.retry(page.jobs.filter(({ body }) => body.toString().endsWith(value)), { channel });
+    after = page.next;
+  } while (after);
+  return [count, retried];
+}
+
 async function call(queue, line, onDuplicate) {
+  if (line.op.startsWith('typed_')) return callTyped(queue.topic(line.topic, { parse: parseEmail }), line);
   const { op, topic, bodies = [], delay, value, id, channel, keys, unique_id: uniqueId, unique_ids, jobs, callers, ...attributes } = line;
   const buffers = bodies.map((body) => Buffer.from(body, 'base64'));
   const named = uniqueId === undefined ? undefined : { uniqueId };
@@ -157,6 +248,8 @@ async function call(queue, line, onDuplicate) {
     for (const body of buffers) await new Client({ url: queue.url }).publish(topic, body);
     return null;
   }
+  if (op === 'cancel_every_other') return cancelEveryOther(queue, topic, buffers);
+  if (op === 'abort_all') return abortAll(queue.topic(topic), id, value ? AbortSignal.timeout(1000 * value) : AbortSignal.abort());
   if (op === 'close') return queue.close() ?? null;
   if (op === 'status') return Object.fromEntries(await queue.status(topic, named ?? id, { channel }));
   return queue.cancel(topic, named ?? id, { channel });

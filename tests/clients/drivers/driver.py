@@ -2,13 +2,20 @@
 
 With the option `async`, the handler is a coroutine. With `asyncio`, the client is an AsyncClient too.
 """
-import asyncio, base64, concurrent.futures, contextlib, contextvars, datetime, gc, hashlib, json, logging, multiprocessing
+import asyncio, base64, concurrent.futures, contextlib, contextvars, dataclasses, datetime, gc, hashlib, json, logging, multiprocessing
 import os, pickle, signal, sys, threading, time, weakref
+from typing import Any
 
 import rustqueue
 
 TENANT = contextvars.ContextVar("tenant", default=None)
 POOL = concurrent.futures.ThreadPoolExecutor()
+
+
+@dataclasses.dataclass
+class Email:
+    to: str
+    copies: int
 
 
 class Unprintable(rustqueue.Permanent):
@@ -64,6 +71,10 @@ def conclude(job, action, argument):
         raise ExceptionGroup("the commit failed", [rustqueue.Permanent("the job is hopeless"), RuntimeError("no database")])
     elif action == "retry":
         raise rustqueue.RetryAfter(float(argument))
+    elif action == "caused":
+        raise rustqueue.RetryAfter(float(argument), "try later") from OSError("the disk is full")
+    elif action == "doomed":
+        raise rustqueue.Permanent("the job is hopeless") from OSError("the disk is full")
     elif action == "snooze" and not os.path.exists("go"):
         raise rustqueue.Snooze(float(argument))
     elif action == "throttled":
@@ -162,6 +173,24 @@ def on_error(job, error):
     raise RuntimeError("the hook failed")
 
 
+def handle_typed(job: rustqueue.TypedJob[Email]) -> None:
+    job = pickle.loads(pickle.dumps(job))
+    if job.data.copies < 0:
+        raise rustqueue.Permanent("too few copies")
+    emit(event="done", name=job.data.to, id=job.id, key=job.key, data=dataclasses.asdict(job.data))
+
+
+async def handle_typed_async(job: rustqueue.TypedJob[Email]) -> None:
+    handle_typed(job)
+
+
+def backoff_of(delays: list[float]) -> Any:
+    def backoff(attempts: int, error: BaseException) -> float:
+        emit(event="backoff", attempts=attempts, text=str(error))
+        return delays[attempts - 1]
+    return backoff
+
+
 def watch_health(worker):
     last = False
     while True:
@@ -173,6 +202,11 @@ def watch_health(worker):
 
 def make_worker(queue, options):
     settings = {key: options[key] for key in ("concurrency", "timeout", "grace", "size") if key in options}
+    if "backoff" in options:
+        settings["backoff"] = backoff_of(options["backoff"])
+    if options["handler"] == "typed":
+        handler = handle_typed_async if options.get("async") else handle_typed
+        return queue.topic(options["topics"][0], Email).worker(options["channel"], handler, **settings)
     script = handle_batch if "size" in options else handle_async if options.get("async") else handle
     handlers = {"script": script, "empty": lambda job: None,
                 "generator": generator, "async generator": async_generator, "unawaited": unawaited,
@@ -247,9 +281,41 @@ async def cancel_every_other(queue, topic, bodies):
     return await asyncio.gather(*tasks[::2])
 
 
+async def result_of(call: Any) -> Any:
+    return await call if asyncio.iscoroutine(call) else call
+
+
+async def call_typed(emails: Any, op: str, channel: str, id: str | None, value: Any, **options: Any) -> Any:
+    if op == "publish":
+        return await result_of(emails.publish(Email(**value), **options))
+    if op == "publish_many":
+        items = [Email(**each) for each in value]
+        return await result_of(emails.publish_many(items, key=lambda email: email.to, unique_id=lambda email: email.to))
+    if op in ("status", "cancel"):
+        return await result_of(getattr(emails, op)(id, channel=channel, **options))
+    if op == "details":
+        return await result_of(emails.details(channel, id, **options))
+    if op in ("retry", "discard"):
+        return await result_of(getattr(emails, op)(channel, value, **options))
+    if op == "failed":
+        page = dataclasses.asdict(await result_of(emails.failed(channel, **options)))
+        for job in page["jobs"]:
+            job |= {"failed_at": job["failed_at"].timestamp(), "body": job["body"][:100].decode()}
+        return page
+    after, count, retried = None, 0, 0
+    while True:  # The op is "sweep".
+        page = await result_of(emails.failed(channel, after=after, limit=1000))
+        count += len(page.jobs)
+        retried += await result_of(emails.retry(channel, [job for job in page.jobs if job.body.endswith(value.encode())]))
+        if not (after := page.next):
+            return [count, retried]
+
+
 def call(queue, op, topic, bodies=(), delay=0, value=None, id=None, channel=None, keys=None, unique_ids=None, jobs=(), callers=0,
          **attributes):
     bodies = [base64.b64decode(body) for body in bodies]
+    if op.startswith("typed_"):
+        return call_typed(queue.topic(topic, Email), op.removeprefix("typed_"), channel, id, value, **attributes, **({"delay": delay} if delay else {}))
     if op == "publish":
         return queue.publish(topic, bodies[0], delay=delay, **attributes)
     if op == "publish_dict":
@@ -288,6 +354,7 @@ def main(mode, options):
     queue = kind(options.get("url"), token=options.get("token"), ca_file=options.get("ca_file"),
                  timeout=options.get("patience", 70), name=options.get("name"))
     if mode == "work":
+        TENANT.set(options.get("tenant"))
         worker = make_worker(queue, options)
         return asyncio.run(work_async(worker)) if options.get("asyncio") else worker.run()
     for line in sys.stdin:

@@ -48,6 +48,7 @@ class Leases {
   #log;
   #onLost;
   #onExtended;
+  #onDoubt;
   #warnings;
   #changed = new Condition();
   /** @type {Map<string, Lane>} */
@@ -64,13 +65,15 @@ class Leases {
    * @param {(message: string) => void} log
    * @param {(receipt: string) => void} onLost
    * @param {(receipt: string, endsAt: number) => void} onExtended The time is that of `sharedNow()`.
+   * @param {(receipts: string[]) => void} onDoubt A request to the Broker of these leases has failed.
    */
-  constructor(transport, channel, log, onLost, onExtended) {
+  constructor(transport, channel, log, onLost, onExtended, onDoubt) {
     this.#transport = transport;
     this.#channel = channel;
     this.#log = log;
     this.#onLost = onLost;
     this.#onExtended = onExtended;
+    this.#onDoubt = onDoubt;
     this.#warnings = new Warnings(log);
   }
 
@@ -281,6 +284,7 @@ class Leases {
     } catch (error) {
       if (!(error instanceof QueueError)) throw error;
       this.#warnings.retrying(action.verb, error);
+      this.#onDoubt([...lane.running.values()].map((lease) => lease.receipt));
       return [];
     }
   }

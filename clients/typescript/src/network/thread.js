@@ -36,6 +36,7 @@ const OUTCOME_BACKLOG = 1000;
  *   | { kind: 'refused', message: string, status: number | undefined, code: string }
  *   | { kind: 'lost', receipt: string }
  *   | { kind: 'extended', receipt: string, endsAt: number }
+ *   | { kind: 'doubted', receipts: string[] }
  *   | { kind: 'log', message: string }
  *   | { kind: 'confirmed' | 'flushed' }} Report
  */
@@ -54,6 +55,7 @@ const leases = new Leases(
   log,
   (receipt) => report({ kind: 'lost', receipt }),
   (receipt, endsAt) => report({ kind: 'extended', receipt, endsAt }),
+  (receipts) => report({ kind: 'doubted', receipts }),
 );
 const watchdog = setTimeout(onBlockedLoop, Math.min(timeoutMs + STUCK_MS, LONGEST_TIMER_MS));
 

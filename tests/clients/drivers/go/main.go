@@ -30,6 +30,7 @@ type options struct {
 	Topics                             []string
 	Concurrency, Size                  int
 	Timeout, Grace, Patience           float64
+	Backoff                            []float64
 }
 
 type call struct {
@@ -43,7 +44,8 @@ type call struct {
 	UniqueIDs              []string `json:"unique_ids"`
 	Replace                bool
 	Jobs                   []call
-	Callers                int
+	Callers, Limit         int
+	After, Via             string
 }
 
 func emit(event fields) { _ = json.NewEncoder(os.Stdout).Encode(event) }
@@ -118,6 +120,10 @@ func handle(ctx context.Context, job *rustqueue.Job, batch int) error {
 		return fmt.Errorf("wrapped: %w", errors.Join(rustqueue.Permanent(errors.New("the job is hopeless"))))
 	case "retry":
 		return rustqueue.RetryAfter(duration(seconds), nil)
+	case "caused":
+		return rustqueue.RetryAfter(duration(seconds), fmt.Errorf("try later: %w", errors.New("the disk is full")))
+	case "doomed":
+		return rustqueue.Permanent(fmt.Errorf("the job is hopeless: %w", errors.New("the disk is full")))
 	case "snooze":
 		if !exists("go") {
 			return rustqueue.Snooze(duration(seconds))
@@ -197,6 +203,16 @@ func work(queue *rustqueue.Client, o options) error {
 			panic("the hook failed")
 		}
 	}
+	if o.Backoff != nil {
+		config.Backoff = func(attempts int, err error) time.Duration {
+			emit(fields{"event": "backoff", "attempts": attempts, "text": err.Error()})
+			return duration(o.Backoff[attempts-1])
+		}
+	}
+	if o.Handler == "typed" {
+		config.Topics = nil
+		return queue.Topic[email](o.Topics[0]).Work(ctx, config, handleTyped)
+	}
 	if o.Health {
 		config.Health = &rustqueue.Health{}
 		go watchHealth(config.Health)
@@ -233,6 +249,9 @@ func (c call) run(queue *rustqueue.Client, patience float64, options ...rustqueu
 	var where []rustqueue.CancelOption
 	if c.Channel != "" {
 		where = append(where, rustqueue.InChannel(c.Channel))
+	}
+	if op, isTyped := strings.CutPrefix(c.Op, "typed_"); isTyped {
+		return c.runTyped(ctx, queue.Topic[email](c.Topic), op, options)
 	}
 	switch c.Op {
 	case "":
