@@ -44,7 +44,7 @@ def missing_files(sources):
             for m in FILES.finditer(line):
                 if m[0] not in there and str(pathlib.PurePath(n).parent / m[0]) not in there and not MADE.match(m[0]):
                     yield "%s:%d: %s" % (n, number, m[0])
-            for m in re.finditer(r"\]\(([^)#:]+)\)", line) if n.endswith(".md") else ():
+            for m in re.finditer(r'\]\(([^)#:"]+)\)', line) if n.endswith(".md") else ():
                 if not (ROOT / n).parent.joinpath(m[1]).exists():
                     yield "%s:%d: a link to %s" % (n, number, m[1])
 
