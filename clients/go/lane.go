@@ -13,8 +13,6 @@ const (
 	longestTimeout   = 7 * time.Second
 	reportPeriod     = 15 * time.Minute // how long an outcome is retried
 	reportersPerLane = 8
-	// A job may start this soon after its lease was confirmed, whatever has failed since.
-	freshPeriod = time.Second
 
 	capAdvice = "For longer jobs, raise the Topic's max_lease_seconds or the Broker's queue.max_message_timeout_ms"
 	ttlOrCap  = "Either the Topic's TTL ends then, or the longest lease does. " + capAdvice
@@ -33,7 +31,6 @@ type lane struct {
 	unsent    []*lease          // The oldest outcome comes first.
 	renewing  bool
 	reporters int
-	failedAt  time.Time // when a request last failed
 }
 
 func newLane(leases *leases, topic string) *lane {
@@ -49,7 +46,7 @@ func newLane(leases *leases, topic string) *lane {
 func (l *lane) hold(d delivery) *lease {
 	now := time.Now()
 	held := &lease{id: d.job.ID, receipt: d.receipt, length: d.lease, lane: l, renewAt: now.Add(d.lease / 3), endsAt: now.Add(d.lease)}
-	held.retried, held.confirmedAt = d.job.Attempts > 1, now
+	held.retried = d.job.Attempts > 1
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if older := l.running[held.id]; older != nil {
@@ -68,8 +65,7 @@ func (l *lane) hold(d delivery) *lease {
 func (l *lane) watch(held *lease, onLost func()) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	isInDoubt := l.failedAt.After(held.confirmedAt) && time.Since(held.confirmedAt) > freshPeriod
-	if isInDoubt || time.Now().After(held.endsAt) {
+	if held.doubted || time.Now().After(held.endsAt) {
 		l.queueOutcome(held, giveBack)
 		return false
 	}
@@ -136,7 +132,7 @@ func (l *lane) renew(due []*lease) []*lease {
 	if len(results) == 0 {
 		// The handlers keep running, because a lease survives a planned restart of its Broker.
 		for _, held := range due {
-			held.renewAt = sentAt.Add(min(renewalRetry, held.length/3))
+			held.renewAt, held.doubted = sentAt.Add(min(renewalRetry, held.length/3)), true
 		}
 		return nil
 	}
@@ -152,7 +148,7 @@ func (l *lane) renew(due []*lease) []*lease {
 
 func (l *lane) noteExtension(held *lease, sentAt time.Time, remaining time.Duration) {
 	held.renewAt, held.endsAt = sentAt.Add(min(held.length/3, remaining)), sentAt.Add(remaining)
-	held.confirmedAt = sentAt
+	held.doubted = false
 	if remaining < held.length/10*9 && !held.capped && !held.settled {
 		held.capped = true
 		l.logger.warn("the lease of job %s ends in %v and cannot be extended. %s", held.id, remaining, ttlOrCap)
@@ -187,9 +183,21 @@ func (l *lane) keepReporting() {
 		if len(results) > 0 {
 			backoff.reset()
 		} else {
+			l.confirmLeases()
 			sleep(l.leases.ctx, backoff.next())
 		}
 		l.endReport(taken, results)
+	}
+}
+
+// confirmLeases renews them at once. The Broker may have crashed, and a job that is waiting to start mustn't rely on its lease.
+func (l *lane) confirmLeases() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, held := range l.running {
+		if !held.doubted {
+			held.renewAt = time.Now()
+		}
 	}
 }
 
@@ -253,9 +261,6 @@ func (l *lane) send(a action, leases []*lease) []result {
 	results, err := l.receipts.send(l.leases.ctx, a, receipts, max(timeout, shortestTimeout))
 	if err != nil && l.leases.ctx.Err() == nil {
 		l.logger.retrying(a.verb, err)
-		l.mu.Lock()
-		defer l.mu.Unlock()
-		l.failedAt = time.Now()
 	}
 	return results
 }

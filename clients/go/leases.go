@@ -16,15 +16,15 @@ type lease struct {
 	length      time.Duration
 	lane        *lane
 
-	renewAt     time.Time
-	endsAt      time.Time // unless a renewal arrives
-	confirmedAt time.Time // by its delivery or a renewal
-	capped      bool
-	lost        bool
-	onLost      func()
-	settled     bool
-	outcome     action
-	giveUpAt    time.Time
+	renewAt  time.Time
+	endsAt   time.Time // unless a renewal arrives
+	capped   bool
+	doubted  bool // Its last renewal has failed.
+	lost     bool
+	onLost   func()
+	settled  bool
+	outcome  action
+	giveUpAt time.Time
 }
 
 // leases renews each job's lease until the Broker has acknowledged the job's outcome.

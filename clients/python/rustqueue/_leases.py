@@ -3,7 +3,6 @@
 Every Topic on every Broker has a lane with threads of its own, so a silent Broker doesn't delay the others.
 """
 
-import math
 import threading
 import time
 from collections.abc import Callable, Sequence
@@ -23,7 +22,6 @@ SHORTEST_TIMEOUT = 1.0
 LONGEST_TIMEOUT = 7.0
 REPORT_SECONDS = 15 * 60  # How long an outcome is retried.
 CONFIRM_SECONDS = 5.0
-FRESH_SECONDS = 1.0  # A job may start this soon after its lease was confirmed, whatever has failed since.
 REPORTERS_PER_LANE = 8
 CAP_ADVICE = "For longer jobs, raise the Topic's max_lease_seconds or the Broker's queue.max_message_timeout_ms"
 TTL_OR_CAP = f"Either the Topic's TTL ends then, or the longest lease does. {CAP_ADVICE}"
@@ -37,9 +35,9 @@ class Lease:
     lane: Lane
     renew_at: float
     ends_at: float  # unless a renewal arrives
-    confirmed_at: float  # by its delivery or a renewal
     retried: bool  # The job has been delivered before.
     capped: bool = False
+    doubted: bool = False  # Its last renewal has failed.
     lost: bool = False
     outcome: Action | None = None
     give_up_at: float = 0.0
@@ -53,7 +51,6 @@ class Lane:
     unsent: dict[Action, list[Lease]] = field(default_factory=dict)  # The oldest outcome comes first.
     renewing: bool = False
     reporters: int = 0
-    failed_at: float = -math.inf  # when a request last failed
 
 
 class Leases:
@@ -77,7 +74,7 @@ class Leases:
                 self._lanes[key] = Lane(Receipts(self._transport, delivery.topic, self._channel, self._warnings))
             lane = self._lanes[key]
             now, retried = time.monotonic(), delivery.attempts > 1
-            lease = Lease(delivery.id, delivery.receipt, seconds, lane, now + seconds / 3, now + seconds, now, retried)
+            lease = Lease(delivery.id, delivery.receipt, seconds, lane, now + seconds / 3, now + seconds, retried)
             if older := lane.running.get(delivery.id):
                 self._note_loss(older, Result(ok=False, reason="redelivered"))
             lane.held.add(lease)
@@ -89,9 +86,7 @@ class Leases:
 
     def may_start(self, lease: Lease) -> bool:
         """Gives the job back if its lease may be gone, because another worker may have run it and its successors."""
-        now = time.monotonic()
-        is_in_doubt = lease.lane.failed_at > lease.confirmed_at and now > lease.confirmed_at + FRESH_SECONDS
-        if now < lease.ends_at and not is_in_doubt:
+        if time.monotonic() < lease.ends_at and not lease.doubted:
             return not lease.lost
         self.settle(lease, GIVE_BACK)
         return False
@@ -156,7 +151,7 @@ class Leases:
             # The handlers keep running, because a lease survives a planned restart of its Broker.
             self._warnings.retrying("extend", error)
             for lease in due:
-                lease.renew_at = sent_at + min(RENEWAL_RETRY, lease.seconds / 3)
+                lease.renew_at, lease.doubted = sent_at + min(RENEWAL_RETRY, lease.seconds / 3), True
             return []
         for lease, result in zip(due, results, strict=False):
             if result.ok:
@@ -188,6 +183,7 @@ class Leases:
                 results = _send(lane, outcome, leases)
             except Error as error:
                 self._warnings.retrying(outcome.verb, error)
+                self._confirm_leases(lane)
                 self._closed.wait(backoff.next_pause())
                 results = []
             else:
@@ -197,6 +193,13 @@ class Leases:
                 if not result.ok and result.reason != "answered":
                     log.warning("job %s lost its lease before its %s: %s", lease.id, outcome.verb, _explain(result))
             self._end_report(lane, outcome, done=leases[: len(results)], left=leases[len(results) :])
+
+    def _confirm_leases(self, lane: Lane) -> None:
+        """The Broker may have crashed, and a job that is waiting to start mustn't rely on its lease."""
+        with self._changed:
+            for lease in lane.running.values():
+                if not lease.doubted:
+                    lease.renew_at = time.monotonic()
 
     def _take_unsent(self, lane: Lane) -> tuple[Action, list[Lease]] | None:
         """Takes as many leases with the oldest outcome as fit in a request. Returning None ends the reporter."""
@@ -231,16 +234,12 @@ def _send(lane: Lane, action: Action, leases: Sequence[Lease]) -> list[Result]:
     # A request that hangs must leave time for another before the lease ends. But a TTL can leave a lease only
     # milliseconds, and that must not fail the others in the request.
     timeout = max(SHORTEST_TIMEOUT, min(LONGEST_TIMEOUT, min(lease.seconds for lease in leases) / 3))
-    try:
-        return lane.receipts.send(action, [lease.receipt for lease in leases], timeout)
-    except Error:
-        lane.failed_at = time.monotonic()
-        raise
+    return lane.receipts.send(action, [lease.receipt for lease in leases], timeout)
 
 
 def _note_extension(lease: Lease, sent_at: float, remaining: float) -> None:
     lease.renew_at = sent_at + min(lease.seconds / 3, remaining)
-    lease.confirmed_at, lease.ends_at = sent_at, sent_at + remaining
+    lease.ends_at, lease.doubted = sent_at + remaining, False
     if remaining < 0.9 * lease.seconds and not lease.capped and not lease.outcome:
         lease.capped = True
         log.warning("the lease of job %s ends in %.1f s and cannot be extended. %s", lease.id, remaining, TTL_OR_CAP)

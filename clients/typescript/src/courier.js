@@ -12,7 +12,6 @@ const { GIVE_BACK } = require('./outcomes.js');
 const { Condition, sharedNow } = require('./waiting.js');
 
 const HEARTBEAT_MS = 1000;
-const FRESH_MS = 1000; // A job may start this soon after its lease was confirmed, whatever has failed since.
 
 /** @typedef {import('./network/thread.js').Command} Command */
 /** @typedef {import('./network/thread.js').Report} Report */
@@ -24,8 +23,7 @@ const FRESH_MS = 1000; // A job may start this soon after its lease was confirme
  * @typedef {object} Held
  * @property {import('./network/receiver.js').Delivery} delivery
  * @property {number} endsAt When the lease ends without another renewal, by `sharedNow()`.
- * @property {number} confirmedAt By its delivery or a renewal.
- * @property {boolean} doubted A request to its Broker has failed since then.
+ * @property {boolean} doubted Its last renewal has failed.
  * @property {boolean} lost
  * @property {() => void} [onLost]
  */
@@ -96,8 +94,7 @@ class Courier {
    * @param {Held} held
    */
   mayStart(held) {
-    const now = sharedNow();
-    if (now < held.endsAt && !(held.doubted && now > held.confirmedAt + FRESH_MS)) return !held.lost;
+    if (sharedNow() < held.endsAt && !held.doubted) return !held.lost;
     this.settle(held, GIVE_BACK);
     return false;
   }
@@ -150,7 +147,6 @@ class Courier {
         this.#received = report.deliveries.map((delivery) => ({
           delivery,
           endsAt: report.at + delivery.leaseMs,
-          confirmedAt: report.at,
           doubted: false,
           lost: false,
         }));
@@ -185,7 +181,7 @@ class Courier {
   /** @param {{ receipt: string, endsAt: number }} extension */
   #onExtended({ receipt, endsAt }) {
     const held = this.#held.get(receipt);
-    if (held) Object.assign(held, { endsAt, confirmedAt: sharedNow(), doubted: false });
+    if (held) Object.assign(held, { endsAt, doubted: false });
   }
 
   /** @param {string} receipt */

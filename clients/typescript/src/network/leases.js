@@ -32,7 +32,7 @@ const EXPLANATIONS = {
 /** @typedef {import('./receipts.js').Result} Result */
 /**
  * @typedef {{ id: string, receipt: string, retried: boolean, lengthMs: number, lane: Lane, renewAt: number,
- *   capped: boolean }} Lease
+ *   capped: boolean, doubted?: boolean }} Lease
  */
 /** @typedef {{ lease: Lease, outcome: Action, giveUpAt: number }} Settled */
 /**
@@ -65,7 +65,7 @@ class Leases {
    * @param {(message: string) => void} log
    * @param {(receipt: string) => void} onLost
    * @param {(receipt: string, endsAt: number) => void} onExtended The time is that of `sharedNow()`.
-   * @param {(receipts: string[]) => void} onDoubt A request to the Broker of these leases has failed.
+   * @param {(receipts: string[]) => void} onDoubt The renewal of these leases has failed.
    */
   constructor(transport, channel, log, onLost, onExtended, onDoubt) {
     this.#transport = transport;
@@ -180,7 +180,11 @@ class Leases {
     const results = await this.#send(lane, { verb: 'extend' }, due);
     if (results.length === 0) {
       // The handlers keep running, because a lease survives a planned restart of its Broker.
-      for (const lease of due) lease.renewAt = sentAt + Math.min(RENEWAL_RETRY_MS, lease.lengthMs / 3);
+      for (const lease of due) {
+        lease.renewAt = sentAt + Math.min(RENEWAL_RETRY_MS, lease.lengthMs / 3);
+        lease.doubted = true;
+      }
+      this.#onDoubt(due.map((lease) => lease.receipt));
       return [];
     }
     results.forEach((result, index) => {
@@ -198,6 +202,7 @@ class Leases {
    */
   #noteExtension(lease, sentAt, remainingMs) {
     lease.renewAt = sentAt + Math.min(lease.lengthMs / 3, remainingMs);
+    lease.doubted = false;
     this.#onExtended(lease.receipt, sharedNow() - (performance.now() - sentAt) + remainingMs);
     if (remainingMs >= 0.9 * lease.lengthMs || lease.capped || !this.#open.has(lease.receipt)) return;
     lease.capped = true;
@@ -230,8 +235,13 @@ class Leases {
 
       const leases = taken.map(({ lease }) => lease);
       const results = await this.#send(lane, outcome, leases);
-      if (results.length > 0) backoff.reset();
-      else await sleep(backoff.nextPauseMs());
+      if (results.length > 0) {
+        backoff.reset();
+      } else {
+        // The Broker may have crashed, and a job that is waiting to start mustn't rely on its lease.
+        for (const lease of lane.running.values()) if (!lease.doubted) lease.renewAt = performance.now();
+        await sleep(backoff.nextPauseMs());
+      }
       this.#endReport(lane, taken, results);
     }
     lane.reporters -= 1;
@@ -284,7 +294,6 @@ class Leases {
     } catch (error) {
       if (!(error instanceof QueueError)) throw error;
       this.#warnings.retrying(action.verb, error);
-      this.#onDoubt([...lane.running.values()].map((lease) => lease.receipt));
       return [];
     }
   }
