@@ -156,7 +156,7 @@ def test_rule_22_via_names_a_channel_of_the_dead_letter_topic(start: Start) -> N
 def test_rule_22_many_dead_letters_take_bounded_memory_and_chosen_ones_run_once(start: Start, count: int, language: str) -> None:
     rig = start(3)
     jobs = fail(rig, *(f"job-{number} ok {'x' * 1000} {number}" for number in range(count)))
-    producer = rig.producer()
+    producer = rig.producer({"NODE_OPTIONS": "--max-semi-space-size=4 --max-old-space-size=48"})  # Otherwise garbage would count.
     page(producer, limit=1000)
     before, began = producer.peak_bytes(), time.monotonic()
     assert producer.value("typed_sweep", channel="workers", value="7") == [count, count // 10]
