@@ -177,5 +177,13 @@ TEST(Letters, AnOriginHasItsLayoutAndAnyFlippedBitLosesOnlyItsRecord) {
   }
 }
 
+TEST(FailedJobs, ADeclaredChannelHasNoneBeforeItsTopicExists) {
+  DeclaredBroker b("[[topics]]\nname = 'jobs.*'\nchannels = ['worker']", 4,
+                   [](broker::Config& config) { config.queue.http_consumers = true; });
+  const HttpReply unused = b.h.http("POST", "/v1/dead-letters/list?topic=jobs.never&channel=worker");
+  EXPECT_TRUE(unused.status == 200 && unused.body.contains(R"("total":0)")) << unused.body;
+  EXPECT_EQ(b.h.http("POST", "/v1/dead-letters/list?topic=jobs.never&channel=wroker").status, 404);
+}
+
 }  // namespace
 }  // namespace rq::sim

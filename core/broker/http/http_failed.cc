@@ -32,6 +32,10 @@ wire::FailedJob failed_job_of(queue::PeekedMessage&& letter, bool shows_error) {
 void HttpApi::act_failed_list(Exchange& exchange) {
   auto request = parse_failed_list(exchange.routed->target.query, env_.config.node.id);
   if (!request) return respond(exchange, std::move(request.error()));
+  // The Topic of a prefix exists only once it has been used.
+  const declared::Entry* entry = env_.engine.declarations().find(request->topic, env_.config.queue.dead_letter_suffix);
+  if (entry != nullptr && entry->channel(request->channel) != nullptr && !env_.engine.has_topic(request->topic))
+    return answer_failed_list(exchange, {});
   env_.engine.peek(std::move(*request), wait(exchange));
 }
 
