@@ -3,6 +3,7 @@
 
 #include "core/base/hex.h"
 #include "core/nsq/names.h"
+#include "core/queue/api/permit_state.h"
 #include "core/queue/engine_impl.h"
 
 namespace rq::queue {
@@ -100,6 +101,13 @@ void Engine::set_following(bool following, Now now) {
   if (following) return;
   impl_->shared.channels_elsewhere.clear();  // The provisional Channels stay, since they hold jobs.
   ++impl_->shared.owners_changes;
+}
+
+PermitState permit_state(Engine& engine, std::string_view topic, std::string_view channel, Instant at) {
+  const Shared& shared = engine.internals().shared;
+  const Topic* found = engine.internals().topics.live(topic);
+  return {shared.takes_part_in_moves() && (shared.shares.answered() || shared.shares.awaits_first_answer(at)),
+          found != nullptr && found->permits.allow(channel)};
 }
 
 bool Engine::takes_part_in_moves() const { return impl_->shared.options.trusts_discovery; }

@@ -7,14 +7,15 @@
 #include <utility>
 
 #include "core/declared/document.h"
-#include "core/queue/engine_impl.h"
+#include "core/queue/api/permit_state.h"
 
 namespace rq::sim::cluster {
 namespace {
 constexpr const char* kHomesFile = "topics.toml";
 constexpr std::int64_t kHomesStepNs = 500 * kMillisecond;
-constexpr std::int64_t kReloadNs = 5 * kSecond;  // for a Broker without a fault
-constexpr std::uint64_t kEditLagMs = 4'000;      // until an edit reaches a Broker's disk, at most
+constexpr std::int64_t kReloadNs = 5 * kSecond;       // for a Broker without a fault
+constexpr std::uint64_t kEditLagMs = 4'000;           // until an edit reaches a Broker's disk, at most
+constexpr std::int64_t kExclusiveNs = 220 * kSecond;  // A Broker may have been absent for a while before the move.
 }  // namespace
 
 Homes::Homes(Stage& stage, Members& members) : stage_(stage), members_(members), draws_(stage.world.random("homes")) {
@@ -60,7 +61,7 @@ void Homes::move() {
   stage_.account.add_home(topic_name(0), homes_.front());
   stage_.availability.set_home(topic_name(0), homes_.front());
   if (max_running_ > 0) stage_.moving_channel = true;
-  exclusive_until_ = stage_.world.now() + (queue::OtherShares::kPatienceNs - 60 * kSecond);
+  exclusive_until_ = stage_.world.now() + kExclusiveNs;
   count_deliverers();
   stage_.availability.faults.add(Availability::kTopicsFiles, stage_.world.now());
   for (std::uint64_t broker = 0; broker < count; ++broker) {
@@ -106,12 +107,10 @@ void Homes::count_deliverers() {
   std::vector<std::string_view> names;
   for (const Members::Broker& member : members_.brokers()) {
     if (!member.process->serving()) continue;
-    queue::Engine::Impl& engine = member.process->broker().engine().internals();
-    const queue::OtherShares& shares = engine.shared.shares;
-    if (!engine.shared.takes_part_in_moves() || (!shares.answered() && !shares.awaits_first_answer(now + kSecond)))
-      exclusive_until_ = now;
-    const queue::Topic* topic = engine.topics.live(topic_name(0));
-    if (topic != nullptr && topic->permits.allow(channel_name(0))) names.push_back(member.name);
+    const queue::PermitState permit =
+        queue::permit_state(member.process->broker().engine(), topic_name(0), channel_name(0), now + kSecond);
+    if (!permit.hears_discovery) exclusive_until_ = now;
+    if (permit.may_deliver) names.push_back(member.name);
   }
   if (names.size() > 1 && now < exclusive_until_)
     stage_.fail(fmt::format("H3: {} and {} may both deliver a Channel with limits", names[0], names[1]));

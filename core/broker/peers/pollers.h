@@ -4,8 +4,8 @@
 //  I1 Only the address that a poll came from is dialled, and only until kRecentNs after its latest poll.
 //  I2 There are at most kMax of them. A further one displaces nobody.
 //  I3 The union has names, pauses and shares, and never a TTL, which deletes jobs. One that shows an owner delivering prevents a
-//  pause. I4 It is complete only if each of them has a recent, complete answer. So one of them cannot hide what another one
-//  knows.
+//     pause.
+//  I4 It is complete only if each of them has a recent, complete answer. So one of them cannot hide what another one knows.
 #pragma once
 
 #include <cstdint>
