@@ -62,7 +62,7 @@ bool DeadLetters::step(Now now) {
     case Step::selecting:
       return select(now);
     case Step::reading:
-      return reader_.advance() && take_bodies(now);
+      return errors_are_saved() && reader_.advance() && take_bodies(now);
     case Step::storing:
       return std::exchange(arrived_, false) && publish(now);
     case Step::publishing:
@@ -83,6 +83,12 @@ bool DeadLetters::begin_next(Now now) {
     return false;
   }
   return may_begin() && (retry_kept_intent(now) || begin_batch(now));
+}
+
+// After a crash, an intent alone makes a dead letter, which would then lack the error of its rejection.
+bool DeadLetters::errors_are_saved() {
+  if (!move_.awaited_error) move_.awaited_error = source() != nullptr ? source()->awaited_error : 0;
+  return log_.saved() >= *move_.awaited_error;
 }
 
 bool DeadLetters::store() {

@@ -73,7 +73,8 @@ class DeadLetters final : public Job, public LetterMover, private Requester {
     std::vector<LetterCause> causes;
     std::vector<Slice> bodies;
     std::uint64_t bytes = 0, encoded_bytes = 0;
-    std::optional<Position> freeing_through;  // of FreeingMoves, once the budget has been too small
+    std::optional<std::uint64_t> awaited_error;  // that of its Channel, once the batch is selected
+    std::optional<Position> freeing_through;     // of FreeingMoves, once the budget has been too small
 
     Position pin = 0;           // Its segment stays until the move ends.
     Position select_from = 0;   // where the selection goes on
@@ -94,6 +95,7 @@ class DeadLetters final : public Job, public LetterMover, private Requester {
   // Each step returns false when it has to wait.
   bool step(Now now);
   bool begin_next(Now now);
+  bool errors_are_saved();
   bool store();
   bool publish(Now now);
   bool finish(Now now);
