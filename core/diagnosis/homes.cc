@@ -38,11 +38,11 @@ std::optional<Text> obstacle_of(const wire::MergedTopic& topic) {
         return say("{} waits until node ID {} has the same topics file", "{} 正在等待节点 ID {} 读到相同的 Topic 配置文件",
                    channel.name, channel.move_node_id);
       if (channel.move_waits_for == wire::kWaitsForBroker)
-        return say("{} waits for a Broker that discovery doesn't see", "{} 正在等待一个 discovery 看不到的 Broker", channel.name);
+        return say("{} waits for a Broker that discovery doesn't see", "{} 正在等待一个发现服务看不到的 Broker", channel.name);
       if (channel.move_waits_for == wire::kWaitsForJobs)
         text = say("{} waits for the jobs on node ID {}", "{} 正在等待节点 ID {} 上的任务", channel.name, channel.move_node_id);
       if (channel.move_waits_for == wire::kWaitsForDiscovery && !text)
-        text = say("{} waits for a response from discovery", "{} 正在等待 discovery 的应答", channel.name);
+        text = say("{} waits for the next poll of discovery", "{} 正在等待发现服务的下一轮查询", channel.name);
     }
   }
   return text;

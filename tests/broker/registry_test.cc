@@ -27,7 +27,7 @@ TEST(Registry, ItsReaderFindsEverythingThatABrokerWrites) {
   ASSERT_TRUE(read) << read.error();
   EXPECT_EQ(read->head, *head);
   EXPECT_EQ(read->head, (wire::RegistryHead{wire::kFormat, h.broker().engine().registry_revision(), 7, true, true, true,
-                                            hex16(h.broker().engine().start_id()), false, true}));
+                                            hex16(h.broker().engine().start_id()), false, true, false, true}));
   EXPECT_GT(read->head.revision, 0u);
   EXPECT_EQ(read->broadcast_address, "broker-7");
   EXPECT_EQ(read->tcp_port, 4150);

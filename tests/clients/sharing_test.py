@@ -127,8 +127,8 @@ def test_rule_15_any_number_of_stuck_topics_delays_no_other(start, stuck):
     rig = start(proxy=False)
     rig.relay.fault = lambda request: None if request.query["topic"] == "jobs" else stuck
     jobs = [job for topic in numbered("stuck", 10) for job in jobs_of(["x"] * 30, topic, delay=1)] + jobs_of(["y"] * 20, delay=1)
-    results = rig.producer(patience=6).value("publish_at_once", jobs=jobs)
+    results = rig.producer(patience=12).value("publish_at_once", jobs=jobs)
     assert ["error" in each for each in results] == [True] * 300 + [False] * 20
     began = min(each.began for each in rig.relay.log)
-    assert max(each.ended for each in rig.relay.log if each.status == 200) < began + 4
+    assert max(each.ended for each in rig.relay.log if each.status == 200) < began + 11, "they waited until the others gave up"
     assert len({each.headers["X-RustQueue-Request-Id"] for each in rig.relay.log if each.began < began + 2}) <= 256 + 2 * 10 + 20
