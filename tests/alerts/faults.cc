@@ -462,6 +462,7 @@ TEST_F(Scraped, unique_IDs_at_their_limit) {
   watch(1);
   EXPECT_EQ(post("q-0", "/pub?topic=t&unique_id=b", "m"), 429);
   watch(3);
+  outage({"unique_ids_filling"});
   fires({"UniqueIdsFilling q-0"});
 }
 

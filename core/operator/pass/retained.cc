@@ -13,7 +13,7 @@
 namespace rq::op {
 namespace {
 
-bool is_marked(const Claim& claim) {
+bool is_marked_empty(const Claim& claim) {
   const Json* mark = claim.annotations.if_contains(to_json(kEmptiedAnnotation));
   return mark != nullptr && *mark == "true";
 }
@@ -51,8 +51,8 @@ std::vector<Step> correct_marks(const Observation& seen, std::int64_t brokers) {
   for (const auto* claims : {&seen.claims, &seen.unlabelled_claims})
     for (const Claim& claim : *claims) {
       if (!claim.ordinal || claim.foreign) continue;
-      const bool emptied = *claim.ordinal >= brokers && (is_marked(claim) || was_emptied(seen.queue, *claim.ordinal));
-      if (emptied != is_marked(claim)) out.push_back(mark_emptied(seen, claim, emptied));
+      const bool emptied = *claim.ordinal >= brokers && (is_marked_empty(claim) || was_emptied(seen.queue, *claim.ordinal));
+      if (emptied != is_marked_empty(claim)) out.push_back(mark_emptied(seen, claim, emptied));
     }
   return out;
 }
@@ -62,7 +62,7 @@ std::string doubt_about(const Observation& seen, const std::vector<std::string>&
   std::int64_t needed = 0;
   for (const Claim& claim : seen.claims) {
     if (!claim.ordinal || std::ranges::find(orphans, claim.name) == orphans.end()) continue;
-    if (!claim.has_volume() || is_marked(claim) || was_emptied(seen.queue, *claim.ordinal)) continue;
+    if (!claim.has_volume() || is_marked_empty(claim) || was_emptied(seen.queue, *claim.ordinal)) continue;
     doubtful.insert(claim.name);
     needed = std::max(needed, std::int64_t{*claim.ordinal} + 1);
   }
