@@ -23,6 +23,8 @@ class HomedTopic final : public Part {
     producer_.emplace(
         traffic_.add_producer({.host = "q-proxy", .topics = {"homed"}, .http = true, .pause_ms = 1'000, .may_fail = true}));
     traffic_.add_consumer({.topic = "homed", .channel = "send"});
+    if (site_.plan().home == 2)  // Only a planted bug's plan has this, since random events seldom pick the home.
+      site_.world().at(30 * kSecond, [this] { site_.patch(R"({"maintenance":{"broker":"q-0","enabled":true}})"); });
     watch();
   }
 

@@ -29,7 +29,8 @@ struct Plan : WrittenPlan<Plan> {
   std::int64_t drill = 0;         // 1: a maintenance in the settled cluster shows how fast discovery and the proxies follow
   std::int64_t lost = 0;          // broken for good in mid-run: 1 a volume, 2 a Node, 3 a discovery Pod, 4 a disk hangs
   std::int64_t planned = 0;       // 1: Brokers change only as planned; 2: Brokers also crash
-  std::int64_t home = 0;          // 1: with `planned` and without `declared`, a Topic has a home (homed_topic.cc)
+  std::int64_t home = 0;          // 1: with `planned` and without `declared`, a Topic has a home (homed_topic.cc);
+                                  // 2: a user also asks for maintenance on it
 
   std::int64_t quiet_topic = 0;  // with `follow`. 1: a Topic falls silent while a consumer is away; 2, 3: its first owner too
   std::int64_t shrink = 0;       // with `follow`: the settled cluster gives up a Broker and gets it back (shrink_drill.cc)

@@ -12,7 +12,7 @@ class PlannedChanges final : public Part {
   using Part::Part;
 
   void begin() override {
-    if (site_.plan().planned == 0) return;
+    if (site_.plan().planned == 0 || site_.plan().home == 2) return;  // They would call off the maintenance of the home.
     site_.timetable().every("planned changes", 20'000, [this](Random& draws) { change(draws); });
     if (site_.plan().planned == 2) site_.timetable().every("planned crashes", 12'000, [this](Random& draws) { crash(draws); });
   }
