@@ -161,7 +161,8 @@ bool DeadLetters::end_move(Now now) {
   if (!move.replays) turns_.emplace(now.mono + move.pause_ns, move.lane);
   const auto lane = shared_.lanes.find(move.lane);
   if (lane != shared_.lanes.end()) lane->second->letters.copying_through = 0;
-  if (lane != shared_.lanes.end() && lane->second->rewinding) lane->second->topic().mark();
+  if (lane != shared_.lanes.end() && (lane->second->rewinding || !lane->second->topic().replacements.idle()))
+    lane->second->topic().mark();
   if (!move.copied) return true;
   shared_.metrics.dead_letter_messages += move.messages.size();
   if (lane != shared_.lanes.end()) lane->second->outcomes.dead_letters += move.messages.size();

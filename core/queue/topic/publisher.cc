@@ -143,11 +143,21 @@ Publisher::Admission Publisher::admit_names(Publish& request, Now now) {
 void Publisher::answer_once_durable(Publish& request) {  // I3
   PublishDone& done = request.naming->done;
   done.waiter = std::exchange(request.reply, {}).waiter();
-  if (request.naming->named_through <= topic_.disk()->durable_position())
-    return shared_.events.published.push_back(std::move(done));
+  if (request.naming->named_through <= topic_.disk()->durable_position()) return answer_once_replaced(std::move(done));
   RQ_SOMETIMES(request.bodies.empty(), "unique: a duplicate waits for the fsync of its job");
   named_.push_back({shared_.committer.appended(topic_.disk()->active_log()), std::move(done)});
   shared_.committer.want_barrier(topic_.disk()->active_log());
+}
+
+void Publisher::answer_once_replaced(PublishDone done) {  // I4
+  if (topic_.replacements.idle()) return shared_.events.published.push_back(std::move(done));
+  replacing_.push_back(std::move(done));
+  topic_.mark();
+}
+
+void Publisher::answer_replacements() {
+  if (replacing_.empty() || topic_.replacements.awaits_dead_letter()) return;
+  for (PublishDone& done : std::exchange(replacing_, {})) shared_.events.published.push_back(std::move(done));
 }
 
 void Publisher::publish_in_memory(const Publish& request, MessageId first_id, Now now) {
@@ -307,6 +317,7 @@ void Publisher::fail_all(const Outcome& outcome) {
   for (const Unanswered& entry : std::exchange(unanswered_, {})) entry.reply.answer(shared_.events.published, outcome);
   for (const auto& [end_offset, reply] : std::exchange(unsynced_, {})) reply.answer(shared_.events.published, outcome);
   for (const Named& named : std::exchange(named_, {})) shared_.events.published.push_back({named.done.waiter, outcome});
+  for (const PublishDone& done : std::exchange(replacing_, {})) shared_.events.published.push_back({done.waiter, outcome});
 }
 
 std::uint32_t Publisher::on_advance(Now now) {
@@ -315,7 +326,7 @@ std::uint32_t Publisher::on_advance(Now now) {
     unsynced_.front().second.answer(shared_.events.published);
   auto named = named_.begin();
   for (; named != named_.end() && named->end_offset <= shared_.committer.durable(log); ++named)
-    shared_.events.published.push_back(std::move(named->done));
+    answer_once_replaced(std::move(named->done));
   named_.erase(named_.begin(), named);
   const std::uint64_t reached = shared_.durable_mode() ? shared_.committer.durable(log) : shared_.committer.written(log);
   std::uint32_t answered = 0;
@@ -362,9 +373,10 @@ void Publisher::on_sync_deadline(Now now) {
   if (next > now.mono && next != Instant::never()) schedule_sync();
 }
 
+// It does not wait for the answers of I4: their dead letter may need the part of the metadata budget that the rotation frees.
 bool Publisher::prepare_rotation() {
   const bool has_ids = topic_.unique_log.save();  // I3
-  return has_ids && !owes_answers() && shared_.committer.idle(topic_.disk()->active_log());
+  return has_ids && unanswered_.empty() && named_.empty() && shared_.committer.idle(topic_.disk()->active_log());
 }
 
 // Until the rotation has run, nothing more is appended.

@@ -5,6 +5,7 @@
 //     barrier is one group, or as many as fit into one write of the journal.
 //  I3 A response that says anything about a unique ID, or repeats an earlier one, waits until its jobs are durable, in every ack
 //     mode. A segment is sealed only when the log of IDs has all of its IDs for good.
+//  I4 It also waits until the jobs that were replaced are cancelled, or their dead letters are written if that had begun.
 #pragma once
 
 #include <deque>
@@ -50,8 +51,9 @@ class Publisher {
   std::size_t queued() const { return queue_.size(); }
   // The ids from this one on are given out, and their messages are not appended yet. 0 if there are none.
   MessageId reserved_id() const { return queue_.empty() ? 0 : queue_.front().first_id; }
-  bool owes_answers() const { return !unanswered_.empty() || !named_.empty(); }  // that wait for the disk
-  void end_turn();                                                               // of a Topic in Shared::held_back
+  bool owes_answers() const { return !unanswered_.empty() || !named_.empty() || !replacing_.empty(); }  // that wait for the disk
+  void answer_replacements();  // I4, after Replacements::pump()
+  void end_turn();             // of a Topic in Shared::held_back
   std::uint64_t published_bytes() const { return published_bytes_; }
   TopicRanking::Entry worker;  // its slot in Shared::publish_workers
   // A publish does not move the slot in that ranking. The search for an idle worker does so when it comes by.
@@ -91,6 +93,7 @@ class Publisher {
   bool publish_one(Publish& request, Now now);
   Admission admit_names(Publish& request, Now now);
   void answer_once_durable(Publish& request);
+  void answer_once_replaced(PublishDone done);
   void publish_in_memory(const Publish& request, MessageId first_id, Now now);
   void refuse(const Publish& request, const Outcome& outcome);
   void note_delay(const Publish& request, Now now);
@@ -108,9 +111,10 @@ class Publisher {
 
   Shared& shared_;
   Topic& topic_;
-  std::deque<Publish> queue_;          // a connection is read no further when it owes 64 answers, within the node's budget
-  std::deque<Unanswered> unanswered_;  // appended, not durable
-  std::vector<Named> named_;           // I3
+  std::deque<Publish> queue_;           // a connection is read no further when it owes 64 answers, within the node's budget
+  std::deque<Unanswered> unanswered_;   // appended, not durable
+  std::vector<Named> named_;            // I3
+  std::vector<PublishDone> replacing_;  // I4
   EarlyRotation early_{shared_, topic_};
   ReadersLook readers_look_;
   Instant worker_used_{}, warn_of_delay_at_{};

@@ -110,6 +110,15 @@ void Replacements::record(Replacement& replacement) {
   replacement.recorded = cancelled.recorded();
 }
 
+bool Replacements::awaits_dead_letter() const {
+  return std::ranges::any_of(replacements_, [&](const Replacement& each) {
+    const auto moves_it = [&](const auto& entry) {
+      return !entry.second->removing && entry.second->is_moving(each.old.position);
+    };
+    return each.too_late && std::ranges::any_of(topic_.lanes(), moves_it);
+  });
+}
+
 bool Replacements::all_recorded() const {
   return std::ranges::all_of(replacements_, [](const Replacement& each) { return each.recorded.has_value(); });
 }

@@ -32,6 +32,8 @@ class Replacements {
   void on_appended(const MessageMeta& old, Position successor);
 
   void pump(Now now);
+  bool idle() const { return replacements_.empty(); }
+  bool awaits_dead_letter() const;  // One is being written for a job whose successor is durable.
   bool all_recorded() const;
   std::vector<storage::UniqueEntry> unfinished() const;  // I2
   std::uint64_t count() const { return count_; }         // since the start

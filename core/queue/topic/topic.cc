@@ -122,6 +122,7 @@ void Topic::advance(Now now) {
   if (shared_.fault) return;
   if (shared_.logs.fault) return shared_.set_fault(*shared_.logs.fault);
   replacements.pump(now);
+  publisher.answer_replacements();
   dispatcher.finish_fetches(now);
   eviction.pump(now);
   expiry.pump(now);
