@@ -196,9 +196,19 @@ std::optional<bool> Tracer::has_unknown_letters_after(const Place& place, Messag
   storage::MessageLog& log = *place.letters->log();
   const std::uint64_t stored = log.stored_after(before->position), not_durable = log.stored_after(log.durable_position());
   if (stored <= not_durable) return false;
-  MessageMeta first{.id = id + 1};
-  if (before->position == 0 && log.find(log.next_present(1), first) == Lookup::loading) return std::nullopt;
-  return origins_.count_from(first.id, place.key).transform([&](std::uint64_t known) { return stored > known + not_durable; });
+  const std::optional<MessageId> first = before->position == 0 ? first_id_of(*place.letters, id + 1) : id + 1;
+  if (!first) return std::nullopt;
+  return origins_.count_from(*first, place.key).transform([&](std::uint64_t known) { return stored > known + not_durable; });
+}
+
+// It is kept, because a small cache never has the first pages of several Channels' letters in the same turn.
+std::optional<MessageId> Tracer::first_id_of(Topic& letters, MessageId otherwise) {
+  const std::pair key(letters.id(), letters.log()->next_present(1));
+  if (const auto known = first_ids_.find(key); known != first_ids_.end()) return known->second;
+  MessageMeta first;
+  const Lookup lookup = letters.log()->find(key.second, first);
+  if (lookup == Lookup::loading) return std::nullopt;
+  return lookup == Lookup::found ? first_ids_[key] = first.id : otherwise;
 }
 
 }  // namespace rq::queue

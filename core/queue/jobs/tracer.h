@@ -85,9 +85,11 @@ class Tracer {
   bool note_copy(const Place& place, MessageId id, Trace& trace, Now now);
   std::optional<bool> has_unknown_copies_after(const Place& place, MessageId id);
   std::optional<bool> has_unknown_letters_after(const Place& place, MessageId id);
+  std::optional<MessageId> first_id_of(Topic& letters, MessageId otherwise);
 
   LetterOrigins origins_;
   std::map<std::pair<TopicId, MessageId>, Search> searches_;
+  std::map<std::pair<TopicId, Position>, MessageId> first_ids_;
 };
 
 }  // namespace rq::queue
