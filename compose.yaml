@@ -33,7 +33,7 @@ x-broker: &broker
   restart: unless-stopped
   stop_grace_period: 45s
 
-# A Channel whose consumers are away then misses nothing on a Broker that gets the Topic later (docs/concepts.md).
+# A Channel whose consumers are away then misses nothing on a Broker that gets the Topic later (docs/reference/cluster.md).
 x-cluster-environment: &cluster-environment
   <<: *broker-environment
   RUSTQUEUE_BROKER_DISCOVERY_URLS: http://discovery:4161,http://discovery-2:4161

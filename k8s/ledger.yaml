@@ -1,4 +1,4 @@
-# A soak test of the cluster (docs/operations/ledger.md): kubectl apply -n NAMESPACE -f k8s/ledger.yaml
+# A soak test of the cluster (docs/operations/checklist.md): kubectl apply -n NAMESPACE -f k8s/ledger.yaml
 apiVersion: batch/v1
 kind: Job
 metadata: {name: ledger}

@@ -1,4 +1,4 @@
-# A worker for the Channel orders/billing, and a KEDA ScaledObject that sizes it by its backlog. docs/guides/scaling.md explains both.
+# A worker for the Channel orders/billing, and a KEDA ScaledObject that sizes it by its backlog. docs/operations/monitoring.md explains both.
 # Change the two images, the function's URL, the address of Prometheus, and the names of the namespace, Topic and Channel.
 apiVersion: apps/v1
 kind: Deployment

@@ -139,10 +139,10 @@ queue:
   maxMessageBytes: 20971520
   # A new Channel receives the messages that were published within this time before it was created.
   bootstrapRetentionSeconds: 90
-  # A Channel whose consumers are away misses nothing on a new Broker, and a Topic's TTL and pause follow it there (docs/concepts.md).
+  # A Channel whose consumers are away misses nothing on a new Broker, and a Topic's TTL and pause follow it there (docs/reference/cluster.md).
   # Changing it restarts the Brokers. The Kodo profile ignores it.
   followOwners: true
-  # Workers may receive messages over HTTP, on the port that takes publishes (docs/reference/pulling.md). It needs followOwners.
+  # Workers may receive messages over HTTP, on the port that takes publishes (docs/reference/http-api.md). It needs followOwners.
   # null turns it on where that is possible, but an upgrade never does.
   # Changing it restarts the Brokers. The Kodo profile refuses it.
   httpConsumers: null
@@ -247,7 +247,7 @@ queue:
   # use TLS to another Broker. It trusts the Brokers by an optional ca.crt there and by the system's store, or by a bundle as in
   # values-cert-manager.yaml.
   proxyTlsSecretName: ""
-  # A Secret with the users file in users.toml (docs/operations/authentication.md). Editing it restarts nothing. It excludes auth.addresses.
+  # A Secret with the users file in users.toml (docs/operations/security.md). Editing it restarts nothing. It excludes auth.addresses.
   usersSecretName: ""
   clientTls:
     # The policy for client certificates: none, request, require or require-verify. The last needs ca.crt in that Secret.

@@ -1,5 +1,5 @@
 """Discovery and proxy on a real Kubernetes API: a kube-apiserver holds the EndpointSlices that name real Brokers, and they change
-as a rollout changes them. What the account of discovery may do is what docs/reference/proxy.md says that it needs."""
+as a rollout changes them. What the account of discovery may do is what docs/reference/cluster.md says that it needs."""
 import json, os, re
 
 import pytest

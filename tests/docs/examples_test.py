@@ -214,7 +214,7 @@ def new_user(workspace, *words):
 
 
 def test_nsq_tail_works_with_the_grant_and_the_option_of_the_manual(workspace):
-    manual = "".join((ROOT / "docs/operations" / page).read_text() for page in ("authentication.md", "tls.md"))
+    manual = "".join((ROOT / "docs/operations" / page).read_text() for page in ("security.md", "tls.md"))
     grant, option = re.search(r"`nsq_tail`\s+needs\s+`(.*?)`", manual)[1], re.search(r"`(-consumer-opt skip_.*?)`", manual)[1]
     users = new_user(workspace, "reader", "--publish", "orders", "--subscribe", grant)
     cluster = Cluster(workspace, {"security": {"users_file": users}}, 1, admin_token="the admin")

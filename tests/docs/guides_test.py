@@ -117,9 +117,9 @@ def test_the_console(tree):
 
 def test_the_soak_test(tree):
     """The page tells the reader to choose the duration."""
-    block = re.sub(r"--duration \w+", "--duration 2s", sandbox.block("docs/operations/ledger.md", "rustqueue-ledger"))
+    block = re.sub(r"--duration \w+", "--duration 2s", sandbox.block("docs/operations/checklist.md", "rustqueue-ledger"))
     assert sandbox.screen(block, tree, 300).count('"missing":0') == 2
 
 
 def test_the_load_test(tree):
-    sandbox.screen(sandbox.block("docs/operations/ledger.md", "rustqueue-bench"), tree, 300)
+    sandbox.screen(sandbox.block("docs/operations/checklist.md", "rustqueue-bench"), tree, 300)

@@ -176,10 +176,10 @@ def test_recipe_with_users(tree):
 
 
 def test_cluster_on_one_machine(tree):
-    first = sandbox.listing("docs/operations/cluster.md", "toml", "[node]")
+    first = sandbox.listing("docs/operations/servers.md", "toml", "[node]")
     (tree / "broker-1.toml").write_text(first)
     (tree / "broker-2.toml").write_text(first.replace("id = 1", "id = 2").replace(":426", ":427").replace("broker-1", "broker-2"))
-    block = sandbox.block("docs/operations/cluster.md", "broker-2.toml")
+    block = sandbox.block("docs/operations/servers.md", "broker-2.toml")
     with contextlib.ExitStack() as running:
         for line, ready in zip(block.splitlines(), ("serving", "serving", "ready", "brokers"), strict=True):
             running.enter_context(sandbox.terminal(line, tree, ready, **sandbox.relaxed_disk_limits()))
@@ -189,7 +189,7 @@ def test_cluster_on_one_machine(tree):
 
 def test_cluster_under_systemd(tree):
     """The cluster page's unit starts discovery, the proxy and the Console with its environment file, and they find the Broker."""
-    page = re.sub(r"10\.0\.0\.1:4151[\d.:,]*", "127.0.0.1:4261", (ROOT / "docs/operations/cluster.md").read_text())
+    page = re.sub(r"10\.0\.0\.1:4151[\d.:,]*", "127.0.0.1:4261", (ROOT / "docs/operations/servers.md").read_text())
     page = re.sub(r"10\.0\.1\.\d", "127.0.0.1", page)
     [variables] = re.findall(r"^```ini\n(.*?)^```$", page, re.M | re.S)
     unit = (ROOT / "docs/operations" / "rustqueue@.service").read_text()

@@ -38,7 +38,7 @@ def tree(workspace):
     for folder in ("/var/lib/rustqueue", "/var/backups"):
         os.makedirs(folder)
     os.environ.update(sandbox.relaxed_disk_limits(), RUSTQUEUE_TOKEN_FILE="/etc/rustqueue/admin.token")
-    sandbox.screen(sandbox.block("docs/operations/authentication.md", "admin.token"), root)
+    sandbox.screen(sandbox.block("docs/operations/security.md", "admin.token"), root)
     return root
 
 

@@ -123,7 +123,7 @@ def install(test):
 def closed_without(test):
     need("publish-token of the Secret rustqueue-auth" in test.notes_of_helm and "WARNING" not in test.notes_of_helm, test.notes_of_helm)
     need(test.clients.ask(url(BROKERS[0], "/pub?topic=" + TOPIC), "POST", None, BODY)[0] == 401, "it takes a publish without a token")
-    manual.paste(test, manual.block("docs/operations/authentication.md", "publish-token"))
+    manual.paste(test, manual.block("docs/operations/security.md", "publish-token"))
     test.queue.settled(3)
     nothing_is_open(test, WITHOUT_CERTIFICATE, has_feed=True)
 

@@ -18,7 +18,7 @@ PASTED = {
     "tests/install/run.py": {"docs/install.md": ["sha256sum", ".deb", "cmake --install"]},
     "tests/k8s/base.py": {REPAIR: ["on_volume verify", "k delete pod $POD"]},
     "tests/k8s/lost.py": {KUBERNETES: ["skopeo", "out-of-service", "queue.replicas=4"], SECURITY: ["usersSecretName", "new-user soak", "helm test"]},
-    "tests/k8s/secure.py": {TLS: ["require-verify"], "docs/operations/authentication.md": ["publish-token"]},
+    "tests/k8s/secure.py": {TLS: ["require-verify"], "docs/operations/security.md": ["publish-token"]},
     "tests/k8s/swap.py": {"docs/from-nsqd.md": ["helm upgrade"]},
     "tests/k8s/trial.py": {KUBERNETES: ["values-trial.yaml", "ctl()", "helm uninstall"]},
     "tests/k8s/upgrade.py": {KUBERNETES: ["brokerConfig", "delete pvc"], UPGRADE: ["queue.image", "helm rollback"]},
@@ -26,7 +26,7 @@ PASTED = {
 NOT_PASTED = {
     "It builds or tests the whole tree, or pushes to a registry.": {
         "README.md": ["scripts/test"], "docs/install.md": ["scripts/build"], "docs/from-nsqd.md": ["skopeo"], KUBERNETES: ["# writes them"]},
-    "It adds packages or a user to the machine.": {"docs/install.md": ["libisal2"], "docs/operations/broker.md": ["useradd"]},
+    "It adds packages or a user to the machine.": {"docs/install.md": ["libisal2"], "docs/operations/servers.md": ["useradd"]},
     "It needs Docker.": {"docs/guides/testing.md": ["docker run"], "docs/operations/external-access.md": ["consume.py"]},
     "Its first two lines need cert-manager. tests/k8s/lost.py pastes the others.": {TLS: ["cert-manager.yaml"]},
     "It needs a cluster without the chart.": {KUBERNETES: ["k8s/operator.yaml"]},

@@ -85,7 +85,7 @@ def http_page(page):
 
 
 report = Report()
-for name, generate in (("metrics.md", metrics_page), ("http-api.md", http_page), ("pulling.md", http_page)):
+for name, generate in (("metrics.md", metrics_page), ("http-api.md", http_page)):
     file = ROOT / "docs/reference" / name
     wanted = generate(file.read_text())
     if "--fix" in sys.argv[1:]:

@@ -119,7 +119,7 @@ WARNING: {{ if not $kodo }}without queue.requireCredentials=true (docs/operation
 {{- if and (or ($queue.auth).addresses (include "rustqueue.requiresCertificates" $queue)) (not $queue.requireCredentials) }}
 
 NOTE: HTTP producers must send {{ if $queue.usersSecretName }}a user's token, or {{ end }}the publish-token of the Secret {{ default (printf "%s-auth" $queue.name) $queue.registrySecretName }}.
-Add that key if it is missing{{ if not $queue.registrySecretName }}, or let queue.requireCredentials generate it{{ end }} (docs/operations/authentication.md).
+Add that key if it is missing{{ if not $queue.registrySecretName }}, or let queue.requireCredentials generate it{{ end }} (docs/operations/security.md).
 {{- end }}
 {{- end -}}
 
