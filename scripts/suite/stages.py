@@ -103,6 +103,7 @@ SUITE = (
     Stage("docs", Load.WAITS, pytest("tests/docs"),
           prepare="build dev rustqueued rustqueue-discovery rustqueue-proxy rustqueue-console rustqueuectl "
                   "rustqueue-bench rustqueue-ledger", needs="docs"),
+    Stage("site", Load.WAITS, ("scripts/site test",), needs="browser go"),
     Stage("corpus", Load.WAITS, ("scripts/fuzz-smoke --replay",)),
     Stage("runner", Load.WAITS, pytest("tests/suite"), prepare="build dev rustqueued rustqueue-{discovery,proxy,sim}"),
     Stage("chart", Load.WAITS, ("scripts/helm-lint",), after=("k8s-tools",), needs="go prometheus"),
@@ -124,7 +125,7 @@ CPU_SECONDS = {
     "fresh": 128, "python-library": 108, "plants": 88, "check": 84, "chart": 84, "corpus": 76, "pull": 74, "oncall": 69,
     "volume": 67, "kill": 62, "docs": 61, "https": 60, "k8s-tools": 60, "fixtures": 35, "runner": 28, "alerts": 27, "recipes": 18,
     "image": 17, "roundtrip": 15, "search": 15, "scaling": 14, "client": 12, "observe": 11, "schedules": 10, "disks": 9,
-    "migration": 7, "verify": 5, "openapi": 5, "gaps": 4,
+    "migration": 7, "verify": 5, "openapi": 5, "gaps": 4, "site": 60,
 }
 
 # What plain scripts/test runs. These stages need no more than scripts/setup gives an ordinary user on any Linux.

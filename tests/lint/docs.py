@@ -6,7 +6,7 @@ from tests.lint.common import cpp, text, tracked
 from tests.support import ROOT
 from tests.support.report import Report
 
-PACKAGES, CONTRIBUTORS = "docs/install.md", "docs/contributing/"
+PACKAGES = "docs/install.md"
 LOGS = "docs/reference/logs.md"  # It has a section for each program.
 # What belongs to the other programs. Everything else may be logged by the Broker, and by them as well.
 OTHERS = {"Discovery and proxy": ("core/discovery/", "core/proxy/", "core/gateway/", "services/rustqueue-discovery/", "services/rustqueue-proxy/"),
@@ -98,9 +98,8 @@ def stale_figures():
 report, files = Report(), tracked()
 report.check("every link leads to a file and a heading", broken_links(files))
 pages = [n for n in files if n.startswith("docs/") and n.endswith(".md") and "/releases/" not in n and n != "docs/README.md"]
-for indexes, inside in ((("docs/README.md",), False), (("CONTRIBUTING.md",), True)):
-    listed = {path for index in indexes for _, path, _ in links(index)}
-    report.check("%s links to each of its pages" % " or ".join(indexes), (n for n in pages if n.startswith(CONTRIBUTORS) == inside and n not in listed))
+listed = {path for _, path, _ in links("docs/README.md")}
+report.check("docs/README.md, which is also the site's navigation, links to each page", (n for n in pages if n not in listed))
 report.check("the README's figures are those of docs/performance.md", stale_figures())
 events = logged()
 report.check("log events are found", [] if len(events) > 20 else ["only %d" % len(events)])

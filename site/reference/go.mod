@@ -1,0 +1,3 @@
+module rustqueue.example/reference
+
+go 1.27
