@@ -325,6 +325,11 @@ def cpu_of(args: Args, name: str) -> Figures:
 
 
 def cpu(args: Args) -> Iterator[Goal]:
+    """The goal against the prototype is out of reach while the Broker's time in the kernel alone equals the prototype's whole cost.
+
+    Two small savings aren't worth their price. Leaving the sockets unread during a commit would delay each FIN of a default consumer
+    until that commit ends, and huge pages for the heap can stall the event loop while the kernel compacts memory.
+    """
     names = ("prototype", "appending prototype", "rustqueued", "nsqd", ONE_TOPIC)
     rounds = [{name: cpu_of(args, name) for name in names[::-1 if number % 2 else 1]} for number in range(args.rounds)]
     parts = []

@@ -1,7 +1,8 @@
 """The rate of `rustqueuectl consume --post` beside that of nsq_to_http, with the same number of requests at once.
 
 Both empty a backlog on three Brokers with mutual TLS and AUTH, in turn. The endpoint answers 200 after a delay. A rate is
-counted from its first request to its last.
+counted from its first request to its last. With a slow endpoint, nsq_to_http gains from prefetching, whereas `consume` never takes
+a job that it can't start.
 """
 import argparse, asyncio, statistics, threading, time
 
