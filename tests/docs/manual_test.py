@@ -149,6 +149,11 @@ def test_http_reference(tree):
                 assert accepted == wanted and 405 not in statuses.values(), "%s %s with %s: %s" % (method, path, header, statuses)
 
 
+def test_the_listed_commands_are_those_of_the_help(tree):
+    listed = sandbox.listing("docs/operations/rustqueuectl.md", "text", "doctor")
+    assert f"\n\n{listed}\nExamples:" in sandbox.paste("rustqueuectl --help", tree)
+
+
 def test_example_consumer_over_tls(tree):
     """The example consumer gets a message over TLS and none without."""
     (tree / "tls.toml").write_text("[storage]\ndata_path = 'tls-data'\nmin_free_bytes = 0\n[security.tls]\nrequired = true\n"

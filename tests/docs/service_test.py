@@ -57,6 +57,18 @@ def test_a_backup_is_restored(workspace, tree, backup):
     assert sandbox.paste("rustqueuectl peek orders --raw --brokers 127.0.0.1:4151", tree) == "before\n"
 
 
+def test_a_long_job_ends_the_drained_backup_and_the_broker_serves_again(workspace, tree):
+    CONFIG.write_text(STORAGE)
+    sandbox.paste("systemctl start rustqueued", tree)
+    workspace.callback(sandbox.paste, "systemctl stop rustqueued", tree)
+    publish = "curl -d job 'http://127.0.0.1:4151/pub?topic=videos'"
+    sandbox.paste(publish, tree)
+    assert sandbox.paste("curl -X POST 'http://127.0.0.1:4151/v1/receive?topic=videos&channel=c&lease=900000&wait=20000'", tree) == "job"
+    with pytest.raises(AssertionError, match="exit status 1 of(?s:.*)not found"):
+        sandbox.screen("sleep() { :; }\n" + sandbox.block("docs/operations/backup.md", "drain()"), tree)
+    assert not any(Path("/var/backups").iterdir()) and sandbox.paste(publish, tree) == "OK"
+
+
 def test_mutual_tls(tree):
     """With the keys of the security page, the worker of its own page gets a message, and doctor finds nothing open."""
     CONFIG.write_text(STORAGE + sandbox.listing("docs/operations/tls.md", "toml", "require-verify"))
@@ -72,5 +84,5 @@ def test_mutual_tls(tree):
     discovery = "rustqueue-discovery --brokers 127.0.0.1:4151 --registry-token-file /etc/rustqueue/registry.token"
     with sandbox.terminal(f"rustqueued --config {CONFIG}", tree, "serving"), sandbox.terminal(discovery, tree, " ready"):
         sandbox.paste(ctl + "pub orders hello", tree)
-        with sandbox.terminal(sandbox.block("docs/guides/consume.md", "--tls-ca"), tree, "billed hello", -signal.SIGINT):
+        with sandbox.terminal(sandbox.block("docs/guides/other-languages.md", "--tls-ca"), tree, "billed hello", -signal.SIGINT):
             assert "security" not in sandbox.paste(ctl + "doctor --interval 1s 2>&1", tree)
