@@ -125,7 +125,7 @@ CPU_SECONDS = {
     "fresh": 128, "python-library": 108, "plants": 88, "check": 84, "chart": 84, "corpus": 76, "pull": 74, "oncall": 69,
     "volume": 67, "kill": 62, "docs": 61, "https": 60, "k8s-tools": 60, "fixtures": 35, "runner": 28, "alerts": 27, "recipes": 18,
     "image": 17, "roundtrip": 15, "search": 15, "scaling": 14, "client": 12, "observe": 11, "schedules": 10, "disks": 9,
-    "migration": 7, "verify": 5, "openapi": 5, "gaps": 4, "site": 60,
+    "migration": 7, "verify": 5, "openapi": 5, "gaps": 4, "site": 80,
 }
 
 # What plain scripts/test runs. These stages need no more than scripts/setup gives an ordinary user on any Linux.

@@ -15,6 +15,8 @@ export function pageOf(path: string): string {
   return place.endsWith('.md') ? place.replace(/(^|\/)README\.md$/, '$1index.md') : `${place}.md`;
 }
 
+export const imageOf = (path: string): string => `images/${path}`;
+
 function listing(folder: string): string {
   const names = readdirSync(resolve(ROOT, folder)).filter((name) => name !== 'README.md' && !UNLISTED.test(name));
   return names.map((name) => `- [\`${name}\`](${encodeURI(name)})\n`).join('');
@@ -60,5 +62,3 @@ export function collectPages(): Map<string, string> {
   }
   return new Map([...paths].map((path) => [pageOf(path), path]));
 }
-
-export const imageOf = (path: string): string => `images/${path}`;

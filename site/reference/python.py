@@ -43,10 +43,11 @@ def signature(function: griffe.Function, name: str) -> str:
             parameters.append("*")
         stars = {kinds.var_positional: "*", kinds.var_keyword: "**"}.get(each.kind or kinds.positional_only, "")
         if each.name != "self":
-            parameters.append(f"{stars}{each.name}: {each.annotation}" + (f" = {each.default}" if each.default and not stars else ""))
+            default = f" = {each.default}" if each.default and not stars else ""
+            parameters.append(f"{stars}{each.name}: {each.annotation}{default}")
     start = f"{'async ' * ('async' in function.labels)}{name}("
-    end = ")" if function.name == "__init__" else f") -> {function.returns}"
-    end = end.replace("-> W", "-> Worker") if str(function.returns) == "W" else end  # The clients' shared base is generic.
+    returns = "Worker" if str(function.returns) == "W" else function.returns  # The clients' shared base is generic.
+    end = ")" if function.name == "__init__" else f") -> {returns}"
     line = start + ", ".join(parameters) + end
     return line if len(line) <= WIDTH else "\n".join([start, *(f"    {each}," for each in parameters), end])
 

@@ -8,7 +8,8 @@ const WIDTH = 100;
 const commentOf = (part?: Reflection) => Comment.combineDisplayParts(part?.comment?.summary).trim();
 const code = (lines: string[]) => ['```typescript', ...lines, '```'].join('\n');
 const typeOf = (type?: SomeType) => String(type).replaceAll('<ArrayBufferLike>', '');
-const declared = (part: Reflection & { type?: SomeType }) => `${part.name}${part.flags.isOptional ? '?' : ''}: ${typeOf(part.type)}`;
+const declared = (part: Reflection & { type?: SomeType }) =>
+  `${part.name}${part.flags.isOptional ? '?' : ''}: ${typeOf(part.type)}`;
 
 function generics(parameters: TypeParameterReflection[] = []): string {
   const names = parameters.map((each) => (each.default ? `${each.name} = ${typeOf(each.default)}` : each.name));
@@ -32,6 +33,8 @@ function call(signature: SignatureReflection): string[] {
   ];
 }
 
+const calls = (member: DeclarationReflection) => member.signatures?.flatMap(call) ?? [];
+
 function properties(owner: DeclarationReflection): string {
   const lines = owner.getChildrenByKind(ReflectionKind.Property | ReflectionKind.Accessor).map((each) => {
     const part = each.getSignature ?? each;
@@ -44,7 +47,6 @@ function properties(owner: DeclarationReflection): string {
 function classSection(owner: DeclarationReflection, level: string): string[] {
   // Only `Client.topic` makes a Topic.
   const constructors = owner.name === 'Topic' ? [] : owner.getChildrenByKind(ReflectionKind.Constructor);
-  const calls = (member: DeclarationReflection) => member.signatures?.flatMap(call) ?? [];
   return [
     `${level} ${owner.name}`,
     commentOf(owner),
@@ -57,12 +59,14 @@ function classSection(owner: DeclarationReflection, level: string): string[] {
 
 function aliasSection(alias: DeclarationReflection): string[] {
   const name = alias.name + generics(alias.typeParameters);
-  if (!alias.type) return [`### ${alias.name}`, commentOf(alias), alias.typeParameters ? code([`type ${name}`]) : '', properties(alias)];
+  const heading = `### ${alias.name}`;
+  // TypeDoc gives a plain object type its properties instead of a type.
+  if (!alias.type) return [heading, commentOf(alias), alias.typeParameters ? code([`type ${name}`]) : '', properties(alias)];
   const line = `type ${name} = ${typeOf(alias.type)}`;
   const separator = { union: '|', intersection: '&' }[alias.type.type as string];
   const parts = 'types' in alias.type && line.length > WIDTH ? alias.type.types : [];
   const lines = parts.length ? [`type ${name} =`, ...parts.map((each) => `  ${separator} ${typeOf(each)}`)] : [line];
-  return [`### ${alias.name}`, code(lines), commentOf(alias)];
+  return [heading, code(lines), commentOf(alias)];
 }
 
 const application = await Application.bootstrap({
@@ -87,6 +91,6 @@ const paragraphs = [
   ...library.getChildrenByKind(ReflectionKind.TypeAlias).flatMap(aliasSection),
   '## Testing',
   'Import this from `rustqueue/testing`.',
-  ...library.getChildrenByKind(ReflectionKind.Function).flatMap((each) => [`### ${each.name}`, ...(each.signatures?.flatMap(call) ?? [])]),
+  ...library.getChildrenByKind(ReflectionKind.Function).flatMap((each) => [`### ${each.name}`, ...calls(each)]),
 ];
 console.log(paragraphs.filter(Boolean).join('\n\n'));

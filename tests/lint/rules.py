@@ -40,11 +40,13 @@ def missing_files(sources):
     there = set(tracked())
     there |= {str(folder) for n in there for folder in pathlib.PurePath(n).parents} | {n.rsplit(".", 1)[0] for n in there}
     for n in sources:
+        in_code = False  # A generic function of Go looks like a link.
         for number, line in enumerate(text(n).splitlines(), 1):
+            in_code ^= line.lstrip().startswith("```")
             for m in FILES.finditer(line):
                 if m[0] not in there and str(pathlib.PurePath(n).parent / m[0]) not in there and not MADE.match(m[0]):
                     yield "%s:%d: %s" % (n, number, m[0])
-            for m in re.finditer(r'\]\(([^)#:"]+)\)', line) if n.endswith(".md") else ():
+            for m in re.finditer(r'\]\(([^)#:"]+)\)', line) if n.endswith(".md") and not in_code else ():
                 if not (ROOT / n).parent.joinpath(m[1]).exists():
                     yield "%s:%d: a link to %s" % (n, number, m[1])
 
