@@ -1,4 +1,4 @@
-"""A transactional outbox in Postgres, for asyncpg. docs/guides/python.md explains it.
+"""A transactional outbox in Postgres, for asyncpg. docs/guides/recipes.md explains it.
 
 Each row's job has a unique ID, so its Topic needs `unique_seconds` and a `home`, as in topics.toml.
 """

@@ -1,4 +1,4 @@
-// Splits an export into parts, and joins them once the last one is done. docs/guides/fan-out.md explains it.
+// Splits an export into parts, and joins them once the last one is done. docs/guides/recipes.md explains it.
 import type { DatabaseSync } from 'node:sqlite';
 import type { Client } from 'rustqueue';
 

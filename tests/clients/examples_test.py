@@ -1,5 +1,5 @@
 """Runs the TypeScript example, and each README's handler for a 429."""
-import json, os, re, shutil, subprocess, sys, textwrap
+import json, os, re, shutil, subprocess, sys
 from collections.abc import Callable
 from pathlib import Path
 
@@ -27,23 +27,26 @@ def link_node_library(folder: Path) -> None:
     (folder / "node_modules/rustqueue").symlink_to(ROOT / "clients/typescript")
 
 
+def compiler() -> list[str | Path]:
+    return [typescript_tools() / "tsc", "--strict", "--noEmit", "--module", "nodenext", "--allowImportingTsExtensions", "--skipLibCheck",
+            "--typeRoots", typescript_tools().parent / "@types", "--types", "node"]
+
+
 def test_the_typescript_example_passes_its_tests_and_the_compiler(workspace: Workspace) -> None:
     folder = shutil.copytree(EXAMPLE, workspace.folder / "example")
     link_node_library(folder)
-    tsc = [typescript_tools() / "tsc", "--strict", "--noEmit", "--module", "nodenext", "--allowImportingTsExtensions", "--skipLibCheck",
-           "--typeRoots", typescript_tools().parent / "@types", "--types", "node", "jobs.test.ts"]
     env = os.environ | {"PATH": f"{workspace.programs}{os.pathsep}{os.environ['PATH']}", "TMPDIR": str(workspace.folder)}
-    for command in (tsc, ["node", "--test", "jobs.test.ts"]):
+    for command in ([*compiler(), "jobs.test.ts"], ["node", "--test", "jobs.test.ts"]):
         done = subprocess.run([*build.MEMORY_LIMIT, *command], cwd=folder, env=env, text=True, capture_output=True, timeout=600)
         assert done.returncode == 0, done.stdout[-4000:] + done.stderr
     assert re.search(r"pass 5\n", done.stdout)
 
 
-def test_the_guides_quote_the_typescript_example() -> None:
-    source = "".join(path.read_text() for path in EXAMPLE.iterdir() if path.is_file())
-    quotes = [part for page in (ROOT / "docs/guides").glob("*.md") for part in re.findall(r"(?ms)^```ts\n(.*?)^```$", page.read_text())]
-    quotes += re.findall(r"(?ms)^```toml\n(.*?)^```$", (ROOT / "docs/guides/fan-out.md").read_text())
-    assert quotes and [quote for quote in quotes if not any(textwrap.indent(quote, " " * depth) in source for depth in (0, 2, 4))] == []
+def test_the_typescript_of_the_guides_passes_the_compiler(workspace: Workspace) -> None:
+    folder = shutil.copytree(ROOT / "examples/guides", workspace.folder / "guides", symlinks=True)
+    link_node_library(folder)
+    done = subprocess.run([*build.MEMORY_LIMIT, *compiler(), "guides.test.ts"], cwd=folder, text=True, capture_output=True, timeout=600)
+    assert done.returncode == 0, done.stdout[-4000:] + done.stderr
 
 
 def readme_worker(language: str, folder: Path) -> list[str | Path]:

@@ -26,7 +26,8 @@ def tree(shared):
 
 @pytest.fixture(autouse=True)
 def servers(tree):
-    with sandbox.terminal("rustqueued --dev", tree, "serving", TMPDIR=str(tree), RUSTQUEUE_TOPICS_FILE="topics.toml", RUSTQUEUE_HTTP_ADDRESS=":4151"):
+    with sandbox.terminal("rustqueued --dev", tree, "serving", TMPDIR=str(tree), RUSTQUEUE_TOPICS_FILE="topics.toml", RUSTQUEUE_HTTP_ADDRESS=":4151",
+                          RUSTQUEUE_WEBSOCKET_ENABLED="true"):
         until("the Channel exists", lambda: b"billing" in exchange("127.0.0.1:4151", "GET", "/channels?topic=orders")[1])
         with sandbox.terminal("rustqueue-discovery --brokers 127.0.0.1:4151", tree, " ready"):
             yield
@@ -49,7 +50,7 @@ def function(tree):
     def listens():
         with contextlib.suppress(OSError):
             return exchange("127.0.0.1:8080", "POST", "/", b"{}")[0] == 422
-    (tree / "function.py").write_text(sandbox.listing("docs/guides/consume.md", "python", "Handler"))
+    (tree / "function.py").write_text(sandbox.listing("docs/guides/other-languages.md", "python", "Handler"))
     with sandbox.terminal(sys.executable + " function.py", tree, "", INTERRUPTED):
         until("the function listens", listens)
         yield
@@ -58,9 +59,9 @@ def function(tree):
 def test_each_kind_of_worker_finishes_a_job(tree):
     (tree / "bill.sh").write_text("#!/bin/sh\ncat\n")
     (tree / "bill.sh").chmod(0o755)
-    command, post = sandbox.block("docs/guides/consume.md", "--timeout 5m").splitlines()
+    command, post = sandbox.block("docs/guides/other-languages.md", "--timeout 5m").splitlines()
     with function(tree):
-        for worker, status in ((command, INTERRUPTED), (post, INTERRUPTED), (sandbox.block("docs/guides/consume.md", "nsq_to_http"), 0)):
+        for worker, status in ((command, INTERRUPTED), (post, INTERRUPTED), (sandbox.block("docs/guides/nsq-clients.md", "nsq_to_http"), 0)):
             publish("orders", INVOICE)
             with sandbox.terminal(worker, tree, "", status):
                 until("the job is finished by " + worker, lambda: depth() == 0)
@@ -69,7 +70,7 @@ def test_each_kind_of_worker_finishes_a_job(tree):
 def test_the_function_stores_rejects_and_fails(tree):
     rejected, too_large_to_store = ["no JSON", '{"order": 1e999, "cents": 1}'], '{"order": 1e30, "cents": 1}'
     publish("invoices", INVOICE, INVOICE, *rejected, too_large_to_store)
-    with function(tree), sandbox.terminal(sandbox.block("docs/guides/consume.md", "--reject 422"), tree, 'HTTP 500 "OverflowError', INTERRUPTED):
+    with function(tree), sandbox.terminal(sandbox.block("docs/guides/other-languages.md", "--reject 422"), tree, 'HTTP 500 "OverflowError', INTERRUPTED):
         until("only the failed one is left", lambda: depth("invoices") == 1)
     letters = json.loads(sandbox.paste("rustqueuectl dead-letters list invoices billing -o json", tree, **BROKER))["messages"]
     assert sorted(each["body"] for each in letters) == rejected and all("not an invoice" in each["error"] for each in letters)
@@ -98,9 +99,14 @@ def test_the_lease_of_a_dead_worker_is_released(tree):
     assert receive(20_000) == (200, INVOICE.encode())
 
 
-def test_a_ttl_topic(tree):
+def test_a_ttl_topic_serves_a_live_feed(tree):
     sandbox.screen(sandbox.block("docs/concepts.md", "--ttl"), tree)
     assert topic_of("prices")["delivery_mode"] == "TTL_DISCARD"
+    until("discovery knows the Topic", lambda: b"http_port" in exchange("127.0.0.1:4161", "GET", "/lookup?topic=prices")[1])
+    (tree / "feed.mjs").write_text(sandbox.listing("docs/guides/recipes.md", "js", "WebSocket"))
+    with sandbox.terminal("node feed.mjs", tree, "ready", INTERRUPTED) as feed:
+        publish("prices", "42 euros")
+        until("the feed shows the message", lambda: "\n42 euros\n" in feed.shown())
 
 
 def test_a_script_finds_the_large_backlog(tree):

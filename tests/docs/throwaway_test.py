@@ -38,8 +38,7 @@ class Throwaway(Server):
 
 def test_the_page(tree):
     with sandbox.terminal(sandbox.block("docs/guides/testing.md", "rustqueued --dev"), tree, "serving"):
-        assert sandbox.screen(sandbox.block("docs/guides/testing.md", "peek"), tree) == "OK\nhello\n"
-        sandbox.screen(sandbox.block("docs/guides/testing.md", "topic empty"), tree)
+        assert sandbox.screen(sandbox.block("docs/guides/testing.md", "topic empty"), tree).startswith("OK\nhello\n")
         listening = [line.split()[1] for name in ("tcp", "tcp6") for line in Path("/proc/net", name).read_text().splitlines()
                      if line.split()[3] == "0A"]
         assert sorted(listening) == ["0100007F:%X" % port for port in (4150, 4151)]

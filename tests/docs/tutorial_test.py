@@ -1,10 +1,11 @@
 """Types the tutorial into one shell on a terminal, and compares what each block prints with the text block behind it."""
-import re
+import os, re
 
 import pytest
 
 from tests.docs import sandbox
 from tests.support import ROOT
+from tests.support.waiting import until
 
 pytestmark = pytest.mark.namespaces(*sandbox.NAMESPACES)
 
@@ -26,8 +27,23 @@ def comparable(text):
 
 
 def outputs(tree):
+    """Where the page shows ^C, the test presses Ctrl-C once the lines above it have appeared. Job control keeps that from the Broker."""
     script = f"\necho '{MARK}'\n".join(block for block, _ in steps())
-    return sandbox.screen("set +e\n" + script + "\nkill $!; wait", tree, 300).split(MARK)
+    shell = sandbox.Terminal(f"set -m\n{script}\necho '{MARK}'; kill $!; wait", tree, {})
+    try:
+        for index, (_, promised) in enumerate(steps()):
+            if promised.endswith("^C\n"):
+                wait_for_line(shell, index, promised.splitlines()[-2])
+                os.write(shell.keyboard, b"\x03")
+    finally:
+        status = shell.wait()
+        print(shell.shown())
+    assert status == 0
+    return shell.shown().split(MARK)[:-1]
+
+
+def wait_for_line(shell, index, line):
+    until(f"block {index} prints {line}", lambda: line + "\n" in "".join(shell.shown().split(MARK)[index:]), 300)
 
 
 def test_tutorial(shared):

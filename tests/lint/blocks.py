@@ -35,7 +35,7 @@ NOT_PASTED = {
         "docs/operations/console.md": ["helm upgrade"], "docs/operations/external-access.md": ["helm upgrade"],
         "docs/operations/kodo.md": ["enabled=true", "producerRestartNonce", "condition=Ready", "enabled=false"]},
 }
-NO_COMMANDS = {"text", "toml", "yaml", "ini", "json", "python", "js", "ts"}
+NO_COMMANDS = {"text", "toml", "yaml", "ini", "json", "python", "js", "ts", "typescript", "go"}
 
 
 def commands(page):

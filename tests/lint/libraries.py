@@ -65,7 +65,7 @@ def main():
         for name in PUBLIC:
             shutil.copy(GENERATED / name, TYPESCRIPT / "types")
     report.check("TypeScript: the declarations in types/", stale_declarations())
-    report.check("Go: gofmt", findings(ROOT, "gofmt", "-l", GO, "examples/go", "tests/clients"))
+    report.check("Go: gofmt", findings(ROOT, "gofmt", "-l", GO, "examples/go", "examples/guides", "tests/clients"))
     report.check("Go: go vet", findings(GO, "go", "vet", "./..."))
     report.end()
 
