@@ -17,8 +17,9 @@ export const search: DefaultTheme.LocalSearchOptions = {
       combineWith: 'AND',
       // 409 is no misspelling of 429, nor one error code of another.
       fuzzy: (term) => /^\p{L}{5,}$/u.test(term) && 0.2,
-      // Most readers want a guide. The libraries' references repeat each subject three times.
-      boostDocument: (id) => {
+      // Most readers want a guide, or for an error code a table of errors. The libraries' references say everything three times.
+      boostDocument: (id, term) => {
+        if (term.startsWith('e_') && id.includes('#errors')) return 5;
         if (/\/(contributing|repository)\//.test(id)) return 0.2;
         if (/\/reference\/(python|typescript|go)\./.test(id)) return 0.5;
         return id.includes('/guides/') ? 1.5 : 1;

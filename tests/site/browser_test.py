@@ -62,7 +62,8 @@ def visit(page, address):
     ("idempotent", "/guides/workers.html"),
     ("429", "/reference/http-api.html"),
     ("E_LEASE_OVER", "/reference/http-api.html"),
-    ("E_FEATURE_LEVEL", "/operations/upgrade.html"),
+    ("E_THROTTLED", "/reference/http-api.html"),
+    ("E_THROTTLED", "/guides/nsq-clients.html"),
     ("publish_many", "/reference/python.html"),
 ])
 def test_a_search_finds_the_page_among_its_first_three_results(page, words, wanted):
