@@ -34,7 +34,8 @@ constexpr Setting<Entry> kEntrySettings[] = {
         "Messages are discarded at this age, finished or not. 0 declares that the Topic has no TTL. A prefix cannot have it."),
     numeric_setting<Entry, &Entry::max_defer_seconds>(
         "max_defer_seconds", "maxDeferSeconds", Kind::duration,
-        "The longest delay of a publish, such as 30d. Without it the Broker's limit applies, as it always does to a REQ."),
+        "The longest delay of a publish, such as 30d. It can also raise the limit for the retries of HTTP workers. "
+        "Without it the Broker's limit applies, as it always does to a REQ."),
     numeric_setting<Entry, &Entry::max_lease_seconds>(
         "max_lease_seconds", "maxLeaseSeconds", Kind::duration,
         "How long an HTTP worker may hold a job, such as 4h. Without it the Broker's limit applies, "

@@ -205,7 +205,7 @@ spec:
                         description: "Messages are discarded at this age, finished or not. 0 declares that the Topic has no TTL. A prefix cannot have it."
                       maxDeferSeconds:
                         x-kubernetes-int-or-string: true
-                        description: "The longest delay of a publish, such as 30d. Without it the Broker's limit applies, as it always does to a REQ."
+                        description: "The longest delay of a publish, such as 30d. It can also raise the limit for the retries of HTTP workers. Without it the Broker's limit applies, as it always does to a REQ."
                       maxLeaseSeconds:
                         x-kubernetes-int-or-string: true
                         description: "How long an HTTP worker may hold a job, such as 4h. Without it the Broker's limit applies, as it always does to NSQ consumers."
