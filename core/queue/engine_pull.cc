@@ -34,9 +34,13 @@ Code Engine::give_back(ConsumerId consumer, MessageId id, std::int64_t delay_ms,
   std::optional<storage::WalCommand> command;
   const std::int64_t delay = std::clamp<std::int64_t>(delay_ms, 0, requeue_ms_max(consumer));
   if (lane.channel().give_back(consumer, id, delay, now, command) != Held::ok) return Code::not_in_flight;
-  // A worker that stops gives back the jobs that it has been running. One that gives back each job at once is stuck in a loop.
+  // A worker gives back the jobs that it has been running when it stops, and those that it has received ahead when its handlers
+  // slow down. Only one that keeps giving jobs back at once, and finishes none, is stuck in a loop.
+  ChannelLane::Requeues& requeues = lane.requeues_since_finish;
+  if (requeues.count == 0 && requeues.first <= lane.finished_at.value_or(Instant{})) requeues.first = now.mono;
+  const bool has_just_begun = requeues.count == 0 && now.mono - requeues.first < kSecond;
   const Consumer& holder = *impl_->shared.consumers.find(consumer);  // Only a lease gets RDY 0 with its jobs.
-  const bool blameless = delay == 0 && holder.is_lease() && now.mono - holder.rdy_since >= kSecond;
+  const bool blameless = delay == 0 && holder.is_lease() && (has_just_begun || now.mono - holder.rdy_since >= kSecond);
   lane.commit(command, {.consumer = consumer, .id = id, .requeue = true, .blameless = blameless}, now);
   lane.mark();
   return Code::ok;

@@ -150,6 +150,11 @@ paths:
             X-RustQueue-Broker:
               description: With `max`, receipts that came with the same value can share a request.
               schema: {type: string, nullable: true}
+            X-RustQueue-Receive-Ahead:
+              description: >-
+                With `max`, it is `true` if a worker may hold more jobs of this Channel than it can start at once, and otherwise
+                absent. That needs a Channel without limits that allows at least five deliveries.
+              schema: {type: string, nullable: true}
             X-RustQueue-Lease:
               description: >-
                 The milliseconds until the job goes to another worker. The lease of a large message starts again while it is being

@@ -72,6 +72,58 @@ TEST_F(PullBatches, ALargeMessageEndsABatchAndThenArrivesAlone) {
   EXPECT_EQ(h.broker().engine().metrics().delivery_bytes, 0u);
 }
 
+TEST_F(PullBatches, OnlyAChannelWithoutLimitsAndWithFiveDeliveriesPermitsReceivingAhead) {
+  const std::pair<std::string, std::string> cases[] = {
+      {"max_deliveries = 5", "true"},
+      {"max_deliveries = 0", "true"},
+      {"max_deliveries = 4", ""},
+      {"max_deliveries = 9, max_running = 1000", ""},
+      {"max_deliveries = 9, max_running_per_key = 1000", ""},
+      {"max_deliveries = 9, rate = \"1000/s\"", ""},
+      {"max_deliveries = 9, rate_per_key = \"1000/s\"", ""},
+  };
+  std::string topics = "[[topics]]\nname = \"t\"\nhome = 1\nchannels = [\n";
+  for (std::size_t i = 0; i < std::size(cases); ++i)
+    topics += "{ name = \"c" + std::to_string(i) + "\", " + cases[i].first + " },\n";
+  h.config().storage.feature_level = 4;
+  h.config().queue.max_delivery_attempts = 5;  // four deliveries
+  h.config().queue.topics_file = "topics.toml";
+  h.disk().put("topics.toml", topics + "]\n");
+  start();
+  publish_many(2);
+  const auto permission = [&](const std::string& channel) {
+    const HttpReply reply = h.http("POST", "/v1/receive?topic=t&max=1&wait=1000&channel=" + channel);
+    EXPECT_EQ(reply.status, 200) << channel;
+    return reply.header("x-rustqueue-receive-ahead");
+  };
+  for (std::size_t i = 0; i < std::size(cases); ++i)
+    EXPECT_EQ(permission("c" + std::to_string(i)), cases[i].second) << cases[i].first;
+  EXPECT_EQ(permission("c"), "");
+  h.config().queue.max_delivery_attempts = 6;
+  ASSERT_TRUE(h.restart());
+  EXPECT_EQ(permission("c"), "true");
+}
+
+TEST_F(PullBatches, GivingJobsBackCountsAgainstTheHandlerOnlyIfItGoesOnWithoutAFinish) {
+  const auto give_back = [&] {
+    const boost::json::array held = receive_batch(20);
+    h.run_for(100);
+    EXPECT_EQ(answer_all("requeue", held, "&attempt=false").status, 200);
+  };
+  const auto is_blamed = [&] { return shows("/stats?format=json", "requeues_since_finish"); };
+  start();
+  publish_many(30);
+  for (int round = 0; round < 2; ++round) {
+    give_back();
+    give_back();
+    h.run_for(5'000);
+    EXPECT_FALSE(is_blamed());
+    give_back();
+    EXPECT_TRUE(is_blamed());
+    answer_all("finish", receive_batch(1));
+  }
+}
+
 // A batch that is too large for the socket's buffers, on its way to a worker that doesn't read yet.
 class StalledBatch : public Pulling {
  protected:

@@ -18,6 +18,7 @@ namespace rq::broker {
 namespace {
 
 constexpr std::size_t kMessagePartBytes = 64 * 1024;  // A larger response keeps its budget until it is sent.
+constexpr std::string_view kReceiveAheadHeader = "X-RustQueue-Receive-Ahead";
 static_assert(pull::kBatchBytesMax == queue::Engine::kLeaseBytesMax);
 
 pull::Receipt receipt_for(const queue::Delivery& delivery, std::uint64_t start_id) {
@@ -29,6 +30,7 @@ void add_lease_headers(http::Response& head, const Pulls::Reply& reply) {
   head.headers.add(pull::kLeaseHeader, std::to_string(std::ranges::min(reply.messages, {}, &Pulls::Message::lease_ms).lease_ms));
   head.headers.add(pull::kWaitingHeader, std::to_string(reply.waiting));
   if (reply.is_batch) head.headers.add(pull::kBrokerHeader, hex16(reply.messages.front().delivery.id).substr(0, 4));
+  if (reply.permits_ahead) head.headers.add(kReceiveAheadHeader, "true");
 }
 
 http::Response message_head(const Pulls::Reply& reply, std::uint64_t start_id) {

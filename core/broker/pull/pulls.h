@@ -60,7 +60,8 @@ class Pulls {
     Ticket ticket;
     std::uint64_t waiting = 0;
     bool lacks_topic = false;
-    bool is_batch = false;  // The request had `max` or `receipts`.
+    bool is_batch = false;       // The request had `max` or `receipts`.
+    bool permits_ahead = false;  // The worker may hold jobs of this Channel that it can't start yet.
     std::vector<Message> messages{};
     std::vector<pull::Result> results{};
     std::optional<std::int64_t> shortened_ms{};  // the delay of a requeue that asked for a longer one
@@ -192,6 +193,7 @@ class Pulls {
 
   // pulls_leases.cc: a lease from its delivery to its end
   void on_deliveries(const queue::Events& events, std::size_t first, std::size_t end, Now now);
+  bool permits_ahead(const Channel& channel) const;
   void on_policy_changed(queue::ConsumerId consumer, Now now);
   void on_timed_out(const queue::TimedOut& timed_out, Now now);
   void end_job(Lease& lease, Job& job, pull::Ending ending);

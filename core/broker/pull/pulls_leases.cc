@@ -54,9 +54,23 @@ void Pulls::on_deliveries(const queue::Events& events, std::size_t first, std::s
   lease.channel->woken -= std::min<std::uint64_t>(lease.jobs_left, lease.channel->woken);
   engine_.set_ready(consumer, 0);
   reply.is_batch = waits_.at(lease.receive).max.has_value();
+  reply.permits_ahead = reply.is_batch && permits_ahead(*lease.channel);
   forget_wait(lease.receive, now);
   reply.waiting = engine_.waiting_for(consumer, now);
   replies_.push_back(std::move(reply));
+}
+
+// A held job would take a slot or a share of the rate from one that could run. It also loses an attempt if its worker crashes,
+// which happens twice before it runs alone.
+bool Pulls::permits_ahead(const Channel& channel) const {
+  constexpr std::uint64_t kDeliveriesMin = 5;
+  const declared::Entry* entry = engine_.declarations().find(channel.topic, config_.queue.dead_letter_suffix);
+  const declared::Channel* listed = entry != nullptr ? entry->channel(channel.name) : nullptr;
+  if (listed != nullptr && listed->has_limit()) return false;
+  const queue::DeadLetterSettings settings{.max_delivery_attempts = config_.queue.max_delivery_attempts,
+                                           .suffix = config_.queue.dead_letter_suffix};
+  return queue::deliveries_allowed(settings, channel.topic, listed != nullptr ? listed->max_deliveries : std::nullopt) >=
+         kDeliveriesMin;
 }
 
 void Pulls::put_back(queue::ConsumerId consumer, Now now) {
