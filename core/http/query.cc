@@ -36,22 +36,20 @@ std::string percent_encode(std::string_view text, bool space_is_plus) {
 std::optional<std::string> percent_decode(std::string_view text, bool plus_is_space) {
   std::string out;
   out.reserve(text.size());
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    const char c = text[i];
-    if (c == '+' && plus_is_space) {
-      out.push_back(' ');
-    } else if (c != '%') {
-      out.push_back(c);
-    } else {
-      if (text.size() - i < 3) return std::nullopt;
-      const int high = hex_digit(text[i + 1]);
-      const int low = hex_digit(text[i + 2]);
-      if (high < 0 || low < 0) return std::nullopt;
-      out.push_back(static_cast<char>(high * 16 + low));
-      i += 2;
-    }
+  while (true) {
+    // A list of receipts has kilobytes, so what needs no decoding is copied in one piece.
+    const std::string_view plain = text.substr(0, text.find('%'));
+    out += plain;
+    if (plus_is_space && plain.contains('+')) std::replace(out.end() - std::ssize(plain), out.end(), '+', ' ');
+    text.remove_prefix(plain.size());
+    if (text.empty()) return out;
+    if (text.size() < 3) return std::nullopt;
+    const int high = hex_digit(text[1]);
+    const int low = hex_digit(text[2]);
+    if (high < 0 || low < 0) return std::nullopt;
+    out.push_back(static_cast<char>(high * 16 + low));
+    text.remove_prefix(3);
   }
-  return out;
 }
 
 std::optional<Query> Query::parse(std::string_view text) {
