@@ -6,6 +6,7 @@ import pytest
 from tests.clients.drivers import CLIENT_KINDS, UNAWAITED
 from tests.clients.relay import CUT
 from tests.clients.rig import numbered
+from tests.support.waiting import until
 
 pytestmark = pytest.mark.side_by_side(4)
 
@@ -133,13 +134,32 @@ def test_rule_19_a_topic_without_unique_seconds_refuses_only_the_named_jobs(star
         assert (refused["status"], refused["code"]) == (409, "E_NO_UNIQUE_IDS") and "unique_seconds" in refused["error"]
 
 
+@every_client
+def test_rule_19_a_broker_whose_unique_ids_are_full_refuses_only_new_ones_until_there_is_room(start, workspace):
+    topics = workspace.file("topics.toml", TOPICS.replace("home = 2", "home = 1"))
+    rig = start(topics=(), topics_file=topics, config={"limits": {"node_unique_bytes": 64}})
+    producer = rig.producer()
+    first = producer.value("publish", bodies=[b"first"], unique_id="first")
+    refused = rig.producer(patience=5).call("publish", bodies=[b"refused"], unique_id="refused")
+    assert (refused["status"], refused["code"]) == (429, "E_THROTTLED") and "limits.node_unique_bytes" in refused["error"]
+    assert producer.call("publish", bodies=[b"again"], unique_id="first")["duplicates"] == [[0, first]]
+    producer.value("publish", bodies=[b"plain"])
+
+    rig.relay.log.clear()
+    patient = rig.producer()
+    patient.send("publish", bodies=[b"second"], unique_id="second")
+    until("it is refused", lambda: any(each.status == 429 for each in rig.relay.log))
+    assert producer.value("cancel", unique_id="first") == "cancelled"
+    assert patient.wait_for("result")[0]["duplicates"] == [] and sorted(rig.waiting().values()) == ["plain", "second"]
+
+
 def test_rule_19_a_bad_unique_id_says_what_to_fix(rig, language):
     mistakes = [("publish", {"unique_id": "é" * 65}, "1 to 128 bytes"), ("publish_many", {"unique_ids": ["x" * 300]}, "1 to 128 bytes"),
                 ("cancel", {"unique_id": ""}, "1 to 128 bytes"), ("publish", {"replace": True}, "eplace needs a "),
                 ("publish_many", {"unique_id": "one for all"}, "nique"), ("publish_many", {"unique_ids": ["a"], "replace": True}, "eplace")]
     if language != "golang":  # There, an empty string means none, and the compiler checks the rest.
-        mistakes += [("publish", {"unique_id": ""}, "1 to 128 bytes"), ("publish", {"unique_id": 1.5}, "must be a string"),
-                     ("publish", {"unique_id": "\ud83d"}, "surrogate")]
+        mistakes += [("publish", {"unique_id": ""}, "1 to 128 bytes"), ("publish", {"unique_id": "\ud83d"}, "surrogate"),
+                     ("publish", {"unique_id": 1.5}, "a safe integer or a bigint, not 1.5" if language == "typescript" else "must be a string")]
     for op, arguments, advice in mistakes:
         producer = rig.producer()
         producer.send(op, bodies=[b"x"], **arguments)

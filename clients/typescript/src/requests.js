@@ -62,8 +62,10 @@ function encodeJson(value) {
  */
 function checkedName(option, value) {
   const text = Number.isSafeInteger(value) || typeof value === 'bigint' ? String(value) : value;
-  if (typeof text !== 'string')
-    throw new TypeError(`${option} must be a string, not ${text === null ? text : typeof text}`);
+  if (typeof text !== 'string') {
+    const found = text === null || typeof text === 'number' ? text : typeof text;
+    throw new TypeError(`${option} must be a string, a safe integer or a bigint, not ${found}`);
+  }
   const bytes = Buffer.byteLength(text);
   if (bytes < 1 || bytes > ATTRIBUTE_BYTES) {
     throw new RangeError(`${option} must have 1 to ${ATTRIBUTE_BYTES} bytes, not ${bytes}`);
