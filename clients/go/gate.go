@@ -49,6 +49,12 @@ func (g *gate) open() {
 	g.notify()
 }
 
+func (g *gate) isOpen() bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return !g.closed
+}
+
 func (g *gate) notify() {
 	close(g.changed)
 	g.changed = make(chan struct{})

@@ -43,10 +43,10 @@ func newLane(leases *leases, topic string) *lane {
 	}
 }
 
-func (l *lane) hold(d delivery) *lease {
+func (l *lane) hold(d delivery, ahead bool) *lease {
 	now := time.Now()
 	held := &lease{id: d.job.ID, receipt: d.receipt, length: d.lease, lane: l, renewAt: now.Add(d.lease / 3), endsAt: now.Add(d.lease)}
-	held.retried = d.job.Attempts > 1
+	held.retried, held.ahead = d.job.Attempts > 1, ahead
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if older := l.running[held.id]; older != nil {
@@ -196,7 +196,7 @@ func (l *lane) confirmLeases() {
 	defer l.mu.Unlock()
 	for _, held := range l.running {
 		if !held.doubted {
-			held.renewAt = time.Now()
+			held.renewAt, held.doubted = time.Now(), held.ahead
 		}
 	}
 }

@@ -13,13 +13,14 @@ const confirmPeriod = 5 * time.Second
 type lease struct {
 	id, receipt string
 	retried     bool // The job has been delivered before.
+	ahead       bool // It was received before it had a slot.
 	length      time.Duration
 	lane        *lane
 
 	renewAt  time.Time
 	endsAt   time.Time // unless a renewal arrives
 	capped   bool
-	doubted  bool // Its last renewal has failed.
+	doubted  bool // It may be gone, until a renewal succeeds.
 	lost     bool
 	onLost   func()
 	settled  bool
@@ -35,7 +36,7 @@ type leases struct {
 	channel string
 	ctx     context.Context // ends all requests
 	cancel  context.CancelFunc
-	lanes   map[laneKey]*lane // Only the goroutine that receives uses this.
+	lanes   map[laneKey]*lane // Only the open receive uses this.
 
 	goroutines sync.WaitGroup
 	unreported atomic.Int64
@@ -59,12 +60,12 @@ func newLeases(client *Client, channel string) *leases {
 }
 
 // hold starts renewing a job's lease.
-func (l *leases) hold(d delivery) *lease {
+func (l *leases) hold(d delivery, ahead bool) *lease {
 	key := laneKey{d.job.Topic, d.job.ID[:min(len(d.job.ID), 4)]} // An ID starts with the number of its Broker.
 	if l.lanes[key] == nil {
 		l.lanes[key] = newLane(l, key.topic)
 	}
-	return l.lanes[key].hold(d)
+	return l.lanes[key].hold(d, ahead)
 }
 
 // waitForReports returns true once at most backlog outcomes are unacknowledged, or false if the context ends first.
@@ -73,9 +74,13 @@ func (l *leases) waitForReports(ctx context.Context, backlog int) bool {
 }
 
 // confirmRetried waits until the outcomes of retried jobs are acknowledged, so that a crash can't cost them another
-// attempt. An outcome gets only one such wait, so a silent Broker can't stall the worker.
-func (l *leases) confirmRetried() {
-	deadline := time.Now().Add(confirmPeriod)
+// attempt. An outcome gets only one full wait, so a silent Broker can't stall the worker. A limit that isn't zero cuts the
+// wait short.
+func (l *leases) confirmRetried(limit time.Time) {
+	deadline := limit
+	if limit.IsZero() {
+		deadline = time.Now().Add(confirmPeriod)
+	}
 	l.unconfirmed.Range(func(held, _ any) bool {
 		ctx, cancel := context.WithDeadline(l.ctx, deadline)
 		defer cancel()
@@ -83,7 +88,9 @@ func (l *leases) confirmRetried() {
 			_, waiting := l.unconfirmed.Load(held)
 			return !waiting
 		})
-		l.unconfirmed.Delete(held)
+		if limit.IsZero() {
+			l.unconfirmed.Delete(held)
+		}
 		return true
 	})
 }

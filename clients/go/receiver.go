@@ -24,9 +24,16 @@ type delivery struct {
 	runAlone bool
 }
 
+// supply is what a response of the most urgent Topic says about receiving ahead.
+type supply struct {
+	forbidsAhead bool
+	backlog      int // the jobs that still wait there, or 0 if the next receive mustn't be ahead
+}
+
 type answer struct {
 	topic      string
 	deliveries []delivery
+	supply     supply
 	err        error
 }
 
@@ -56,11 +63,17 @@ func newReceiver(client *Client, topics []string, channel string) *receiver {
 // before it has ever worked, the worker is probably misconfigured, so that returns an error.
 //
 // stopping cuts the pause short, but only ctx ends the requests, whose jobs may already be on their way.
-func (r *receiver) receive(ctx, stopping context.Context, count, free int) (deliveries []delivery, _ error) {
-	topics, wait := r.rotation.next(min(count, free))
+func (r *receiver) receive(ctx, stopping context.Context, count, free int, ahead bool) (deliveries []delivery, left supply, _ error) {
+	var topics []string
+	var wait time.Duration
+	if ahead {
+		topics, wait = r.rotation.nextAhead()
+	} else {
+		topics, wait = r.rotation.next(min(count, free))
+	}
 	answers := r.askAll(ctx, topics, wait, count/len(topics))
 	if ctx.Err() != nil {
-		return nil, nil
+		return nil, supply{}, nil
 	}
 	var empty []string
 	var failed []answer
@@ -70,6 +83,9 @@ func (r *receiver) receive(ctx, stopping context.Context, count, free int) (deli
 		} else {
 			r.workingTopics[one.topic] = true
 		}
+		if one.topic == r.rotation.topics[0] {
+			left = one.supply
+		}
 		if deliveries = append(deliveries, one.deliveries...); len(one.deliveries) == 0 {
 			empty = append(empty, one.topic)
 		}
@@ -78,10 +94,13 @@ func (r *receiver) receive(ctx, stopping context.Context, count, free int) (deli
 		r.silence = shortestSilence
 		r.backoff.reset()
 	} else if err := r.pauseAfter(stopping, failed); err != nil {
-		return nil, err
+		return nil, supply{}, err
 	}
 	r.rotation.record(empty, len(deliveries) > 0)
-	return deliveries, nil
+	if !r.rotation.firstIsNext() {
+		left.backlog = 0
+	}
+	return deliveries, left, nil
 }
 
 func (r *receiver) pauseAfter(stopping context.Context, failed []answer) error {
@@ -105,8 +124,7 @@ func (r *receiver) askAll(ctx context.Context, topics []string, wait time.Durati
 	asking.Add(len(topics))
 	ask := func(i int) {
 		defer asking.Done()
-		deliveries, err := r.ask(ctx, topics[i], wait, count)
-		answers[i] = answer{topics[i], deliveries, err}
+		answers[i] = r.ask(ctx, topics[i], wait, count)
 	}
 	for i := 1; i < len(topics); i++ {
 		go ask(i)
@@ -116,21 +134,29 @@ func (r *receiver) askAll(ctx context.Context, topics []string, wait time.Durati
 	return answers
 }
 
-func (r *receiver) ask(ctx context.Context, topic string, wait time.Duration, count int) ([]delivery, error) {
+func (r *receiver) ask(ctx context.Context, topic string, wait time.Duration, count int) answer {
 	waitMs := strconv.FormatInt(wait.Milliseconds(), 10)
 	query := url.Values{"topic": {topic}, "channel": {r.channel}, "wait": {waitMs}, "max": {strconv.Itoa(count)}}
 	reply, err := r.transport.send(ctx, request{path: "/v1/receive", query: query, timeout: wait + r.silence})
 	if err != nil {
-		return nil, err
+		return answer{topic: topic, err: err}
 	}
 	if reply.header.Get("X-RustQueue-No-Topic") != "" {
 		r.logger.warnRarely(topic, "the Topic %q does not exist yet. Check its name, or publish to it", topic)
 	}
 	deliveries, err := decodeDeliveries(topic, reply)
 	if err != nil {
-		return nil, r.transport.unexpected(err)
+		return answer{topic: topic, err: r.transport.unexpected(err)}
 	}
-	return deliveries, nil
+	return answer{topic: topic, deliveries: deliveries, supply: decodeSupply(reply)}
+}
+
+func decodeSupply(reply *response) supply {
+	if reply.header.Get("X-RustQueue-Receive-Ahead") == "" {
+		return supply{forbidsAhead: reply.status != http.StatusNoContent}
+	}
+	backlog, _ := strconv.Atoi(reply.header.Get("X-RustQueue-Waiting"))
+	return supply{backlog: backlog}
 }
 
 func decodeDeliveries(topic string, reply *response) ([]delivery, error) {

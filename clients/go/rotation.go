@@ -45,6 +45,15 @@ func (r *rotation) next(most int) (topics []string, wait time.Duration) {
 	return topics, 0
 }
 
+// firstIsNext says whether the next round starts at the most urgent Topic.
+func (r *rotation) firstIsNext() bool { return len(r.topics) == 1 || (r.rounds+1)%fairRound != 0 }
+
+// nextAhead is a round of only the most urgent Topic. It doesn't wait, because new jobs should go to an idle worker.
+func (r *rotation) nextAhead() (topics []string, wait time.Duration) {
+	r.rounds++
+	return r.topics[:1], 0
+}
+
 func (r *rotation) record(empty []string, hadJobs bool) {
 	r.empty = append(r.empty, empty...)
 	if !r.inRound {

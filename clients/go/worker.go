@@ -80,9 +80,11 @@ func (c *Client) WorkBatches(ctx context.Context, config WorkConfig, handler Bat
 		receiver: newReceiver(c, config.Topics, config.Channel),
 		intake:   intake{size: config.BatchSize},
 		leases:   newLeases(c, config.Channel),
-		slots:    make(chan struct{}, config.Concurrency),
+		ahead:    newAhead(config.Concurrency, config.BatchSize),
+		freed:    make(chan struct{}, 1),
 	}
 	w.stopping, w.stop = context.WithCancel(ctx)
+	w.stopNotice = w.stopping.Done()
 	w.handlers, w.interrupt = context.WithCancel(context.WithoutCancel(ctx))
 	return w.work()
 }
@@ -121,13 +123,17 @@ type worker struct {
 	receiver *receiver
 	intake   intake
 	leases   *leases
+	ahead    *ahead
+	arrivals chan arrival // is set while a receive ahead is open
 
-	stopping  context.Context // ends when the worker should stop receiving
-	stop      context.CancelFunc
-	handlers  context.Context // ends when the grace period is over
-	interrupt context.CancelFunc
+	stopping   context.Context // ends when the worker should stop receiving
+	stop       context.CancelFunc
+	stopNotice <-chan struct{} // is that of stopping, and nil once a wait has noticed it
+	handlers   context.Context // ends when the grace period is over
+	interrupt  context.CancelFunc
 
-	slots   chan struct{} // has a value for each running call
+	busy    atomic.Int64  // the slots with a running call
+	freed   chan struct{} // yields after one has ended
 	running sync.WaitGroup
 	stuck   atomic.Int32
 
@@ -166,60 +172,114 @@ func (w *worker) fail(err error) {
 }
 
 func (w *worker) keepReceiving() {
+	for w.stopping.Err() == nil || w.arrivals != nil || len(w.ahead.waiting) > 0 {
+		w.receiveOrWait()
+		w.startWaiting()
+	}
+}
+
+func (w *worker) receiveOrWait() {
 	backlog := outcomeBacklog + w.config.Concurrency*w.config.BatchSize
-	for w.waitForSlot() && w.leases.waitForReports(w.stopping, backlog) && processGate.waitUntilOpen(w.stopping) {
-		free := w.free()
-		deliveries, err := w.receiver.receive(w.leases.ctx, w.stopping, w.intake.count(free), free)
-		if err != nil {
-			w.fail(err)
-			return
+	mayAsk := w.arrivals == nil && w.stopping.Err() == nil
+	free, waiting := w.free(), len(w.ahead.waiting) > 0
+	count := 0
+	if mayAsk {
+		count = w.ahead.count(free, time.Now())
+	}
+	switch {
+	case len(w.arrivals) > 0:
+		w.keep(<-w.arrivals)
+	case count > 0 && w.leases.unreported.Load() <= int64(backlog) && processGate.isOpen():
+		// The waiting jobs can start or go back meanwhile.
+		arrivals := make(chan arrival, 1)
+		w.arrivals = arrivals
+		go func() { arrivals <- w.receive(count, 0, true) }()
+	case mayAsk && free > 0 && !waiting:
+		if w.leases.waitForReports(w.stopping, backlog) && processGate.waitUntilOpen(w.stopping) && w.stopping.Err() == nil {
+			free = w.free()
+			w.keep(w.receive(w.intake.count(free), free, false))
 		}
-		held := make([]heldJob, len(deliveries))
-		for i, d := range deliveries {
-			held[i] = heldJob{d.job, w.leases.hold(d), d.runAlone}
-		}
-		w.start(held)
+	case free == 0 || !waiting:
+		w.wait()
 	}
 }
 
-func (w *worker) free() int { return cap(w.slots) - len(w.slots) }
-
-// waitForSlot returns false if the worker is stopping. Nobody else takes slots, so a free one stays free.
-func (w *worker) waitForSlot() bool {
+// wait returns when a slot may have become free, jobs have arrived or are overdue, or the worker has begun to stop.
+func (w *worker) wait() {
+	var overdue <-chan time.Time
+	if due, ok := w.ahead.due(); ok {
+		overdue = time.After(time.Until(due))
+	}
 	select {
-	case w.slots <- struct{}{}:
-		<-w.slots
-	case <-w.stopping.Done():
+	case in := <-w.arrivals:
+		w.keep(in)
+	case <-w.stopNotice:
+		w.stopNotice = nil
+	case <-w.freed:
+	case <-overdue:
 	}
-	return w.stopping.Err() == nil
 }
 
-func (w *worker) start(held []heldJob) {
+func (w *worker) receive(count, free int, ahead bool) arrival {
+	deliveries, supply, err := w.receiver.receive(w.leases.ctx, w.stopping, count, free, ahead)
+	if err != nil {
+		w.fail(err)
+	}
+	held := make([]heldJob, len(deliveries))
+	for i, d := range deliveries {
+		held[i] = heldJob{d.job, w.leases.hold(d, ahead), d.runAlone}
+	}
+	return arrival{held, supply, ahead, time.Now()}
+}
+
+// free counts the free slots. Nobody else takes slots, so a free one stays free.
+func (w *worker) free() int { return w.config.Concurrency - int(w.busy.Load()) }
+
+func (w *worker) keep(in arrival) {
+	w.arrivals = nil
 	free := w.free()
+	held, unwanted := w.ahead.admit(in, free)
 	groups, surplus := w.intake.split(held, free)
-	giveBackAll(surplus)
+	giveBackAll(append(unwanted, surplus...))
 	if len(groups) > 0 && groups[0][0].runAlone {
 		w.runAlone(groups[0])
+	} else {
+		w.ahead.add(groups, in)
+	}
+}
+
+func (w *worker) startWaiting() {
+	free := min(w.free(), len(w.ahead.waiting))
+	if free > 0 {
+		due, _ := w.ahead.due()
+		w.leases.confirmRetried(due)
+	}
+	giveBackAll(w.ahead.takeOverdue(time.Now()))
+	for range min(free, len(w.ahead.waiting)) {
+		w.start(w.ahead.take())
+	}
+	if w.stopping.Err() != nil {
+		giveBackAll(w.ahead.takeAhead())
+	}
+}
+
+func (w *worker) start(group []heldJob) {
+	if !processGate.enter(false) {
+		giveBackAll(group)
 		return
 	}
-	for i, group := range groups {
-		w.slots <- struct{}{}
-		if i == 0 || i >= free { // The groups in between start together with the first.
-			w.leases.confirmRetried()
+	w.busy.Add(1)
+	w.ahead.begin(&group[0], time.Now())
+	w.running.Go(func() {
+		w.run(group)
+		w.ahead.end(&group[0], time.Now())
+		processGate.leave()
+		w.busy.Add(-1)
+		select {
+		case w.freed <- struct{}{}:
+		default:
 		}
-		if !processGate.enter(false) {
-			giveBackAll(group)
-			<-w.slots
-			continue
-		}
-		w.running.Add(1)
-		go func(group []heldJob) {
-			defer w.running.Done()
-			w.run(group)
-			processGate.leave()
-			<-w.slots
-		}(group)
-	}
+	})
 }
 
 // runAlone runs a job that may kill the process, and then no other job should lose an attempt.
@@ -229,9 +289,9 @@ func (w *worker) runAlone(group []heldJob) {
 		return
 	}
 	defer processGate.open()
-	patience, cancel := context.WithTimeout(w.stopping, alonePeriod)
+	emptying, cancel := context.WithTimeout(w.stopping, alonePeriod)
 	defer cancel()
-	processGate.waitUntilEmpty(patience)
+	processGate.waitUntilEmpty(emptying)
 	confirming, cancel := context.WithTimeout(w.stopping, confirmPeriod)
 	defer cancel()
 	w.leases.waitForReports(confirming, 0)
@@ -242,7 +302,7 @@ func (w *worker) runAlone(group []heldJob) {
 	processGate.enter(true)
 	w.run(group)
 	processGate.leave()
-	w.leases.confirmRetried()
+	w.leases.confirmRetried(time.Time{})
 }
 
 func giveBackAll(group []heldJob) {

@@ -23,6 +23,7 @@ class Request:
     began: float
     ended: float | None = None  # when the response was ready, or when the client gave up on one that hangs
     status: int | None = None
+    response: bytes = b""
 
     @property
     def receipts(self):
@@ -96,12 +97,12 @@ class Connection(http.server.BaseHTTPRequestHandler):
         if response is None:
             self.close_connection = True
             return
-        request.status, headers, content = response
+        request.status, headers, request.response = response
         self.send_response_only(request.status)
-        for name, value in (headers | {"Content-Length": len(content)}).items():
+        for name, value in (headers | {"Content-Length": len(request.response)}).items():
             self.send_header(name, self.relay.replaced_headers.get(name, value))
         self.end_headers()
-        self.wfile.write(content)
+        self.wfile.write(request.response)
 
     do_GET = do_POST
 

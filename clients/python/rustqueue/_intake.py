@@ -11,8 +11,8 @@ long as retries keep coming. Otherwise it would receive and give back a whole ba
 import itertools
 from collections.abc import Sequence
 
+from ._leases import Held
 from ._settings import BATCH_LIMIT
-from ._slots import Held
 
 
 class Intake:

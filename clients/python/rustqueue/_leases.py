@@ -3,6 +3,7 @@
 Every Topic on every Broker has a lane with threads of its own, so a silent Broker doesn't delay the others.
 """
 
+import math
 import threading
 import time
 from collections.abc import Callable, Sequence
@@ -36,11 +37,15 @@ class Lease:
     renew_at: float
     ends_at: float  # unless a renewal arrives
     retried: bool  # The job has been delivered before.
+    ahead: bool  # It was received before it had a slot.
     capped: bool = False
-    doubted: bool = False  # Its last renewal has failed.
+    doubted: bool = False  # It may be gone, until a renewal succeeds.
     lost: bool = False
     outcome: Action | None = None
     give_up_at: float = 0.0
+
+
+Held = tuple[Delivery, Lease]
 
 
 @dataclass(eq=False)
@@ -65,7 +70,7 @@ class Leases:
         self._unreported = 0
         self._unconfirmed: set[Lease] = set()  # The retried jobs among the unreported.
 
-    def hold(self, delivery: Delivery) -> Lease:
+    def hold(self, delivery: Delivery, ahead: bool) -> Lease:
         """Starts renewing a job's lease."""
         key = (delivery.topic, delivery.id[:4])  # An ID starts with the number of its Broker.
         seconds = delivery.lease_ms / 1000
@@ -74,7 +79,9 @@ class Leases:
                 self._lanes[key] = Lane(Receipts(self._transport, delivery.topic, self._channel, self._warnings))
             lane = self._lanes[key]
             now, retried = time.monotonic(), delivery.attempts > 1
-            lease = Lease(delivery.id, delivery.receipt, seconds, lane, now + seconds / 3, now + seconds, retried)
+            lease = Lease(
+                delivery.id, delivery.receipt, seconds, lane, now + seconds / 3, now + seconds, retried, ahead
+            )
             if older := lane.running.get(delivery.id):
                 self._note_loss(older, Result(ok=False, reason="redelivered"))
             lane.held.add(lease)
@@ -111,14 +118,15 @@ class Leases:
         with self._changed:
             return self._changed.wait_for(lambda: self._unreported <= backlog, timeout)
 
-    def confirm_retried(self) -> None:
+    def confirm_retried(self, timeout: float = math.inf) -> None:
         """Waits until the outcomes of retried jobs are acknowledged, so that a crash can't cost them another attempt.
 
-        An outcome gets only one such wait, so a silent Broker can't stall the worker.
+        An outcome gets only one full wait, so a silent Broker can't stall the worker.
         """
         with self._changed:
-            self._changed.wait_for(lambda: not self._unconfirmed, CONFIRM_SECONDS)
-            self._unconfirmed.clear()
+            self._changed.wait_for(lambda: not self._unconfirmed, min(timeout, CONFIRM_SECONDS))
+            if timeout >= CONFIRM_SECONDS:
+                self._unconfirmed.clear()
 
     def close(self) -> None:
         self._closed.set()
@@ -199,7 +207,7 @@ class Leases:
         with self._changed:
             for lease in lane.running.values():
                 if not lease.doubted:
-                    lease.renew_at = time.monotonic()
+                    lease.renew_at, lease.doubted = time.monotonic(), lease.ahead
 
     def _take_unsent(self, lane: Lane) -> tuple[Action, list[Lease]] | None:
         """Takes as many leases with the oldest outcome as fit in a request. Returning None ends the reporter."""

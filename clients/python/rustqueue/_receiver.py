@@ -12,7 +12,7 @@ from ._errors import Error
 from ._retry import Backoff, Warnings
 from ._rotation import Rotation
 from ._threads import spawn
-from ._transport import Request, Response, Timeout, Transport
+from ._transport import Request, Response, Transport
 
 SHORTEST_SILENCE = 10.0
 LONGEST_SILENCE = 60.0
@@ -32,7 +32,15 @@ class Delivery(NamedTuple):
     run_alone: bool
 
 
-Answer = list[Delivery] | Exception
+class Supply(NamedTuple):
+    """What a response of the most urgent Topic says about receiving ahead."""
+
+    forbids_ahead: bool = False
+    backlog: int = 0  # The jobs that still wait there, or 0 if the next receive mustn't be ahead.
+
+
+Received = tuple[list[Delivery], Supply]
+Answer = Received | Exception
 
 
 class Receiver:
@@ -40,37 +48,40 @@ class Receiver:
         self._transport = transport
         self._channel = channel
         self._stopping = stopping
+        self._first_topic = topics[0]
         self._rotation = Rotation(topics)
         self._backoff = Backoff()
         self._warnings = Warnings()
         self._silence = SHORTEST_SILENCE
         self._working_topics: set[str] = set()
 
-    def receive(self, count: int, free: int) -> list[Delivery]:
+    def receive(self, count: int, free: int, ahead: bool) -> Received:
         """Returns up to `count` jobs of at most `free` Topics, or none after a failure and a pause.
 
         If a Topic is refused before it has ever worked, the worker is probably misconfigured, so that raises Error.
         """
-        topics, wait_ms = self._rotation.next_turn(min(count, free))
+        topics, wait_ms = self._rotation.turn_ahead() if ahead else self._rotation.next_turn(min(count, free))
         answers = self._ask_all(topics, wait_ms, count // len(topics))
-        deliveries = [each for answer in answers.values() if isinstance(answer, list) for each in answer]
+        received = {topic: answer for topic, answer in answers.items() if not isinstance(answer, Exception)}
+        deliveries = [each for of_topic, _ in received.values() for each in of_topic]
         errors = {topic: answer for topic, answer in answers.items() if isinstance(answer, Exception)}
-        self._working_topics.update(answers.keys() - errors.keys())
+        self._working_topics.update(received)
         if deliveries or not errors:
             self._silence = SHORTEST_SILENCE
             self._backoff.reset()
         else:
             self._pause_after(errors)
-        empty = [topic for topic in topics if topic in errors or not answers[topic]]
+        empty = [topic for topic in topics if topic in errors or not received[topic][0]]
         self._rotation.record(empty, bool(deliveries))
-        return deliveries
+        supply = received[self._first_topic][1] if self._first_topic in received else Supply()
+        return deliveries, supply if self._rotation.first_is_next else supply._replace(backlog=0)
 
     def _pause_after(self, errors: dict[str, Exception]) -> None:
         for topic, error in errors.items():
             if not isinstance(error, Error) or not (error.retryable or topic in self._working_topics):
                 raise error
             self._warnings.retrying(topic, error)
-        if any(isinstance(error, Timeout) for error in errors.values()):
+        if any(isinstance(error.__cause__, TimeoutError) for error in errors.values()):
             self._silence = min(2 * self._silence, LONGEST_SILENCE)
         self._stopping.wait(self._backoff.next_pause())
 
@@ -88,17 +99,23 @@ class Receiver:
         ask(topics[0])
         return dict(answers.get() for _ in topics)
 
-    def _ask(self, topic: str, wait_ms: int, count: int) -> list[Delivery]:
+    def _ask(self, topic: str, wait_ms: int, count: int) -> Received:
         request = Request("/v1/receive", {"topic": topic, "channel": self._channel, "wait": wait_ms, "max": count})
         response = self._transport.send(request, wait_ms / 1000 + self._silence)
         if response.status == 204:
             if "X-RustQueue-No-Topic" in response.headers:
                 self._warnings.warn(topic, f'the Topic "{topic}" does not exist yet. Check its name, or publish to it')
-            return []
+            return [], Supply()
         with self._transport.decoding():
             if response.headers.get_content_type() == "application/json":
-                return _decode_batch(topic, response)
-            return [_decode_single(topic, response)]
+                return _decode_batch(topic, response), _decode_supply(response)
+            return [_decode_single(topic, response)], _decode_supply(response)
+
+
+def _decode_supply(response: Response) -> Supply:
+    if "X-RustQueue-Receive-Ahead" not in response.headers:
+        return Supply(forbids_ahead=True)
+    return Supply(backlog=int(response.headers.get("X-RustQueue-Waiting", 0)))
 
 
 def _decode_batch(topic: str, response: Response) -> list[Delivery]:

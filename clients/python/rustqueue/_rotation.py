@@ -37,6 +37,16 @@ class Rotation:
         topics, self._unasked = self._unasked[:width], self._unasked[width:]
         return topics, 0
 
+    @property
+    def first_is_next(self) -> bool:
+        """Whether the next round starts at the most urgent Topic."""
+        return len(self._topics) == 1 or (self._rounds + 1) % FAIR_ROUND != 0
+
+    def turn_ahead(self) -> tuple[list[str], int]:
+        """A round of only the most urgent Topic. It doesn't wait, because new jobs should go to an idle worker."""
+        self._rounds += 1
+        return self._topics[:1], 0
+
     def record(self, empty: Sequence[str], had_jobs: bool) -> None:
         self._empty += empty
         if self._unasked is None:

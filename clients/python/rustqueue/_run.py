@@ -1,21 +1,23 @@
 """One run of a worker: moves jobs from the receiver to free slots, and shuts down in order."""
 
 import asyncio
+import math
 import threading
 import time
 from collections.abc import Callable, Sequence
 
+from ._ahead import Ahead, Arrival
 from ._errors import Error
 from ._event_loop import EventLoop
 from ._exit import force_exit_if
 from ._gate import process_gate
 from ._intake import Intake
-from ._leases import CONFIRM_SECONDS, Leases
+from ._leases import CONFIRM_SECONDS, Held, Leases
 from ._receipts import GIVE_BACK
 from ._receiver import Receiver
 from ._settings import Settings
-from ._slots import STUCK_SECONDS, Held, Slots
-from ._threads import new_thread
+from ._slots import STUCK_SECONDS, Slots
+from ._threads import new_thread, spawn
 from ._transport import Transport
 
 TICK = 0.05
@@ -37,7 +39,10 @@ class Run:
         self._receiver = Receiver(transport, settings.topics, settings.channel, self._stopping)
         self._leases = Leases(transport, settings.channel, self._fail)
         self._intake = Intake(settings.jobs_per_call)
-        self._slots = Slots(settings, self._leases, self._event_loop, self._gate)
+        self._ahead = Ahead(settings.concurrency, settings.jobs_per_call)
+        self._is_receiving_ahead = False
+        self._arrival: Arrival | None = None  # The result of that receive.
+        self._slots = Slots(settings, self._leases, self._event_loop, self._gate, self._ahead)
         self._receiving = new_thread("rustqueue-receiver", self._keep_receiving)
 
     def until_stopped(self) -> None:
@@ -91,29 +96,70 @@ class Run:
             force_exit_if(self._has_leftovers)
 
     def _keep_receiving(self) -> None:
-        backlog = OUTCOME_BACKLOG + self._settings.concurrency * self._settings.jobs_per_call
         try:
-            while not self.stop_requested:
-                free = self._leases.wait_for_reports(backlog, TICK) and self._slots.wait_for_free(TICK)
-                if free and self._gate.wait_until_open(TICK) and not self.stop_requested:
-                    deliveries = self._receiver.receive(self._intake.count(free), free)
-                    self._start([(each, self._leases.hold(each)) for each in deliveries])
+            while not self.stop_requested or self._is_receiving_ahead or self._ahead.waiting:
+                if arrival := self._arrival:
+                    self._arrival, self._is_receiving_ahead = None, False
+                    self._keep(arrival)
+                    del arrival  # An idle worker shouldn't keep the bodies alive.
+                self._start_waiting()
+                self._receive_or_wait()
         except BaseException as error:
             self._fail(error)
 
-    def _start(self, held: Sequence[Held]) -> None:
-        free = self._slots.wait_for_free(None)
+    def _receive_or_wait(self) -> None:
+        may_ask = not (self._is_receiving_ahead or self.stop_requested)
+        free, waiting, now = self._slots.free, self._ahead.waiting, time.monotonic()
+        if may_ask and (count := self._ahead.count(free, now)) and self._wait_for_room(0):
+            self._is_receiving_ahead = True
+            spawn(self._receive_ahead, count)
+        elif may_ask and free and not waiting:
+            if self._wait_for_room(TICK) and not self.stop_requested:
+                free = self._slots.free
+                self._keep(self._receive(self._intake.count(free), free, ahead=False))
+        else:
+            timeout = min(TICK, self._ahead.due - now)
+            self._slots.wait_until(lambda: self._arrival or ((waiting or may_ask) and self._slots.free), timeout)
+
+    def _wait_for_room(self, timeout: float) -> bool:
+        backlog = OUTCOME_BACKLOG + self._settings.concurrency * self._settings.jobs_per_call
+        return self._leases.wait_for_reports(backlog, timeout) and self._gate.wait_until_open(timeout)
+
+    def _receive(self, count: int, free: int, *, ahead: bool) -> Arrival:
+        deliveries, supply = self._receiver.receive(count, free, ahead)
+        return Arrival([(each, self._leases.hold(each, ahead)) for each in deliveries], supply, ahead, time.monotonic())
+
+    def _receive_ahead(self, count: int) -> None:
+        """Runs on another thread, so that the waiting jobs can start or go back meanwhile."""
+        try:
+            self._arrival = self._receive(count, 0, ahead=True)
+        except BaseException as error:
+            self._fail(error)
+            self._is_receiving_ahead = False
+        self._slots.wake()
+
+    def _keep(self, arrival: Arrival) -> None:
+        free = self._slots.free
+        held, unwanted = self._ahead.admit(arrival, free)
         groups, surplus = self._intake.split(held, free)
-        for _, lease in surplus:
-            self._leases.settle(lease, GIVE_BACK)
+        self._give_back([*unwanted, *surplus])
         if groups and groups[0][0][0].run_alone:
             self._run_alone(groups[0][0])
-            return
-        for index, group in enumerate(groups):
-            if index == 0 or index >= free:  # The groups in between start together with the first.
-                self._slots.wait_for_free(None)
-                self._leases.confirm_retried()
-            self._slots.start(group)
+        else:
+            self._ahead.add(groups, arrival)
+
+    def _start_waiting(self) -> None:
+        if free := min(self._slots.free, self._ahead.waiting):
+            self._leases.confirm_retried(self._ahead.due - time.monotonic())
+        self._give_back(self._ahead.take_overdue(time.monotonic()))
+        for _ in range(min(free, self._ahead.waiting)):
+            self._slots.start(self._ahead.take())
+        if self.stop_requested:
+            self._give_back(self._ahead.take_overdue(math.inf))
+
+    def _give_back(self, held: Sequence[Held]) -> None:
+        for _, lease in held:
+            self._leases.settle(lease, GIVE_BACK)
 
     def _run_alone(self, held: Held) -> None:
         """The job may kill the process, and then no other job should lose an attempt."""

@@ -8,24 +8,22 @@ import inspect
 import queue
 import threading
 import time
-from collections.abc import Awaitable, Sequence
+from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime
 
+from ._ahead import Ahead
 from ._event_loop import EventLoop
 from ._gate import Gate
 from ._job import Job
-from ._leases import Lease, Leases
+from ._leases import Held, Lease, Leases
 from ._outcomes import Outcome, after_error, after_return
 from ._receipts import GIVE_BACK
-from ._receiver import Delivery
 from ._retry import log
 from ._settings import NO_GENERATORS, Settings
 from ._threads import new_thread, spawn
 
 STUCK_SECONDS = 10  # How long a handler may ignore its timeout.
-
-Held = tuple[Delivery, Lease]
 
 
 @dataclass(eq=False, slots=True)
@@ -43,11 +41,12 @@ class Call:
 
 
 class Slots:
-    def __init__(self, settings: Settings, leases: Leases, event_loop: EventLoop, gate: Gate) -> None:
+    def __init__(self, settings: Settings, leases: Leases, event_loop: EventLoop, gate: Gate, ahead: Ahead) -> None:
         self._settings = settings
         self._leases = leases
         self._event_loop = event_loop
         self._gate = gate
+        self._ahead = ahead
         self._is_async = inspect.iscoroutinefunction(settings.handler)
         self._starting: queue.SimpleQueue[Call | None] = queue.SimpleQueue()
         self._changed = threading.Condition()  # Guards everything below.
@@ -65,23 +64,31 @@ class Slots:
     def stuck(self) -> int:
         return len(self._stuck)
 
-    def wait_for_free(self, timeout: float | None) -> int:
-        """Returns the number of free slots, which is 0 if none became free in time."""
+    @property
+    def free(self) -> int:
+        return self._settings.concurrency - len(self._running)
+
+    def wait_until(self, holds: Callable[[], object], timeout: float) -> None:
+        """Checks the condition whenever a slot becomes free, and after `wake`."""
         with self._changed:
-            return self._changed.wait_for(self._free, timeout)
+            self._changed.wait_for(holds, timeout)
+
+    def wake(self) -> None:
+        with self._changed:
+            self._changed.notify_all()
 
     def start(self, held: Sequence[Held], *, alone: bool = False) -> None:
-        """Waits for a free slot, and calls the handler in it. For a job that runs alone, it also waits for the end.
+        """Calls the handler in a free slot. For a job that runs alone, it also waits for the end.
 
         After `interrupt`, or while another job runs alone, it gives the jobs back instead.
         """
         with self._changed:
-            self._changed.wait_for(self._free)
             call = self._make_call([(delivery, lease) for delivery, lease in held if self._leases.may_start(lease)])
             if self._interrupted or not call.jobs or not self._gate.enter(alone):
                 self._give_back(call)
                 return
             self._running.add(call)
+            self._ahead.begin(call, time.monotonic())
             self.unfinished += 1
             if self._is_async:
                 self._event_loop.start(self._await(call, None))
@@ -116,9 +123,6 @@ class Slots:
     def wait_for_cleanup(self, timeout: float) -> None:
         with self._changed:
             self._changed.wait_for(lambda: self.unfinished == len(self._stuck), timeout)
-
-    def _free(self) -> int:
-        return self._settings.concurrency - len(self._running)
 
     def _make_call(self, held: Sequence[Held]) -> Call:
         deadline = time.monotonic() + self._settings.timeout
@@ -239,6 +243,7 @@ class Slots:
         spawn(self._report_failures, call, outcomes)  # The hook may be what hangs.
 
     def _free_slot(self, call: Call) -> None:
+        self._ahead.end(call, time.monotonic())
         self._running.remove(call)
         self._gate.leave()
         self._changed.notify_all()

@@ -60,10 +60,6 @@ class Response(NamedTuple):
     body: bytes
 
 
-class Timeout(Error):
-    """The server stayed silent for too long."""
-
-
 class Tries:
     """Follows one request through all its tries."""
 
@@ -116,9 +112,9 @@ class Transport:
             ) from error
         except (OSError, http.client.HTTPException) as error:
             self.close()  # Whatever broke this connection has probably broken the idle ones too.
-            kind, advice = (Timeout, TIMEOUT_ADVICE) if isinstance(error, TimeoutError) else (Error, URL_ADVICE)
+            advice = TIMEOUT_ADVICE if isinstance(error, TimeoutError) else URL_ADVICE
             message = f"{request.failed()}: no response from {self.url} ({error!r}). {advice}"
-            raise kind(message, retryable=True) from error
+            raise Error(message, retryable=True) from error
         if response.status not in (200, 204):
             refusal = _refusal(request, response)
             if response.status < 500 or refusal.code in UNTOUCHED:

@@ -13,6 +13,10 @@ const { Condition, sharedNow } = require('./waiting.js');
 
 const HEARTBEAT_MS = 1000;
 
+/** @type {Arrival} */
+const NO_JOBS = { held: [], supply: { forbidsAhead: false, backlog: 0 }, ahead: false, at: 0 };
+
+/** @typedef {import('./ahead.js').Arrival} Arrival */
 /** @typedef {import('./network/thread.js').Command} Command */
 /** @typedef {import('./network/thread.js').Report} Report */
 /** @typedef {import('./network/receipts.js').Action} Action */
@@ -23,8 +27,9 @@ const HEARTBEAT_MS = 1000;
  * @typedef {object} Held
  * @property {import('./network/receiver.js').Delivery} delivery
  * @property {number} endsAt When the lease ends without another renewal, by `sharedNow()`.
- * @property {boolean} doubted Its last renewal has failed.
+ * @property {boolean} doubted It may be gone, until a renewal succeeds.
  * @property {boolean} lost
+ * @property {(() => boolean) | undefined} claim For a job received ahead. False if the thread has given it back.
  * @property {() => void} [onLost]
  */
 
@@ -38,7 +43,7 @@ class Courier {
   #held = new Map();
   /** @type {[receipt: string, outcome: Action][]} */
   #outcomes = [];
-  /** @type {Held[] | undefined} */
+  /** @type {Arrival | undefined} */
   #received;
   #needsConfirming = false;
   #confirmed = false;
@@ -78,14 +83,15 @@ class Courier {
    *
    * @param {number} count
    * @param {number} free
-   * @returns {Promise<Held[]>}
+   * @param {boolean} ahead
+   * @returns {Promise<Arrival>}
    */
-  async receive(count, free) {
-    this.#send({ kind: 'receive', count, free, outcomes: this.#outcomes.splice(0) }); // Waking the thread is slow.
+  async receive(count, free, ahead) {
+    this.#send({ kind: 'receive', count, free, ahead, outcomes: this.#outcomes.splice(0) }); // Waking the thread is slow.
     await this.#changed.until(() => this.#received !== undefined || this.#exited);
-    const held = this.#received ?? [];
+    const arrival = this.#received ?? NO_JOBS;
     this.#received = undefined;
-    return held;
+    return arrival;
   }
 
   /**
@@ -94,7 +100,7 @@ class Courier {
    * @param {Held} held
    */
   mayStart(held) {
-    if (sharedNow() < held.endsAt && !held.doubted) return !held.lost;
+    if (sharedNow() < held.endsAt && !held.doubted && held.claim?.() !== false) return !held.lost;
     this.settle(held, GIVE_BACK);
     return false;
   }
@@ -144,16 +150,10 @@ class Courier {
   #onReport(report) {
     switch (report.kind) {
       case 'received':
-        this.#received = report.deliveries.map((delivery) => ({
-          delivery,
-          endsAt: report.at + delivery.leaseMs,
-          doubted: false,
-          lost: false,
-        }));
-        for (const held of this.#received) this.#held.set(held.delivery.receipt, held);
+        this.#onReceived(report);
         break;
       case 'refused':
-        this.#received = [];
+        this.#received = NO_JOBS;
         this.#fail(new QueueError(report.message, report));
         break;
       case 'lost':
@@ -176,6 +176,19 @@ class Courier {
         break;
     }
     this.#changed.notify();
+  }
+
+  /** @param {Extract<Report, { kind: 'received' }>} report */
+  #onReceived({ deliveries, supply, claims, at }) {
+    const held = deliveries.map((delivery, index) => ({
+      delivery,
+      endsAt: at + delivery.leaseMs,
+      doubted: false,
+      lost: false,
+      claim: claims && (() => Atomics.exchange(claims, index, 1) === 0),
+    }));
+    for (const one of held) this.#held.set(one.delivery.receipt, one);
+    this.#received = { held, supply, ahead: claims !== undefined, at };
   }
 
   /** @param {{ receipt: string, endsAt: number }} extension */

@@ -19,6 +19,10 @@ class Gate {
     return true;
   }
 
+  get isOpen() {
+    return !this.#closed;
+  }
+
   leave() {
     this.#running -= 1;
     this.#changed.notify();

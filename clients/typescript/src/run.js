@@ -1,23 +1,29 @@
 // One run of a worker: moves jobs from the queue to free slots, and shuts down in order.
 'use strict';
 
+const { Ahead } = require('./ahead.js');
 const { Courier } = require('./courier.js');
 const { gate } = require('./gate.js');
 const { Intake } = require('./intake.js');
 const { GIVE_BACK } = require('./outcomes.js');
 const { Slots } = require('./slots.js');
-const { atMost } = require('./waiting.js');
+const { atMost, sharedNow } = require('./waiting.js');
 
 const FLUSH_MS = 5000;
 const CLEANUP_MS = 1000;
 const ALONE_WAIT_MS = 30_000; // How long a job that should run alone waits for the running handlers.
 
+/** @typedef {import('./ahead.js').Arrival} Arrival */
 /** @typedef {import('./courier.js').Held} Held */
 
 class Run {
   #settings;
   #courier;
   #intake;
+  #ahead;
+  #isReceivingAhead = false;
+  /** @type {Arrival | undefined} The result of that receive. */
+  #arrival;
   #slots;
   #stopping = new AbortController();
   /** @type {unknown} */
@@ -33,7 +39,8 @@ class Run {
     this.#settings = settings;
     this.#courier = new Courier(endpoint, settings, log, fail);
     this.#intake = new Intake(settings.size);
-    this.#slots = new Slots(settings, this.#courier, log, fail);
+    this.#ahead = new Ahead(settings.concurrency, settings.size);
+    this.#slots = new Slots(settings, this.#courier, this.#ahead, log, fail);
   }
 
   get hasFailed() {
@@ -58,6 +65,7 @@ class Run {
 
   stop() {
     this.#stopping.abort();
+    this.#slots.wake();
   }
 
   /** @param {unknown} error */
@@ -67,33 +75,63 @@ class Run {
   }
 
   async #keepReceiving() {
-    const { signal } = this.#stopping;
-    for (;;) {
-      await this.#slots.available();
-      await gate.untilOpen(signal);
-      if (signal.aborted) return;
-      const { free } = this.#slots;
-      await this.#start(await this.#courier.receive(this.#intake.count(free), free));
+    while (!this.#stopping.signal.aborted || this.#isReceivingAhead || this.#ahead.waiting > 0) {
+      await this.#receiveOrWait();
+      await this.#startWaiting();
     }
   }
 
-  /** @param {Held[]} held */
-  async #start(held) {
+  /** It needs no timer, because the network thread gives back the jobs that have waited too long. */
+  async #receiveOrWait() {
+    const { signal } = this.#stopping;
+    const wasStopping = signal.aborted;
+    const mayAsk = !this.#isReceivingAhead && !wasStopping;
+    const waiting = this.#ahead.waiting > 0;
+    const count = mayAsk && gate.isOpen ? this.#ahead.count(this.#slots.free, sharedNow()) : 0;
+    if (this.#arrival) {
+      const arrival = this.#arrival;
+      this.#arrival = undefined;
+      this.#isReceivingAhead = false;
+      await this.#keep(arrival);
+    } else if (count > 0) {
+      this.#isReceivingAhead = true;
+      void this.#courier.receive(count, 0, true).then((arrival) => {
+        this.#arrival = arrival;
+        this.#slots.wake();
+      });
+    } else if (mayAsk && this.#slots.free > 0 && !waiting) {
+      await gate.untilOpen(signal);
+      const { free } = this.#slots;
+      if (!signal.aborted) await this.#keep(await this.#courier.receive(this.#intake.count(free), free, false));
+    } else {
+      const needsSlot = waiting || mayAsk;
+      await this.#slots.until(
+        () => this.#arrival !== undefined || (needsSlot && this.#slots.free > 0) || signal.aborted !== wasStopping,
+      );
+    }
+  }
+
+  /** @param {Arrival} arrival */
+  async #keep(arrival) {
     const { free } = this.#slots;
-    const { groups, surplus } = this.#intake.split(held, free);
-    for (const one of surplus) this.#courier.settle(one, GIVE_BACK);
-    if (groups[0]?.[0]?.delivery.runAlone) {
-      await this.#runAlone(groups[0][0]);
-      return;
-    }
-    for (const [index, group] of groups.entries()) {
-      // The groups in between start together with the first.
-      if (index === 0 || index >= free) {
-        await this.#slots.available();
-        await this.#courier.confirmRetried();
-      }
-      this.#slots.start(group);
-    }
+    const { kept, unwanted } = this.#ahead.admit(arrival, free);
+    const { groups, surplus } = this.#intake.split(kept, free);
+    this.#giveBack([...unwanted, ...surplus]);
+    if (groups[0]?.[0]?.delivery.runAlone) await this.#runAlone(groups[0][0]);
+    else this.#ahead.add(groups, arrival);
+  }
+
+  async #startWaiting() {
+    const free = Math.min(this.#slots.free, this.#ahead.waiting);
+    if (free > 0) await this.#courier.confirmRetried();
+    this.#giveBack(this.#ahead.takeOverdue(sharedNow()));
+    for (let left = Math.min(free, this.#ahead.waiting); left > 0; left -= 1) this.#slots.start(this.#ahead.take());
+    if (this.#stopping.signal.aborted) this.#giveBack(this.#ahead.takeOverdue(Infinity));
+  }
+
+  /** @param {Held[]} held */
+  #giveBack(held) {
+    for (const one of held) this.#courier.settle(one, GIVE_BACK);
   }
 
   /**

@@ -8,7 +8,7 @@ const { gate } = require('./gate.js');
 const { ReceivedJob } = require('./job.js');
 const { GIVE_BACK, Judge } = require('./outcomes.js');
 const { STUCK_MS } = require('./settings.js');
-const { Condition, LONGEST_TIMER_MS } = require('./waiting.js');
+const { Condition, LONGEST_TIMER_MS, sharedNow } = require('./waiting.js');
 
 /** @typedef {import('./courier.js').Held} Held */
 /** @typedef {import('./network/receipts.js').Action} Action */
@@ -27,6 +27,7 @@ const { Condition, LONGEST_TIMER_MS } = require('./waiting.js');
 class Slots {
   #settings;
   #courier;
+  #ahead;
   #log;
   #judge;
   #fail;
@@ -41,12 +42,14 @@ class Slots {
   /**
    * @param {import('./settings.js').Settings} settings
    * @param {import('./courier.js').Courier} courier
+   * @param {import('./ahead.js').Ahead} ahead
    * @param {import('./log.js').Log} log
    * @param {(error: unknown) => void} fail Stops the worker.
    */
-  constructor(settings, courier, log, fail) {
+  constructor(settings, courier, ahead, log, fail) {
     this.#settings = settings;
     this.#courier = courier;
+    this.#ahead = ahead;
     this.#log = log;
     this.#judge = new Judge(settings, log);
     this.#fail = fail;
@@ -56,8 +59,17 @@ class Slots {
     return this.#settings.concurrency - this.#running.size;
   }
 
-  available() {
-    return this.#changed.until(() => this.free > 0);
+  /**
+   * Checks the condition whenever a slot becomes free, and after `wake`.
+   *
+   * @param {() => boolean} holds
+   */
+  until(holds) {
+    return this.#changed.until(holds);
+  }
+
+  wake() {
+    this.#changed.notify();
   }
 
   idle() {
@@ -101,6 +113,7 @@ class Slots {
     const onLost = () => isLost(call) && controller.abort(new Error('the lease is lost'));
     for (const one of held) one.onLost = onLost;
     this.#running.add(call);
+    this.#ahead.begin(call, sharedNow());
     // What a handler puts into an AsyncLocalStorage with enterWith() must not reach the next job.
     new AsyncResource('rustqueue').runInAsyncScope(() => this.#invoke(call).catch(this.#fail));
     return call;
@@ -162,6 +175,7 @@ class Slots {
     outcomes.forEach((outcome, index) => this.#courier.settle(/** @type {Held} */ (call.held[index]), outcome));
     clearTimeout(call.timer);
     this.#running.delete(call);
+    this.#ahead.end(call, sharedNow());
     gate.leave();
     this.#changed.notify();
   }

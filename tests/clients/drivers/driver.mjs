@@ -38,9 +38,10 @@ async function handle(job, batch = 1) {
   });
   tenant.enterWith(job.id);
   const { action, argument } = script(job);
+  if (action === 'freeze') process.kill(process.pid, 'SIGSTOP');
   const end = action === 'sleep' ? performance.now() + 1000 * argument : 0;
   try {
-    while (performance.now() < end || (['await', 'obey'].includes(action) && !existsSync(argument))) {
+    while (performance.now() < end || (['await', 'obey', 'freeze'].includes(action) && !existsSync(argument))) {
       await sleep(20, undefined, { signal: job.signal });
     }
   } catch (error) {

@@ -57,7 +57,7 @@ def script(job):
 def waits(action, argument):
     """Returns a function that says whether the handler still has to wait."""
     end = time.monotonic() + float(argument) if action == "sleep" else 0
-    return lambda: time.monotonic() < end or action in ("await", "obey") and not os.path.exists(argument)
+    return lambda: time.monotonic() < end or action in ("await", "obey", "freeze") and not os.path.exists(argument)
 
 
 def conclude(job, action, argument):
@@ -110,6 +110,8 @@ def conclude(job, action, argument):
 def handle(job, batch=1):
     note_start(job, batch)
     action, argument, _ = script(job)
+    if action == "freeze":
+        os.kill(os.getpid(), signal.SIGSTOP)
     waiting = waits(action, argument)
     while waiting():
         if job.cancelled.wait(0.02):

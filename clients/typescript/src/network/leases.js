@@ -31,8 +31,8 @@ const EXPLANATIONS = {
 /** @typedef {import('./receipts.js').Action} Action */
 /** @typedef {import('./receipts.js').Result} Result */
 /**
- * @typedef {{ id: string, receipt: string, retried: boolean, lengthMs: number, lane: Lane, renewAt: number,
- *   capped: boolean, doubted?: boolean }} Lease
+ * @typedef {{ id: string, receipt: string, retried: boolean, ahead: boolean, lengthMs: number, lane: Lane,
+ *   renewAt: number, capped: boolean, doubted?: boolean }} Lease
  */
 /** @typedef {{ lease: Lease, outcome: Action, giveUpAt: number }} Settled */
 /**
@@ -65,7 +65,7 @@ class Leases {
    * @param {(message: string) => void} log
    * @param {(receipt: string) => void} onLost
    * @param {(receipt: string, endsAt: number) => void} onExtended The time is that of `sharedNow()`.
-   * @param {(receipts: string[]) => void} onDoubt The renewal of these leases has failed.
+   * @param {(receipts: string[]) => void} onDoubt These leases may be gone, until a renewal succeeds.
    */
   constructor(transport, channel, log, onLost, onExtended, onDoubt) {
     this.#transport = transport;
@@ -81,11 +81,12 @@ class Leases {
    * Starts renewing a job's lease.
    *
    * @param {import('./receiver.js').Delivery} delivery
+   * @param {boolean} ahead It was received before it had a slot.
    */
-  hold({ topic, id, receipt, attempts, leaseMs }) {
+  hold({ topic, id, receipt, attempts, leaseMs }, ahead) {
     const lane = this.#laneOf(topic, id);
     const renewAt = performance.now() + leaseMs / 3;
-    const lease = { id, receipt, retried: attempts > 1, lengthMs: leaseMs, lane, renewAt, capped: false };
+    const lease = { id, receipt, retried: attempts > 1, ahead, lengthMs: leaseMs, lane, renewAt, capped: false };
     const older = lane.running.get(id);
     if (older) this.#noteLoss(older, { status: 410, reason: 'redelivered' });
     lane.held.add(lease);
@@ -238,13 +239,23 @@ class Leases {
       if (results.length > 0) {
         backoff.reset();
       } else {
-        // The Broker may have crashed, and a job that is waiting to start mustn't rely on its lease.
-        for (const lease of lane.running.values()) if (!lease.doubted) lease.renewAt = performance.now();
+        this.#confirmLeases(lane);
         await sleep(backoff.nextPauseMs());
       }
       this.#endReport(lane, taken, results);
     }
     lane.reporters -= 1;
+  }
+
+  /**
+   * The Broker may have crashed, and a job that is waiting to start mustn't rely on its lease.
+   *
+   * @param {Lane} lane
+   */
+  #confirmLeases(lane) {
+    const trusted = [...lane.running.values()].filter((lease) => !lease.doubted);
+    for (const lease of trusted) Object.assign(lease, { renewAt: performance.now(), doubted: lease.ahead });
+    this.#onDoubt(trusted.filter((lease) => lease.ahead).map((lease) => lease.receipt));
   }
 
   /**

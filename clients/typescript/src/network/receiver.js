@@ -29,10 +29,22 @@ const LONGEST_SILENCE_MS = 60_000;
  * @property {string | Uint8Array} body Text stays a string, which is cheaper to pass between threads.
  */
 
+/**
+ * What a response of the most urgent Topic says about receiving ahead.
+ *
+ * @typedef {object} Supply
+ * @property {boolean} forbidsAhead
+ * @property {number} backlog The jobs that still wait there, or 0 if the next receive mustn't be ahead.
+ */
+
+/** @type {{ deliveries: Delivery[], supply: Supply }} */
+const NOTHING = { deliveries: [], supply: { forbidsAhead: false, backlog: 0 } };
+
 class Receiver {
   #transport;
   #channel;
   #stopping;
+  #firstTopic;
   #rotation;
   #warnings;
   #backoff = new Backoff();
@@ -51,6 +63,7 @@ class Receiver {
     this.#transport = transport;
     this.#channel = channel;
     this.#stopping = stopping;
+    this.#firstTopic = topics[0];
     this.#rotation = new Rotation(topics);
     this.#warnings = new Warnings(log);
   }
@@ -61,27 +74,29 @@ class Receiver {
    *
    * @param {number} count
    * @param {number} free
+   * @param {boolean} ahead
    */
-  async receive(count, free) {
-    const { topics, waitMs } = this.#rotation.nextTurn(Math.min(count, free));
+  async receive(count, free, ahead) {
+    const { topics, waitMs } = ahead ? this.#rotation.turnAhead() : this.#rotation.nextTurn(Math.min(count, free));
     /** @type {Map<string, unknown>} */
     const errors = new Map();
     const ask = (/** @type {string} */ topic) =>
       this.#ask(topic, waitMs, Math.floor(count / topics.length)).catch((error) => {
         errors.set(topic, error);
-        return [];
+        return NOTHING;
       });
     const answers = await Promise.all(topics.map(ask));
-    const deliveries = answers.flat();
+    const deliveries = answers.flatMap((answer) => answer.deliveries);
     if (deliveries.length > 0 || errors.size === 0) {
       this.#silenceMs = SHORTEST_SILENCE_MS;
       this.#backoff.reset();
     } else {
       await this.#pauseAfter(errors);
     }
-    const empty = topics.filter((_, index) => answers[index]?.length === 0);
+    const empty = topics.filter((_, index) => answers[index]?.deliveries.length === 0);
     this.#rotation.record(empty, deliveries.length > 0);
-    return deliveries;
+    const { supply } = answers.find((_, index) => topics[index] === this.#firstTopic) ?? NOTHING;
+    return { deliveries, supply: this.#rotation.firstIsNext ? supply : { ...supply, backlog: 0 } };
   }
 
   /** @param {Map<string, unknown>} errors */
@@ -109,8 +124,17 @@ class Receiver {
     }
     const deliveries = this.#transport.decoding(() => decode(topic, response));
     this.#workingTopics.add(topic);
-    return deliveries;
+    return deliveries.length > 0 ? { deliveries, supply: decodeSupply(response) } : NOTHING;
   }
+}
+
+/**
+ * @param {Response} response
+ * @returns {Supply}
+ */
+function decodeSupply({ headers }) {
+  if (!('x-rustqueue-receive-ahead' in headers)) return { forbidsAhead: true, backlog: 0 };
+  return { forbidsAhead: false, backlog: Number(headers['x-rustqueue-waiting']) || 0 };
 }
 
 /**
@@ -162,4 +186,4 @@ function decodeSingle(topic, response) {
   };
 }
 
-module.exports = { Receiver };
+module.exports = { NOTHING, Receiver };

@@ -47,6 +47,17 @@ class Rotation {
     return { topics: this.#unasked.splice(0, width), waitMs: 0 };
   }
 
+  /** Whether the next round starts at the most urgent Topic. */
+  get firstIsNext() {
+    return this.#topics.length === 1 || (this.#rounds + 1) % FAIR_ROUND !== 0;
+  }
+
+  /** A round of only the most urgent Topic. It doesn't wait, because new jobs should go to an idle worker. */
+  turnAhead() {
+    this.#rounds += 1;
+    return { topics: this.#topics.slice(0, 1), waitMs: 0 };
+  }
+
   /**
    * @param {string[]} empty
    * @param {boolean} hadJobs

@@ -4,12 +4,14 @@
 const { writeSync } = require('node:fs');
 const { parentPort, workerData } = require('node:worker_threads');
 
+const { PATIENCE_MS } = require('../ahead.js');
 const { QueueError } = require('../errors.js');
+const { GIVE_BACK } = require('../outcomes.js');
 const { STUCK_MS } = require('../settings.js');
 const { Transport } = require('../transport.js');
 const { LONGEST_TIMER_MS, sharedNow } = require('../waiting.js');
 const { Leases } = require('./leases.js');
-const { Receiver } = require('./receiver.js');
+const { NOTHING, Receiver } = require('./receiver.js');
 
 // With more unacknowledged outcomes than this and one for each slot, receiving pauses.
 const OUTCOME_BACKLOG = 1000;
@@ -26,13 +28,14 @@ const OUTCOME_BACKLOG = 1000;
 /** @typedef {[receipt: string, outcome: import('./receipts.js').Action][]} Outcomes */
 
 /**
- * @typedef {{ kind: 'receive', count: number, free: number, outcomes: Outcomes }
+ * @typedef {{ kind: 'receive', count: number, free: number, ahead: boolean, outcomes: Outcomes }
  *   | { kind: 'settle', outcomes: Outcomes }
  *   | { kind: 'confirm' | 'heartbeat' | 'stop' | 'flush' | 'close' }} Command
  */
 
 /**
- * @typedef {{ kind: 'received', deliveries: import('./receiver.js').Delivery[], at: number }
+ * @typedef {{ kind: 'received', deliveries: import('./receiver.js').Delivery[],
+ *     supply: import('./receiver.js').Supply, claims: Uint8Array | undefined, at: number }
  *   | { kind: 'refused', message: string, status: number | undefined, code: string }
  *   | { kind: 'lost', receipt: string }
  *   | { kind: 'extended', receipt: string, endsAt: number }
@@ -62,17 +65,35 @@ const watchdog = setTimeout(onBlockedLoop, Math.min(timeoutMs + STUCK_MS, LONGES
 /**
  * @param {number} count
  * @param {number} free
+ * @param {boolean} ahead
  */
-async function receive(count, free) {
+async function receive(count, free, ahead) {
   await leases.reported(OUTCOME_BACKLOG + capacity, stopping.signal);
   try {
-    const deliveries = stopping.signal.aborted ? [] : await receiver.receive(count, free);
-    for (const delivery of deliveries) leases.hold(delivery);
-    report({ kind: 'received', deliveries, at: sharedNow() });
+    const { deliveries, supply } = stopping.signal.aborted ? NOTHING : await receiver.receive(count, free, ahead);
+    for (const delivery of deliveries) leases.hold(delivery, ahead);
+    const claims = ahead ? giveBackLater(deliveries.map(({ receipt }) => receipt)) : undefined;
+    report({ kind: 'received', deliveries, supply, claims, at: sharedNow() });
   } catch (error) {
     if (!(error instanceof QueueError)) throw error;
     report({ kind: 'refused', message: error.message, status: error.status, code: error.code });
   }
+}
+
+/**
+ * Gives back the jobs that haven't started in time, even if a handler blocks the main thread. Returns a byte for each job,
+ * and the thread that sets it first decides.
+ *
+ * @param {string[]} receipts
+ */
+function giveBackLater(receipts) {
+  const claims = new Uint8Array(new SharedArrayBuffer(receipts.length));
+  setTimeout(() => {
+    for (const [index, receipt] of receipts.entries()) {
+      if (Atomics.exchange(claims, index, 1) === 0) leases.settle(receipt, GIVE_BACK);
+    }
+  }, PATIENCE_MS);
+  return claims;
 }
 
 // An endless loop in a handler also stops the timers that would time it out, and the logger.
@@ -90,7 +111,7 @@ port.on('message', async (/** @type {Command} */ command) => {
     case 'receive':
     case 'settle':
       for (const [receipt, outcome] of command.outcomes) leases.settle(receipt, outcome);
-      if (command.kind === 'receive') await receive(command.count, command.free);
+      if (command.kind === 'receive') await receive(command.count, command.free, command.ahead);
       break;
     case 'confirm':
       await leases.confirmRetried();

@@ -93,8 +93,11 @@ func handle(ctx context.Context, job *rustqueue.Job, batch int) error {
 	})
 	action, argument, _ := script(job)
 	seconds, _ := strconv.ParseFloat(argument, 64)
+	if action == "freeze" {
+		_ = syscall.Kill(os.Getpid(), syscall.SIGSTOP)
+	}
 	end := time.Now().Add(duration(seconds))
-	for action == "sleep" && time.Now().Before(end) || (action == "await" || action == "obey") && !exists(argument) {
+	for action == "sleep" && time.Now().Before(end) || (action == "await" || action == "obey" || action == "freeze") && !exists(argument) {
 		select {
 		case <-ctx.Done():
 			note("cancelled", job, fields{})
