@@ -53,14 +53,19 @@ CASES = {
 }
 
 
-def build_loads() -> dict[str, list[str]]:
-    """Returns each language's command. Python and Node choose their library when they start, and Go has one program for each."""
+def unpack_released() -> None:
+    """Puts the last release's libraries into RELEASED, with a go.mod that builds the loads against them."""
     shutil.rmtree(RELEASED, ignore_errors=True)
     RELEASED.mkdir(parents=True)
     release = (ROOT / "tests/previous_release.txt").read_text().strip()
     subprocess.run(["tar", "-x", "-C", RELEASED], input=subprocess.check_output(["git", "archive", release + ":clients"], cwd=ROOT), check=True)
     (RELEASED / "go.mod").write_text((LOADS / "go/go.mod").read_text().replace("../../../../clients", str(RELEASED)))
     shutil.copy(LOADS / "go/go.sum", RELEASED)
+
+
+def build_loads() -> dict[str, list[str]]:
+    """Returns each language's command. Python and Node choose their library when they start, and Go has one program for each."""
+    unpack_released()
     run.go("loads/go", "build", "-o", str(run.OUT / "go-load"))
     run.go("loads/go", "build", "-o", str(run.OUT / "go-load-released"), "-tags=released", f"-modfile={RELEASED}/go.mod")
     return {"python": [str(modules.environment(run.OUT / "loads-venv", LOADS / "requirements.txt") / "python"), "-B", str(LOADS / "load.py")],
