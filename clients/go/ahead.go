@@ -65,7 +65,7 @@ func (a *ahead) end(call *heldJob, now time.Time) {
 	delete(a.began, call)
 }
 
-// count returns how many jobs to ask for now, or 0 if the worker should ask only for its free slots.
+// count returns how many jobs to ask for, or 0 if the worker should ask only for its free slots.
 func (a *ahead) count(free int, now time.Time) int {
 	a.mu.Lock()
 	defer a.mu.Unlock()

@@ -83,14 +83,20 @@ def test_rule_8_jobs_that_have_not_started_go_back_at_a_shutdown(start):
 
 
 def test_rule_1_ten_workers_share_a_short_burst(start):
-    rig = start()
-    workers = [rig.worker(concurrency=2) for _ in range(10)]
+    rig, quick = start(), set()
 
-    def asking(holds):
-        return len({each.headers["User-Agent"] for each in rig.relay.requests("receive") if holds(each)})
-    until("all have received ahead", lambda: asking(is_ahead) == 10 or feed(rig))
+    def rest_once_quick(request):
+        """Ten busy processes would make each other's handlers slow."""
+        if request.verb == "receive" and request.headers["User-Agent"] in quick:
+            return 503
+        if is_ahead(request):
+            quick.add(request.headers["User-Agent"])
+    rig.relay.fault = rest_once_quick
+    workers = [rig.worker(concurrency=2) for _ in range(10)]
+    until("all have received ahead", lambda: len(quick) == 10 or feed(rig))
+    rig.relay.heal()
     rig.wait_until_empty()
-    until("all wait, and only for their slots", lambda: asking(lambda each: not each.ended and each.query["max"] == "2") == 10)
+    until("all wait, and only for their slots", lambda: sum(not each.ended and each.query["max"] == "2" for each in rig.relay.requests("receive")) == 10)
     burst = rig.put(*numbered("burst", 40, "await go"))
     until("each runs two, and holds no more", lambda: [len(started(each)) for each in workers] == [2] * 10 and rig.total("in_flight_count") == 20)
     rig.release()

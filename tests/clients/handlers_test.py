@@ -47,7 +47,7 @@ def test_rule_1_jobs_that_finish_together_share_a_request(start):
 
 def test_rule_2_the_first_topic_is_preferred_and_no_other_starves(start):
     topics = ["urgent", "normal", "bulk"]
-    rig = start(proxy=False, topics=topics)
+    rig = start(proxy=False, topics=topics, deliveries=4)  # Nothing is received ahead, so a round is one job.
     for topic in topics:
         rig.put(*numbered(topic, 60), topic=topic)
     worker = rig.worker(topics=topics, concurrency=1)

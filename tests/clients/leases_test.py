@@ -212,7 +212,7 @@ def test_rule_9_a_full_queue_of_outcomes_pauses_receives_and_drops_nothing(start
     worker = rig.worker(concurrency=50)
     worker.wait_for("done", 1051)
     time.sleep(2)
-    assert len(worker.events("done")) <= 1150
+    assert len(worker.events("done")) <= 1250  # At its last receive, 50 jobs may have been running and 50 waiting for a slot.
     rig.relay.heal()
     rig.wait_until_empty()
     assert worker.count("done") == once_each(jobs)

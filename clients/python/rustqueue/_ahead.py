@@ -61,7 +61,7 @@ class Ahead:
         self._ended_at = now
 
     def count(self, free: int, now: float) -> int:
-        """Returns how many jobs to ask for now, or 0 if the worker should ask only for its free slots."""
+        """Returns how many jobs to ask for, or 0 if the worker should ask only for its free slots."""
         if self._pause or self._pace >= HORIZON or now - self._ended_at > PATIENCE:
             return 0
         calls = min(int(self._moving * HORIZON / max(self._pace, 1e-6)), self._most // self._size)

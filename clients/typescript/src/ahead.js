@@ -73,7 +73,7 @@ class Ahead {
   }
 
   /**
-   * Returns how many jobs to ask for now, or 0 if the worker should ask only for its free slots.
+   * Returns how many jobs to ask for, or 0 if the worker should ask only for its free slots.
    *
    * @param {number} free
    * @param {number} now
