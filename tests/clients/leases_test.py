@@ -205,14 +205,16 @@ def test_rule_9_a_lost_response_is_no_reason_to_warn_of_a_repeat(start):
     assert worker.count("done") == {"quick": 1} and "lost its lease" not in worker.warnings()
 
 
-def test_rule_9_a_full_queue_of_outcomes_pauses_receives_and_drops_nothing(start):
-    rig = start(message_timeout_ms=300_000)
+@pytest.mark.parametrize("deliveries, least, most", [(4, 1051, 1150), (15, 500, 1250)], ids=["plain", "ahead"])
+def test_rule_9_a_full_queue_of_outcomes_pauses_receives_and_drops_nothing(start, deliveries, least, most):
+    """A worker that receives ahead may hold 100 more jobs. It may also give them back, and those outcomes fill the queue too."""
+    rig = start(deliveries=deliveries, message_timeout_ms=300_000)
     rig.relay.fault = lambda request: 503 if request.verb == "finish" else None
     jobs = rig.put(*numbered("job", 1500))
     worker = rig.worker(concurrency=50)
-    worker.wait_for("done", 1051)
+    worker.wait_for("done", least)
     time.sleep(2)
-    assert len(worker.events("done")) <= 1250  # At its last receive, 50 jobs may have been running and 50 waiting for a slot.
+    assert len(worker.events("done")) <= most
     rig.relay.heal()
     rig.wait_until_empty()
     assert worker.count("done") == once_each(jobs)
