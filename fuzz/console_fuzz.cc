@@ -29,7 +29,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   check_json(console::clients_json("t", "c", 0, 60, answers).json);
 
   const admin::Reply reply{.broker = "a:1", .outcome = admin::Outcome::done, .status = 200, .body = Slice::copy_of(text)};
-  const std::vector<console::BrokerLetters> letters(2, console::read_letters(reply));
+  const std::vector<console::BrokerLetters> letters(2, console::read_letters(reply, {}));
   check_json(console::letters_json({.limit = 3, .errors = true}, letters).json);
   if (const auto query = console::read_letter_query(text_of(text))) RQ_CHECK(query->limit > 0);
 

@@ -93,6 +93,7 @@ void Broker::Impl::route(Now at) {
       statsd.on_stats(done, at);
     } else {
       scheduler.add_ticks(done.topics);
+      pulls.add_workers(done.topics, at);
       api.on_done(done);
     }
   }

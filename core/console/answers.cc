@@ -39,10 +39,12 @@ Asked read_manage(std::string_view method, std::string_view name) {
                                                                   {"dead-letters", ManageRoute::letters},
                                                                   {"dead-letters/progress", ManageRoute::letters_progress},
                                                                   {"dead-letters/preview", ManageRoute::letters_preview},
-                                                                  {"dead-letters/apply", ManageRoute::letters_apply}};
+                                                                  {"dead-letters/apply", ManageRoute::letters_apply},
+                                                                  {"blocked-keys", ManageRoute::blocked_keys}};
   for (const auto& [known, route] : kRoutes) {
     if (name != known) continue;
-    const bool reads = route == ManageRoute::letters || route == ManageRoute::letters_progress;
+    const bool reads =
+        route == ManageRoute::letters || route == ManageRoute::letters_progress || route == ManageRoute::blocked_keys;
     if (reads && method != "GET" && method != "HEAD") return refused_method();
     if (!reads && method != "POST") {
       Asked out = refused(405, "E_METHOD", "this address is used with POST");

@@ -12,7 +12,17 @@
 
 namespace rq::console {
 
-enum class ManageRoute : std::uint8_t { unlock, lock, preview, apply, letters, letters_progress, letters_preview, letters_apply };
+enum class ManageRoute : std::uint8_t {
+  unlock,
+  lock,
+  preview,
+  apply,
+  letters,
+  letters_progress,
+  letters_preview,
+  letters_apply,
+  blocked_keys
+};
 
 struct Asked {
   enum class What : std::uint8_t { snapshot, clients, find, management, manage, health, readiness, metrics, file, refused };

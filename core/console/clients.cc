@@ -53,26 +53,38 @@ std::string_view reason_with_nsq(const Owner& owner, const diagnosis::NsqFlow& f
   return owner.any_room ? "flowing" : "clients_busy";
 }
 
-std::string_view reason_with_http(const Owner& owner, const diagnosis::HttpFlow& flow, const wire::HttpWorkers& workers) {
+// Empty if the workers that hold jobs give no cause for a word.
+std::string_view state_of_workers(const diagnosis::Flow& flow) {
+  const diagnosis::Leases leases(flow);
+  if (leases.silent_jobs > 0) return "worker_silent";
+  if (leases.pace != wire::Pace::usual) return leases.pace == wire::Pace::hung ? "worker_hung" : "worker_slow";
+  return leases.are_first() ? "first_jobs" : "";
+}
+
+std::string_view reason_with_http(const Owner& owner, const diagnosis::HttpFlow& flow, std::string_view workers) {
   // Workers whose slots are all stuck ask no Broker, so their address is not the cause.
   if (flow.is_left_out(owner.share()) && !flow.holds_long()) return "no_clients";
   if (owner.counts.blocked_by_ack_window) return "ack_window";
   if (flow.holds_nothing()) return "workers_idle";
-  if (flow.has_paused()) return "leases_held";
-  if (workers.has_silent()) return "worker_silent";
+  if (!workers.empty()) return workers;
   return owner.any_room ? "flowing" : "clients_busy";
 }
 
 // Why messages wait on this Broker.
-std::string_view reason_of(const Owner& owner, const diagnosis::Flow& flow, const wire::HttpWorkers& workers) {
+std::string_view reason_of(const Owner& owner, const diagnosis::Flow& flow, std::string_view workers) {
   if (!owner.error.empty()) return "unknown";
   if (flow.verdict().fault == Fault::timing_out && owner.in_flight > 0 && owner.counts.timeouts_since_finish > 0)
     return "timing_out";
   if (flow.verdict().fault == Fault::expiring && owner.in_flight + owner.waiting > 0) return "leases_expire";
+  if (flow.verdict().fault == Fault::crashing && owner.in_flight + owner.waiting > 0) return "workers_crash";
   if (owner.waiting + owner.in_flight + owner.deferred == 0) return "empty";
+  if (owner.waiting == 0 && owner.counts.oldest_lease_seconds && !workers.empty()) return workers;
   if (owner.waiting == 0 && (owner.in_flight > 0 || flow.flows())) return "flowing";
   if (owner.waiting == 0) return owner.counts.requeues_since_finish > 0 ? "retrying" : "only_deferred";
   if (owner.paused) return owner.topic_paused ? "topic_paused" : "channel_paused";
+  if (owner.counts.limited_by == wire::kLimitedByKeys && owner.counts.blocked_keys > 0) return "key_blocked";
+  const bool lacks_slots = owner.counts.limited_by == wire::kLimitedByRunning || owner.counts.limited_by == wire::kLimitedByKeys;
+  if (lacks_slots && workers.starts_with("worker_")) return workers;
   if (const std::string& limit = owner.counts.limited_by; !limit.empty())
     return limit == wire::kLimitedByRate      ? "limited_by_rate"
            : limit == wire::kLimitedByKeyRate ? "limited_by_rate_per_key"
@@ -83,7 +95,7 @@ std::string_view reason_of(const Owner& owner, const diagnosis::Flow& flow, cons
 }
 
 std::optional<Owner> read_owner(const StatsAnswer& answer, std::string_view topic_name, std::string_view channel_name,
-                                std::vector<Client>& clients) {
+                                std::vector<Client>& clients, wire::HttpWorkers& workers) {
   Owner owner;
   owner.broker = answer.broker;
   owner.error = answer.error;
@@ -104,9 +116,11 @@ std::optional<Owner> read_owner(const StatsAnswer& answer, std::string_view topi
       owner.paused = channel.paused || topic.paused;
       owner.topic_paused = topic.paused;
       owner.counts = counts_of(channel);
+      workers.add(answer.broker, channel);
       for (wire::StatsClient& client : channel.clients) {
-        if (!client.is_http()) ++owner.connections;
         owner.any_room = owner.any_room || client.ready_count > client.in_flight_count;
+        if (client.is_http()) continue;
+        ++owner.connections;
         clients.push_back({std::move(client), answer.broker});
       }
       return owner;
@@ -127,6 +141,8 @@ std::string_view reason_of_all(const std::vector<Owner>& owners, const diagnosis
   switch (flow.verdict().fault) {
     case Fault::dying:
       return "dying";
+    case Fault::crashing:
+      return "workers_crash";
     case Fault::expiring:
       if (some("leases_expire")) return "leases_expire";
       break;
@@ -145,13 +161,6 @@ std::string_view reason_of_all(const std::vector<Owner>& owners, const diagnosis
   if (std::ranges::any_of(owners, left_out)) return "owner_unready";
   const auto backlog_of = [](const Owner& owner) { return std::tuple(owner.waiting, owner.in_flight, owner.deferred); };
   return std::ranges::max_element(owners, {}, backlog_of)->why;
-}
-
-// Moves the rows of HTTP workers out of `clients`, which leaves the connections.
-void take_http_rows(std::vector<Client>& clients, wire::HttpWorkers& workers) {
-  for (const Client& row : clients)
-    if (row.is_http()) workers.add(row.broker, row);
-  std::erase_if(clients, [](const Client& row) { return row.is_http(); });
 }
 
 void keep_busiest(std::vector<Client>& clients) {
@@ -191,7 +200,8 @@ void put_http_workers(JsonWriter& json, const wire::HttpWorkers& workers) {
         .key("in_flight")
         .value(worker.jobs)
         .key("state")
-        .value(workers.state_of(worker));
+        .value(name_of(worker.state));
+    json.key("heard_at_ms").or_null(worker.heard_at_ms);
     json.key("held_since_ms")
         .or_null(worker.held_since_s ? std::optional(*worker.held_since_s * 1'000) : std::nullopt)
         .end_object();
@@ -217,19 +227,19 @@ ClientsText clients_json(std::string_view topic, std::string_view channel, std::
                          const std::vector<StatsAnswer>& answers) {
   std::vector<Owner> owners;
   std::vector<Client> clients;
-  wire::HttpWorkers workers;
+  wire::HttpWorkers workers(grace_seconds);
   Owner all;
   for (const StatsAnswer& answer : answers) {
-    auto owner = read_owner(answer, topic, channel, clients);
-    take_http_rows(clients, workers);
+    auto owner = read_owner(answer, topic, channel, clients, workers);
     keep_busiest(clients);
     if (owner) owners.push_back(std::move(*owner));
   }
   std::vector<diagnosis::Share> shares;
   for (const Owner& owner : owners) shares.push_back(owner.share());
   const auto flow = diagnosis::Flow::of(shares, grace_seconds);
+  const std::string_view of_workers = state_of_workers(*flow);
   for (Owner& owner : owners) {
-    owner.why = reason_of(owner, *flow, workers);
+    owner.why = reason_of(owner, *flow, of_workers);
     all.waiting += owner.waiting;
     all.in_flight += owner.in_flight;
     all.deferred += owner.deferred;
@@ -256,6 +266,7 @@ ClientsText clients_json(std::string_view topic, std::string_view channel, std::
   std::vector<Owner> responding;
   std::ranges::copy_if(owners, std::back_inserter(responding), &std::string::empty, &Owner::error);
   json.key("why_on_responding").value(reason_of_all(responding, *flow));
+  json.key("job_ms").or_null(workers.job_times().usual_ms()).key("longest_job_ms").or_null(workers.job_times().longest_ms());
   put_http_workers(json.key("connections").value(all.connections), workers);
   json.key("owners").begin_array();
   for (const Owner& owner : owners) put_owner(json, owner, workers);

@@ -8,6 +8,7 @@
 
 #include "core/base/audit_event.h"
 #include "core/base/check.h"
+#include "core/base/hex.h"
 #include "core/base/json_reader.h"
 #include "core/http/query.h"
 #include "core/wire/message_ids.h"
@@ -16,16 +17,20 @@ namespace rq::console {
 namespace {
 
 // Records a Broker's reply in its part. True if the Broker has more letters up to its tail, and can go on.
-bool take_transfer(LetterChange::Part& part, const admin::Reply& reply, bool discards) {
+bool take_transfer(LetterChange::Part& part, const admin::Reply& reply, LetterChange::Action action) {
   if (reply.code() == "E_MESSAGE_NOT_FOUND") return false;  // Somebody else was faster.
   if (!reply.done()) {
     part.error = reply.failure();
     part.in_doubt = reply.outcome == admin::Outcome::unknown || reply.status >= 500;
     return false;
   }
+  if (action == LetterChange::Action::retry_now) {
+    part.done = 1;
+    return false;
+  }
   std::uint64_t count = 0, remaining = 0;
   JsonObject document;
-  document.add(discards ? "purged" : "moved", count);
+  document.add(action == LetterChange::Action::discard ? "purged" : "moved", count);
   document.add("remaining", remaining);
   document.add("stopped", part.error, JsonObject::Need::optional);
   if (read_json(reply.body.bytes(), document)) {
@@ -38,9 +43,38 @@ bool take_transfer(LetterChange::Part& part, const admin::Reply& reply, bool dis
   return remaining > 0 && part.error.empty();
 }
 
+// I4. False if the Broker has listed nothing.
+bool take_matches(LetterChange::Part& part, const admin::Reply& reply, const LetterQuery& filter) {
+  const BrokerLetters from = read_letters(reply, filter);
+  part.error = from.detail;
+  if (!from.page) return false;
+  if (from.page->next && from.page->next <= part.next) {
+    part.error = "it makes no progress";
+    return false;
+  }
+  part.next = from.page->next;
+  for (const Letter& letter : from.page->letters)
+    if (const std::optional<std::uint64_t> id = parse_hex16(letter.id)) part.ids.push_back(*id);
+  return true;
+}
+
+std::string change_target(const LetterChange& change, const LetterChange::Part& part) {
+  using Action = LetterChange::Action;
+  const std::string names =
+      fmt::format("?topic={}&channel={}", http::percent_encode(change.topic), http::percent_encode(change.channel));
+  const std::string ids = "&id=" + wire::ids_text(part.ids);
+  if (change.releases_key())
+    return fmt::format("{}/{}{}{}", kKeysPath, change.kind == Action::skip ? "skip" : "retry", names, ids);
+  const std::string route = fmt::format("{}/{}", kLettersPath, change.kind == Action::discard ? "purge" : "redrive");
+  if (!part.ids.empty()) return route + "-ids" + names + ids;
+  RQ_CHECK(!change.filter && !part.tail.empty());  // Without either, a Broker would take everything.
+  const std::string limit = change.kind == Action::retry ? fmt::format("&limit={}", LetterChanges::kLettersPerRequest) : "";
+  return route + names + "&tail=" + part.tail + limit;
+}
+
 }  // namespace
 
-std::uint64_t LetterChange::sum(std::uint64_t Part::*count) const {
+std::uint64_t LetterChange::sum(std::uint64_t Part::* count) const {
   std::uint64_t out = 0;
   for (const Part& part : parts) out += part.*count;
   return out;
@@ -76,7 +110,7 @@ const LetterChange& LetterChanges::start(LetterChange change, const BrokerAccess
   LetterChange& started = changes_.emplace_back(std::move(change));
   log("started", fmt::format("jobs={}", started.sum(&LetterChange::Part::total)));
   for (LetterChange::Part& part : started.parts) {
-    RQ_CHECK(started.all ? !part.tail.empty() : !part.ids.empty());  // Without either, a Broker would take everything.
+    RQ_CHECK(started.all ? !part.tail.empty() && part.ids.empty() : !part.ids.empty());
     part.running = true;
     send(part, access);
   }
@@ -85,21 +119,29 @@ const LetterChange& LetterChanges::start(LetterChange change, const BrokerAccess
 
 void LetterChanges::send(const LetterChange::Part& part, const BrokerAccess& access) {
   const LetterChange& change = changes_.back();
-  std::string target =
-      fmt::format("{}/{}{}?topic={}&channel={}", kLettersPath, change.discards ? "purge" : "redrive", change.all ? "" : "-ids",
-                  http::percent_encode(change.topic), http::percent_encode(change.channel));
-  target += change.all ? "&tail=" + part.tail : "&id=" + wire::ids_text(part.ids);
-  if (change.all && !change.discards) target += fmt::format("&limit={}", kLettersPerRequest);
-  client_.start(
-      {.method = "POST", .target = std::move(target), .token = access.token, .idempotent = true, .timeout_ns = kRequestNs},
-      access.broker(part.broker));
+  const bool lists = change.filter && part.ids.empty();
+  client_.start({.method = lists ? "GET" : "POST",
+                 .target = lists ? change.filter->target(part.next.value()) + "&tail=" + part.tail : change_target(change, part),
+                 .token = access.token,
+                 .idempotent = true,
+                 .response_bytes_max = 1 << 20,
+                 .timeout_ns = kRequestNs},
+                access.broker(part.broker));
 }
 
 void LetterChanges::on_reply(const admin::Reply& reply, const BrokerAccess& access) {
   LetterChange& change = changes_.back();
   LetterChange::Part& part = *std::ranges::find(change.parts, reply.broker, &LetterChange::Part::broker);
   RQ_CHECK(part.running);
-  part.running = take_transfer(part, reply, change.discards);
+  if (change.filter && part.ids.empty()) {
+    part.running = take_matches(part, reply, *change.filter) && (!part.ids.empty() || part.next);
+  } else {
+    part.running = take_transfer(part, reply, change.kind);
+    if (change.filter && !part.running) {
+      part.ids.clear();
+      part.running = part.error.empty() && part.next;
+    }
+  }
   if (part.running) send(part, access);
   if (!change.running()) log_results();
 }
@@ -127,7 +169,10 @@ void LetterChanges::log(std::string_view phase, std::string_view more) const {
   for (const LetterChange::Part& part : change.parts) ids.insert(ids.end(), part.ids.begin(), part.ids.end());
   log_.log(io::Level::info, kChangeEvent,
            fmt::format("action={} {} ids={}{} change={} phase={} {}", change.action(),
-                       audit_fields(change.person, change.topic, change.channel), change.all ? "all" : wire::ids_text(ids),
+                       audit_fields(change.person, change.topic, change.channel),
+                       change.filter ? "matching"
+                       : change.all  ? "all"
+                                     : wire::ids_text(ids),
                        change.job_ids.empty() ? "" : " job_ids=" + wire::ids_text(change.job_ids), change.id, phase, more));
 }
 

@@ -1,15 +1,18 @@
-// Retries or discards dead letters on their Brokers, and remembers how the latest changes went.
+// Retries or discards dead letters on their Brokers, or releases a blocked key, and remembers how the latest changes went.
 //
 //  I1 One change runs at a time. Its Brokers work side by side, and one that fails does not stop the others.
 //  I2 Nothing is stored, because every request is safe to repeat or to leave out: a dead letter's own id works once, and a tail
 //     covers no later failure. After a crash, the letters that were not handled are still listed.
 //  I3 A change is logged before its first request leaves, so a crash cannot hide it, and again with its results.
+//  I4 With a filter, each Broker lists the matching letters up to its tail page by page, and those are changed by their ids.
 #pragma once
 
 #include <cstdint>
 #include <deque>
+#include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "core/admin/broker_client.h"
@@ -29,16 +32,23 @@ struct LetterChange {
     std::string error{};    // why it has stopped early
     bool in_doubt = false;  // The Broker may have done more than `done`.
     bool running = false;
+    std::optional<std::uint64_t> next = 1;  // I4: the position of the next page; `ids` are those of the current one
   };
+  enum class Action : std::uint8_t { retry, discard, retry_now, skip };  // The last two are for a job that blocks its key.
+  static constexpr std::string_view kActions[] = {"retry", "discard", "retry_now", "skip"};
+
   std::string id{};
-  bool discards = false, all = false;
+  Action kind = Action::retry;
+  bool all = false;
   std::string topic{}, channel{};
   std::vector<Part> parts{};
   manage::Person person{};
   std::vector<std::uint64_t> job_ids{};  // what the page has shown for the chosen dead letters. Only the log uses them.
+  std::optional<LetterQuery> filter{};   // of all
 
-  std::string_view action() const { return discards ? "discard" : "retry"; }
-  std::uint64_t sum(std::uint64_t Part::*count) const;
+  std::string_view action() const { return kActions[std::to_underlying(kind)]; }
+  bool releases_key() const { return kind == Action::retry_now || kind == Action::skip; }
+  std::uint64_t sum(std::uint64_t Part::* count) const;
   bool running() const;
 };
 void put_change(JsonWriter& json, const LetterChange& change);

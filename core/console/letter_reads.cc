@@ -37,7 +37,7 @@ void LetterReads::ask(Open& open, const std::string& broker, std::uint64_t from,
                  .token = access.token,
                  .response_bytes_max = 1 << 20,
                  .connect_ns = kConnectNs,
-                 .timeout_ns = kRequestNs},
+                 .timeout_ns = open.read.query.counts || open.read.query.reads_errors() ? kSearchNs : kRequestNs},
                 access.broker(broker));
 }
 
@@ -45,8 +45,9 @@ void LetterReads::on_reply(const admin::Reply& reply, const BrokerAccess& access
   Open& open = open_.at(reply.tag);
   --open.awaited;
   BrokerLetters& from = *std::ranges::find(open.read.brokers, reply.broker, &BrokerLetters::broker);
-  from = read_letters(reply);
-  if (!from.page || !from.page->letters.empty() || !from.page->next) return;
+  const LetterQuery& query = open.read.query;
+  from = read_letters(reply, query);
+  if (!from.page || !from.page->letters.empty() || !from.page->next || query.counts) return;
   if (open.pages[reply.broker] < kPagesMax) return ask(open, reply.broker, *from.page->next, access);
   from = {.broker = reply.broker, .reason = "failed", .detail = "it has too many expired dead letters"};
 }

@@ -1,8 +1,8 @@
-// Asks every Broker for one page of a Channel's dead letters.
+// Asks every Broker for one page of a Channel's dead letters, or for its blocked keys.
 //
 //  I1 At most kReadsMax run at a time; one more is refused.
-//  I2 A page that goes on has at least one row, which the merge needs as its bound. A Broker that has only skipped expired
-//     letters is asked again from where it stopped, at most kPagesMax times.
+//  I2 A page that goes on has at least one row, which the merge needs as its bound. A Broker that has only skipped letters
+//     is asked again from where it stopped, at most kPagesMax times. A count stands for the letters that it has covered.
 #pragma once
 
 #include <cstdint>
@@ -29,7 +29,7 @@ class LetterReads {
  public:
   static constexpr std::size_t kReadsMax = 16;
   static constexpr std::uint64_t kPagesMax = 64;
-  static constexpr std::int64_t kConnectNs = 500 * kMillisecond, kRequestNs = 3 * kSecond;
+  static constexpr std::int64_t kConnectNs = 500 * kMillisecond, kRequestNs = 3 * kSecond, kSearchNs = 20 * kSecond;
 
   explicit LetterReads(io::Host& host);
 

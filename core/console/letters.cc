@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "core/base/hex.h"
+#include "core/console/blocked_keys.h"
 #include "core/http/query.h"
 #include "core/nsq/names.h"
 #include "core/wire/message_ids.h"
@@ -36,8 +37,14 @@ bool shares_node_id(const std::vector<BrokerLetters>& brokers) {
                              [&](const BrokerLetters& from) { return from.page && !nodes.insert(from.page->node_id).second; });
 }
 
-LetterChange::Part part_of(const BrokerLetters& from, const std::vector<std::uint64_t>& ids) {
+LetterChange::Part part_of(const BrokerLetters& from, const std::vector<std::uint64_t>& ids,
+                           const std::optional<LettersShown>& shown) {
   const LetterPage& page = *from.page;
+  if (shown) {
+    const LettersShown::Share* share = shown->find(from.broker);
+    if (share == nullptr) return {};
+    return {.broker = from.broker, .tail = share->tail, .total = std::min(share->count, page.depth)};
+  }
   if (ids.empty()) return {.broker = from.broker, .tail = wire::tail_text(page.tail, page.start_id), .total = page.depth};
   LetterChange::Part part{.broker = from.broker, .ids = ids};
   std::erase_if(part.ids, [&](std::uint64_t id) { return wire::node_of(id) != page.node_id; });
@@ -45,9 +52,24 @@ LetterChange::Part part_of(const BrokerLetters& from, const std::vector<std::uin
   return part;
 }
 
+// The filter of the list to which a preview refers. A value of the wrong type makes it invalid, because it must not widen it.
+std::expected<LetterQuery, manage::Refusal> filter_of(const kube::Json& body, const LetterQuery& names) {
+  LetterQuery filter{.topic = names.topic, .channel = names.channel, .limit = wire::kIdsMax};
+  for (const auto& [key, text] : {std::pair("id", &filter.id), {"error", &filter.error}, {"group", &filter.group}}) {
+    const kube::Json* value = kube::find(body, {key});
+    if (value != nullptr && !value->is_string() && !value->is_null())
+      return std::unexpected(manage::Refusal{422, "E_BAD_BODY", fmt::format("{} has to be a text", key)});
+    *text = kube::text_at(body, {key});
+  }
+  if (const kube::Json* since = kube::find(body, {"since_ms"}); since != nullptr && !since->is_null())
+    filter.since_ms = static_cast<std::uint64_t>(kube::number_at(*since, {}).value_or(-1));
+  if (std::optional<manage::Refusal> refusal = check_filter(filter)) return std::unexpected(std::move(*refusal));
+  return filter;
+}
+
 // What has to be typed to confirm a change; empty if nothing has.
 std::string confirmation_of(const LetterChange& change) {
-  return change.all && change.discards ? change.topic + "/" + change.channel : "";
+  return change.all && change.kind == LetterChange::Action::discard ? change.topic + "/" + change.channel : "";
 }
 
 http::Response change_response(int status, const LetterChange* change) {
@@ -70,7 +92,7 @@ Letters::Letters(io::Host& host, const Guard& guard, const std::string& seed)
 
 std::optional<http::Response> Letters::ask(std::uint64_t id, ManageRoute route, const Incoming& incoming,
                                            const BrokerAccess& access, Now now) {
-  if (route == ManageRoute::letters || route == ManageRoute::letters_progress) return get(id, route, incoming, access, now);
+  if (route != ManageRoute::letters_preview && route != ManageRoute::letters_apply) return get(id, route, incoming, access, now);
   auto body = json_body(incoming);
   if (!body) return std::move(body.error());
   auto caller = guard_.admit(incoming, now);
@@ -89,7 +111,10 @@ std::optional<http::Response> Letters::get(std::uint64_t id, ManageRoute route, 
   auto query = read_letter_query(target.substr(std::min(target.find('?'), target.size() - 1) + 1));
   if (!query) return refused(query.error());
   if (route == ManageRoute::letters_progress) return progress(*query);
-  query->errors = query->errors && caller->session != nullptr;
+  query->blocked_keys = route == ManageRoute::blocked_keys;
+  if (query->reads_errors() && caller->session == nullptr)
+    return refusal(401, "E_MANAGEMENT_LOCKED", "errors can be searched only while the page is unlocked");
+  query->errors = (query->errors || query->reads_errors()) && caller->session != nullptr;
   return read(id, std::move(*query), {std::move(caller->person)}, access);
 }
 
@@ -104,7 +129,7 @@ std::optional<Letters::Done> Letters::next() {
   if (!read) return std::nullopt;
   Reader reader = std::move(readers_.extract(read->id).mapped());
   if (reader.preview) return Done{read->id, end_preview(std::move(*reader.preview), read->brokers)};
-  LettersText text = letters_json(read->query, read->brokers);
+  LettersText text = (read->query.blocked_keys ? blocked_keys_json : letters_json)(read->query, read->brokers);
   if (text.errors > 0)
     host_.log.log(io::Level::info, "errors_read",
                   fmt::format("{} errors={}", audit_fields(reader.person, read->query.topic, read->query.channel), text.errors));
@@ -122,15 +147,19 @@ http::Response Letters::progress(const LetterQuery& query) const {
 
 std::optional<http::Response> Letters::begin_preview(std::uint64_t id, const kube::Json& body, Guard::Caller caller,
                                                      const BrokerAccess& access) {
-  const std::string_view action = kube::text_at(body, {"action"});
-  if (action != "retry" && action != "discard") return refusal(400, "E_BAD_ACTION", "action is retry or discard");
+  const auto* action = std::ranges::find(LetterChange::kActions, kube::text_at(body, {"action"}));
+  if (action == std::end(LetterChange::kActions))
+    return refusal(400, "E_BAD_ACTION", "action is retry, discard, retry_now or skip");
   LetterQuery query{
       .topic = std::string(kube::text_at(body, {"topic"})), .channel = std::string(kube::text_at(body, {"channel"})), .limit = 1};
   if (!nsq::valid_name(query.topic)) return refusal(400, "E_BAD_TOPIC", "topic is the name of a Topic");
   if (!nsq::valid_name(query.channel)) return refusal(400, "E_BAD_CHANNEL", "channel is the name of a Channel");
   auto ids = chosen_ids(body);
   if (!ids) return refusal(422, "E_BAD_BODY", ids.error());
-  LetterChange change{.discards = action == "discard", .all = ids->empty(), .topic = query.topic, .channel = query.channel};
+  LetterChange change{.kind = static_cast<LetterChange::Action>(action - LetterChange::kActions),
+                      .all = ids->empty(),
+                      .topic = query.topic,
+                      .channel = query.channel};
   for (const kube::Json& text : kube::list_at(body, {"job_ids"})) {
     const std::optional<std::uint64_t> shown = parse_hex16(kube::text_at(text, {}));
     if (!shown || change.job_ids.size() == ids->size())
@@ -138,19 +167,41 @@ std::optional<http::Response> Letters::begin_preview(std::uint64_t id, const kub
     change.job_ids.push_back(*shown);
   }
   Preview preview{.session = caller.session->id, .change = std::move(change), .ids = std::move(*ids)};
+  if (preview.change.releases_key()) {
+    const std::string broker(kube::text_at(body, {"broker"}));
+    if (preview.ids.size() != 1 || !std::ranges::contains(access.site.places, broker, &Place::name))
+      return refusal(422, "E_BAD_BODY", "send ids with the one job that blocks its key, and the broker that has it");
+    preview.change.parts.push_back({.broker = broker, .ids = preview.ids, .total = 1});
+    return offer(std::move(preview), {});
+  }
+  if (preview.change.all) {
+    std::expected<LetterQuery, manage::Refusal> filter = filter_of(body, query);
+    if (!filter) return refused(filter.error());
+    if (filter->is_filtered() || kube::find(body, {"shown"}) != nullptr) {
+      preview.shown = LettersShown::read(kube::text_at(body, {"shown"}), *filter);
+      if (!preview.shown)
+        return refusal(409, "E_LIST_OUTDATED", "shown is not that of a list with this filter: list the jobs again");
+    }
+    if (filter->is_filtered()) preview.change.filter = std::move(*filter);
+  }
   return read(id, std::move(query), {std::move(caller.person), std::move(preview)}, access);
 }
 
-// It leaves out the jobs of a missing Broker. Without any job, it has no token.
+// It leaves out the jobs of a missing Broker.
 http::Response Letters::end_preview(Preview preview, const std::vector<BrokerLetters>& brokers) {
   LetterChange& change = preview.change;
   if (!change.all && shares_node_id(brokers))
     return refusal(409, "E_NODE_ID_SHARED", "two Brokers have the same node.id, so an ID can name two jobs");
   for (const BrokerLetters& from : brokers)
-    if (from.page) change.parts.push_back(part_of(from, preview.ids));
+    if (from.page) change.parts.push_back(part_of(from, preview.ids, preview.shown));
   std::erase_if(change.parts, [](const LetterChange::Part& part) { return part.total == 0; });
-  if (!change.parts.empty()) preview.token = tokens_.draw();
+  return offer(std::move(preview), brokers);
+}
 
+// Without any job, it has no token.
+http::Response Letters::offer(Preview preview, const std::vector<BrokerLetters>& brokers) {
+  const LetterChange& change = preview.change;
+  if (!change.parts.empty()) preview.token = tokens_.draw();
   std::string out;
   JsonWriter json(out);
   json.begin_object().key("action_token").text_or_null(preview.token).key("total").value(change.sum(&LetterChange::Part::total));

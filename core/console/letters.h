@@ -1,12 +1,13 @@
-// The routes through which browsers list, retry and discard a Channel's dead letters, which the page calls failed jobs:
+// The routes through which browsers list, retry and discard a Channel's dead letters, which the page calls failed jobs, and
+// release its blocked keys:
 //
 //   list -> preview: a token for exactly these jobs -> apply: the change starts -> progress, until it has ended
 //
 //  I1 A token starts at most one change, and only in the session that asked for it. A repeat, as after a lost response,
 //     gets that same change.
-//  I2 A preview of "all" pins each Broker's tail, so a job that fails afterwards is not part of it. A preview therefore cannot
-//     become outdated, and lasts as long as its session.
-//  I3 Errors are read only for an unlocked session, and each page that shows some is logged.
+//  I2 A preview of "all" pins each Broker's tail as the page's list has shown it, so a job that fails afterwards is not part
+//     of it. A preview therefore cannot become outdated, and lasts as long as its session.
+//  I3 Errors and keys are read or searched only for an unlocked session, and each page that shows some is logged.
 #pragma once
 
 #include <cstdint>
@@ -20,6 +21,7 @@
 #include "core/console/guard.h"
 #include "core/console/letter_changes.h"
 #include "core/console/letter_reads.h"
+#include "core/console/letters_shown.h"
 
 namespace rq::console {
 
@@ -50,6 +52,7 @@ class Letters {
     std::string token{}, session{};
     LetterChange change{};
     std::vector<std::uint64_t> ids{};  // that were chosen
+    std::optional<LettersShown> shown{};
   };
   // Who waits for a read, and what for.
   struct Reader {
@@ -62,6 +65,7 @@ class Letters {
   std::optional<http::Response> begin_preview(std::uint64_t id, const kube::Json& body, Guard::Caller caller,
                                               const BrokerAccess& access);
   http::Response end_preview(Preview preview, const std::vector<BrokerLetters>& brokers);
+  http::Response offer(Preview preview, const std::vector<BrokerLetters>& brokers);
   http::Response apply(const kube::Json& body, Guard::Caller caller, const BrokerAccess& access);
   http::Response progress(const LetterQuery& query) const;
 

@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <bit>
 #include <set>
 
 #include "core/api/phase.h"
@@ -52,6 +51,21 @@ wire::BacklogTotals backlog_of(const Snapshot::Broker& broker) {
   return out;
 }
 
+// A silent Broker's last head is newer than its catalog, and no Channel can have had more than all of them together.
+void limit_by_head(Snapshot::Broker& broker) {
+  if (!broker.catalog || !broker.head->backlog || broker.catalog_at_ms == broker.seen_at_ms) return;
+  const wire::BacklogTotals& all = *broker.head->backlog;
+  for (TopicCounts& topic : broker.catalog->topics) {
+    topic.unrouted_depth = std::min(topic.unrouted_depth, all.waiting);
+    for (ChannelCounts& channel : topic.channels) {
+      const std::uint64_t waiting = std::min(channel.waiting(), all.waiting);
+      channel.in_flight_count = std::min(channel.in_flight_count, all.in_flight);
+      channel.deferred_count = std::min(channel.deferred_count, all.deferred);
+      channel.depth = waiting + channel.in_flight_count + channel.deferred_count;
+    }
+  }
+}
+
 // Only the catalog tells dead letters from other messages, so the head corrects its count as far as it can.
 Snapshot::Letters letters_of(const Snapshot::Broker& broker) {
   Snapshot::Letters out;
@@ -98,6 +112,10 @@ manage::SeenBroker seen_broker(const std::string& name, const Snapshot::Broker& 
 
 }  // namespace
 
+std::optional<std::uint64_t> Snapshot::Broker::node_id() const {
+  return head ? std::optional(count_at(head->members, {"node", "id"})) : std::nullopt;
+}
+
 std::uint64_t Snapshot::Sums::disk_used() const {
   if (disk_total == 0) return 0;
   return static_cast<std::uint64_t>(static_cast<double>(disk_total - std::min(disk_total, disk_available)) * 1e5 /
@@ -141,10 +159,14 @@ void Snapshot::take_broker(const Place& place, Heard heard, std::int64_t at_ms) 
   broker.place = place;
   broker.error = std::move(heard.error);
   if (broker.answers != heard.head.has_value()) ++changes_;
+  if (broker.answers && !heard.head) limit_by_head(broker);
   broker.answers = heard.head.has_value();
   broker.unmanaged = heard.unmanaged;
   if (!broker.answers) return;
   const bool restarted = broker.head && broker.head->health.start_id != heard.head->health.start_id;
+  // The Topics of a home say whether it takes publishes.
+  const auto readiness = [](const Head& head) { return std::pair(head.health.publish_ready, head.health.draining); };
+  if (broker.head && !heard.head->health.homes.empty() && readiness(*broker.head) != readiness(*heard.head)) ++changes_;
   broker.head = std::move(heard.head);
   broker.seen_at_ms = at_ms;
   if (!heard.catalog) return;
@@ -167,7 +189,8 @@ void Snapshot::add_up() {
   sums_ = {};
   std::set<std::pair<std::string_view, std::uint64_t>> volumes;  // A quota gives a part of a file system a size of its own.
   for (const auto& [name, broker] : brokers_) {
-    parts.push_back({name, broker.catalog ? &broker.catalog->topics : nullptr, broker.seen_at_ms, broker.answers});
+    parts.push_back(
+        {name, broker.catalog ? &broker.catalog->topics : nullptr, broker.seen_at_ms, broker.answers, broker.catalog_at_ms});
     const Letters letters = letters_of(broker);
     Letters& all_letters = broker.answers ? sums_.letters : sums_.missing_letters;
     all_letters.kept += letters.kept;
@@ -283,20 +306,19 @@ void Snapshot::add_confirmed(std::vector<Anomaly> suspected) {
 }
 
 void Snapshot::add_sample() {
-  Counters counters;
-  std::uint64_t members = 0;
+  Trend::ByProcess counters;
   for (const auto& [name, broker] : brokers_) {
     if (!broker.answers) continue;
     const kube::Json& head = broker.head->members;
-    members = std::rotl(members, 7) ^ count_at(head, {"node", "id"}) ^ hash64(broker.head->health.start_id);
-    counters.publish_messages += count_at(head, {"runtime", "publish_messages"});
-    counters.delivered_messages += count_at(head, {"runtime", "delivered_messages"});
-    counters.finished_messages += count_at(head, {"runtime", "finished_messages"});
-    counters.publish_bytes += count_at(head, {"runtime", "publish_bytes"});
-    counters.requeued_messages += redeliveries_of(head);
-    counters.dead_letter_messages += count_at(head, {"runtime", "dead_letter_messages"});
+    counters[hash64(name, hash64(broker.head->health.start_id) ^ *broker.node_id())] = {
+        .publish_messages = count_at(head, {"runtime", "publish_messages"}),
+        .delivered_messages = count_at(head, {"runtime", "delivered_messages"}),
+        .finished_messages = count_at(head, {"runtime", "finished_messages"}),
+        .publish_bytes = count_at(head, {"runtime", "publish_bytes"}),
+        .requeued_messages = redeliveries_of(head),
+        .dead_letter_messages = count_at(head, {"runtime", "dead_letter_messages"})};
   }
-  trend_.add(at_ms_, members, counters,
+  trend_.add(at_ms_, std::move(counters),
              {sums_.depth, sums_.waiting, sums_.in_flight, sums_.deferred, sums_.disk_used(), sums_.missing.waiting,
               sums_.letters.waiting + sums_.missing_letters.waiting},
              !errors_.empty());

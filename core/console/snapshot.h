@@ -74,6 +74,8 @@ class Snapshot {
     std::uint64_t finished = 0, dead_letters = 0;  // when the catalog was read
     bool answers = false, unmanaged = false;
     std::string error;
+
+    std::optional<std::uint64_t> node_id() const;  // as it last said
   };
 
   // What the dead-letter Topics hold. A letter is kept once, but waits in each Channel of its Topic.

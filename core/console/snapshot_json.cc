@@ -4,6 +4,7 @@
 #include <array>
 
 #include "core/base/histogram.h"
+#include "core/console/homes.h"
 #include "core/console/pick.h"
 #include "core/console/snapshot.h"
 #include "core/console/topics_json.h"
@@ -101,6 +102,7 @@ void put_summary(JsonWriter& json, const View& view) {
   json.key("deliver_per_second").thousandths(latest.deliver);
   json.key("finish_per_second").thousandths(latest.finish);
   json.key("publish_bytes_per_second").thousandths(latest.publish_bytes);
+  json.key("rates_partial").value(latest.gap || latest.partial);
   json.key("retry_total").value(sums.retries).key("dead_letter_total").value(sums.dead_letters);
   json.key("throttled_total").value(sums.throttled).key("waiting").value(sums.waiting);
   put_letters(json, sums.letters);
@@ -135,7 +137,7 @@ void put_observation(JsonWriter& json, const Snapshot::Broker& broker, bool with
 void put_brokers(JsonWriter& json, const View& view, Form form) {
   json.key("brokers").begin_array();
   for (const auto& [name, broker] : view.brokers) {
-    json.begin_object().key("name").value(name);
+    json.begin_object().key("name").value(name).key("node_id").or_null(broker.node_id());
     for (const auto& [key, value] : broker.place.about.get_object()) {
       json.key({key.data(), key.size()});
       if (view.site.listed && key == "ready") {
@@ -211,6 +213,7 @@ std::string snapshot_json(const View& view, Form form) {
   put_cluster(json, view);
   put_summary(json, view);
   put_brokers(json, view, form);
+  Homes(view).put(json.key("homes"));
   json.key("catalog").value(view.stamp);
   if (form != Form::without_topics) {
     const TopicsJson rows(view, dead_letter_suffix(view));

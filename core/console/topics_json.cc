@@ -40,15 +40,19 @@ std::optional<std::uint64_t> earlier(std::optional<std::uint64_t> a, std::option
 }  // namespace
 
 TopicsJson::TopicsJson(const Snapshot::View& view, std::string suffix)
-    : view_(view), suffix_(std::move(suffix)), lacks_pod_(view.brokers.size() < view.site.desired_brokers) {
+    : view_(view), homes_(view), suffix_(std::move(suffix)), lacks_pod_(view.brokers.size() < view.site.desired_brokers) {
   for (const auto& [name, broker] : view.brokers)
     if (!broker.catalog) unread_.push_back(name);
+}
+
+bool TopicsJson::is_complete(const wire::Missing& missing) const {
+  return missing.owners.empty() && unread_.empty() && !lacks_pod_;
 }
 
 // It is null if the figures beside it are complete. Otherwise it has what the silent Brokers reported last.
 void TopicsJson::put_missing(JsonWriter& json, const wire::Missing& missing) const {
   json.key("missing");
-  if (missing.owners.empty() && unread_.empty() && !lacks_pod_) {
+  if (is_complete(missing)) {
     json.null();
     return;
   }
@@ -56,6 +60,7 @@ void TopicsJson::put_missing(JsonWriter& json, const wire::Missing& missing) con
   owners.insert(owners.end(), unread_.begin(), unread_.end());
   put_names(json.begin_object().key("owners"), owners);
   json.key("last_seen_at_ms").or_null(missing.owners.empty() ? std::nullopt : std::optional(missing.seen_at_ms));
+  json.key("counted_at_ms").or_null(missing.owners.empty() ? std::nullopt : std::optional(missing.counted_at_ms));
   json.key("stored_messages").value(missing.stored).key("waiting").value(missing.waiting);
   json.key("in_flight").value(missing.in_flight).key("deferred").value(missing.deferred).end_object();
 }
@@ -95,7 +100,7 @@ void TopicsJson::put_channel(JsonWriter& json, const Topic& topic, const Channel
     json.null();
   }
   if (channel.rates && channel.rates->deferred != 0) json.key("deferred_change_per_second").thousandths(channel.rates->deferred);
-  json.key("empty_in_seconds").or_null(seconds_until_empty(channel));
+  json.key("empty_in_seconds").or_null(is_complete(channel.missing) ? seconds_until_empty(channel) : std::nullopt);
   json.key("oldest_unfinished_at_ms").or_null(channel.oldest_ms);
   json.key("oldest_waiting_at_ms").or_null(oldest_waiting_ms(channel));
   json.key("dead_letter_topic").value(nsq::dead_letter_target(topic.name, channel.name, suffix_));
@@ -106,9 +111,29 @@ void TopicsJson::put_channel(JsonWriter& json, const Topic& topic, const Channel
   if (channel.max_running_per_key > 0) json.key("max_running_per_key").value(channel.max_running_per_key);
   if (!channel.rate_per_key.empty()) json.key("rate_per_key").value(channel.rate_per_key);
   if (channel.limits_keys()) json.key("waiting_for_key").value(channel.waiting_for_key);
+  if (channel.blocked_keys > 0) json.key("blocked_keys").value(channel.blocked_keys);
+  if (channel.job_times.known())
+    json.key("job_ms").or_null(channel.job_times.usual_ms()).key("longest_job_ms").or_null(channel.job_times.longest_ms());
   if (!channel.limited_by.empty()) json.key("limited_by").value(channel.limited_by);
   put_missing(json, channel.missing);
   json.end_object();
+}
+
+// What a silent owner has declared stays visible. So do its ticks, unless another Broker has become the home.
+void TopicsJson::put_declared(JsonWriter& json, const Topic& topic) const {
+  const wire::DeclaredFigures* last = topic.last_declared;
+  if (!topic.declared && last == nullptr) return;
+  wire::DeclaredFigures figures = topic.declared ? *topic.declared : *last;
+  if (last != nullptr && !figures.next_tick_at_ms && figures.home == last->home && figures.schedule == last->schedule) {
+    figures.next_tick_at_ms = last->next_tick_at_ms;
+    figures.last_tick_at_ms = last->last_tick_at_ms;
+    figures.last_tick_id = last->last_tick_id;
+    figures.skipped_ticks = last->skipped_ticks;
+    figures.last_skipped_at_ms = last->last_skipped_at_ms;
+  }
+  json.key("fullest_owner").value(topic.declared ? topic.fullest : topic.last_declared_by).key("declared");
+  wire::put_value(json, figures, wire::kIfSet);
+  if (const std::string_view trouble = homes_.trouble_of(figures.home); !trouble.empty()) json.key("home_state").value(trouble);
 }
 
 void TopicsJson::put_topic(JsonWriter& json, const Topic& topic) const {
@@ -133,10 +158,7 @@ void TopicsJson::put_topic(JsonWriter& json, const Topic& topic) const {
   put_rate(json.key("published_per_second"), topic.publish_rate);
   json.key("oldest_unfinished_at_ms").or_null(topic.oldest_ms);
   json.key("oldest_waiting_at_ms").or_null(oldest_waiting);
-  if (topic.declared) {
-    json.key("fullest_owner").value(topic.fullest).key("declared");
-    wire::put_value(json, *topic.declared, wire::kIfSet);
-  }
+  put_declared(json, topic);
   put_missing(json, topic.missing);
   json.end_object();
 }

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "core/base/json_writer.h"
+#include "core/console/homes.h"
 #include "core/console/managed.h"
 #include "core/console/snapshot.h"
 
@@ -18,10 +19,13 @@ class TopicsJson {
 
  private:
   void put_channel(JsonWriter& json, const Topic& topic, const Channel& channel) const;
+  bool is_complete(const wire::Missing& missing) const;
+  void put_declared(JsonWriter& json, const Topic& topic) const;
   void put_missing(JsonWriter& json, const wire::Missing& missing) const;
   std::optional<std::uint64_t> oldest_waiting_ms(const Channel& channel) const;
 
   const Snapshot::View& view_;
+  const Homes homes_;
   const std::string suffix_;
   // A Broker that was never read may hold any Topic, and so may one without a Pod, which has no name.
   std::vector<std::string_view> unread_;

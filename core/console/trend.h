@@ -1,12 +1,13 @@
 // What the cluster did in the last minutes: one sample a cycle, in a ring.
 //
-//  I1 Rates compare two samples with the same Brokers. When one came, went or fell silent they are 0 and the sample is a gap.
-//  I2 A counter that went back, as that of a Broker that started again, has the rate 0.
+//  I1 Rates cover the Brokers that are in both of two samples. When one came, went or restarted, the sample is a gap.
+//  I2 A counter that went back has the rate 0.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <optional>
 
 namespace rq::console {
@@ -36,15 +37,14 @@ class Trend {
  public:
   explicit Trend(std::size_t samples_max) : samples_max_(samples_max) {}
 
-  // `members`: another number for other Brokers.
-  void add(std::int64_t at_ms, std::uint64_t members, const Counters& counters, const Levels& levels, bool partial);
+  using ByProcess = std::map<std::uint64_t, Counters>;  // A Broker that has restarted has another key.
+  void add(std::int64_t at_ms, ByProcess counters, const Levels& levels, bool partial);
   const std::deque<Sample>& samples() const { return samples_; }  // oldest first
 
  private:
   struct Baseline {
     std::int64_t at_ms;
-    std::uint64_t members;
-    Counters counters;
+    ByProcess counters;
   };
   const std::size_t samples_max_;
   std::deque<Sample> samples_;

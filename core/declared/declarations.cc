@@ -38,6 +38,16 @@ const Entry* Declarations::find(std::string_view topic, std::string_view dead_le
   }
 }
 
+void Declarations::set_origins(std::string_view entry, std::vector<std::string> names) {
+  const auto at = std::ranges::partition_point(entries_, [entry](const Entry& each) { return each.name < entry; });
+  if (at != entries_.end() && at->name == entry) at->origins.names = std::move(names);
+}
+
+void Declarations::set_missing_origins(std::string_view name) {
+  for (Entry& entry : entries_)
+    if (entry.origins.names.empty()) entry.origins.names.emplace_back(name);
+}
+
 Homes Declarations::homes() const {
   Homes out;
   for (const Entry& entry : entries_)

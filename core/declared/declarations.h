@@ -31,6 +31,12 @@ struct Channel {
 
 enum class Overflow : std::uint8_t { refuse, drop_oldest };
 
+// The files or ConfigMaps that an entry comes from. They are only shown, so entries are equal whatever their origins.
+struct Origins {
+  std::vector<std::string> names{};
+  bool operator==(const Origins&) const { return true; }
+};
+
 struct Entry {
   std::string name;                     // a Topic's name, or a prefix and "*"
   std::uint64_t max_backlog_bytes = 0;  // 0 means no limit.
@@ -45,6 +51,7 @@ struct Entry {
   std::optional<Schedule> ticks{};                // what it says
   std::optional<std::uint64_t> unique_seconds{};  // Without a value, the Topic takes no unique IDs.
   bool on_dev_broker = false;                     // That is every Topic's home.
+  Origins origins{};
   bool operator==(const Entry&) const = default;
 
   bool exact() const { return !name.ends_with('*'); }
@@ -64,6 +71,8 @@ class Declarations {
   const std::vector<Entry>& entries() const { return entries_; }  // sorted by name
   const Entry* find(std::string_view topic, std::string_view dead_letter_suffix) const;
   Homes homes() const;
+  void set_origins(std::string_view entry, std::vector<std::string> names);
+  void set_missing_origins(std::string_view name);
   bool operator==(const Declarations&) const = default;
 
  private:

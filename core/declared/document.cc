@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
+#include <ranges>
 #include <set>
 #include <type_traits>
 #include <utility>
@@ -14,6 +15,7 @@
 #include "core/base/edit_distance.h"
 #include "core/base/json_writer.h"
 #include "core/base/quantities.h"
+#include "core/base/text.h"
 #include "core/declared/schedule.h"
 #include "core/declared/sources.h"
 #include "core/nsq/names.h"
@@ -275,12 +277,31 @@ void warn_of_delays(Document& document, std::uint64_t feature_level) {
   }
 }
 
-// Valid names need no escapes.
+constexpr std::string_view kOriginsComment = "# from ";
+
+void read_origins(std::string_view text, Declarations& declarations) {
+  if (!text.starts_with(kOperatorsComment)) return;
+  constexpr std::string_view kName = "name = ";
+  std::string_view entry;
+  for (const auto part : std::views::split(text, '\n')) {
+    const std::string_view line(part);
+    if (line.starts_with(kName)) entry = trimmed(line.substr(kName.size()), "\"");
+    if (!line.starts_with(kOriginsComment)) continue;
+    std::vector<std::string> names;
+    for (const auto name : std::views::split(line.substr(kOriginsComment.size()), ' '))
+      names.emplace_back(std::string_view(name));
+    declarations.set_origins(entry, std::move(names));
+  }
+  declarations.set_missing_origins("spec.topics");
+}
+
+// Valid names need no escapes, and neither do those of ConfigMaps and their keys.
 std::string file_text(const Declarations& declarations) {
   if (declarations.entries().empty()) return "topics = []\n";
   std::string text;
   for (const Entry& entry : declarations.entries()) {
     text += fmt::format("[[topics]]\nname = \"{}\"\n", entry.name);
+    if (!entry.origins.names.empty()) text += fmt::format("{}{}\n", kOriginsComment, fmt::join(entry.origins.names, " "));
     for (const Setting<Entry>& setting : entry_settings())
       if (const auto value = setting.get != nullptr ? setting.get(entry) : std::nullopt)
         text += fmt::format("{} = {}\n", setting.key, *value);

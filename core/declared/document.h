@@ -46,6 +46,9 @@ void warn_of_delays(Document& document, std::uint64_t feature_level);
 
 // TOML from which the Broker reads the same declarations.
 std::string file_text(const Declarations& declarations);
+// It has the entries' origins in comments, which older Brokers ignore. This reads them from the operator's file.
+void read_origins(std::string_view text, Declarations& declarations);
+inline constexpr std::string_view kOperatorsComment = "# Written by the operator from spec.topics";
 
 // The TOML library reaches for streams and locales, so a program hands its parser to core/. It runs on a worker thread.
 using FileParser = Parsed (*)(std::string_view text);

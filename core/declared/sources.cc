@@ -143,6 +143,8 @@ std::expected<Merged, std::vector<Conflict>> merge_files(std::vector<const Sourc
       const auto wider = layers.find(std::string(name.substr(0, length)) + '*');
       if (wider != layers.end() && prefix_covers(wider->first, name, dead_letter_suffix)) take(wider->second);
     }
+    entry.origins = {};
+    for (const SourceFile* file : heard) entry.origins.names.push_back(file->name);
     if (entry.channels.size() > kEntryChannelsMax)
       refuse(fmt::format("a Topic has at most {} Channels, but {} declare more", kEntryChannelsMax, file_names(heard)));
     const std::optional<std::string> homeless = entry.has_home() ? std::nullopt : defect_without_home(entry);

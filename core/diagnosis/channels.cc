@@ -39,7 +39,10 @@ Symptoms symptoms_of(std::span<const Share> shares) {
   return is;
 }
 
-Text waiting_text(const wire::MergedChannel& channel) { return counted(channel.waiting, "waiting message", "条等待的消息"); }
+Text waiting_text(const wire::MergedChannel& channel) {
+  const Text count = counted(channel.waiting, "waiting message", "条等待的消息");
+  return channel.missing.owners.empty() ? count : say("at least {}", "至少 {}", count);
+}
 
 }  // namespace
 
@@ -107,7 +110,9 @@ std::vector<Share> Diagnoser::shares_of(const Topic& topic, const Channel& chann
 }
 
 void Diagnoser::judge_delivery(const Topic& topic, const Channel& channel) {
-  const auto has_lost = [](const wire::ChannelCounts* share) { return share->lost_consumers > 0; };
+  const auto has_lost = [](const wire::ChannelCounts* share) {
+    return share->lost_consumers > 0 || !share->lost_workers.empty();
+  };
   if (channel.depth == 0 && std::ranges::none_of(channel.shares, has_lost)) return;
   const std::vector<Share> shares = shares_of(topic, channel);
   const Symptoms is = symptoms_of(shares);
@@ -164,6 +169,15 @@ bool Diagnoser::judge_consumers(const Topic& topic, const Channel& channel, cons
               "消费者在 {1}内有 {0} 次在持有消息时断开连接，这会消耗投递次数；请在其日志中查找崩溃、内存超限或心跳超时",
               verdict.count, period(verdict.seconds)),
           show_consumers);
+    case Flow::Fault::crashing:
+      return tell(
+          "consumers_die", channel.depth,
+          say("its HTTP workers have died at least {0} times in {1} while they held jobs, which uses up attempts; look in "
+              "their log for a crash, a memory limit, or a handler that keeps them from renewing their leases",
+              "HTTP 消费者在 {1}内至少有 {0} 次在持有任务时退出，这会消耗投递次数；"
+              "请在其日志中查找崩溃、内存超限，或阻碍续租的处理程序",
+              verdict.count, period(verdict.seconds)),
+          show_consumers);
     case Flow::Fault::timing_out:
       return tell(
           "consumers_hung", channel.in_flight,
@@ -190,7 +204,7 @@ bool Diagnoser::judge_consumers(const Topic& topic, const Channel& channel, cons
     case Flow::Fault::none:
       break;
   }
-  if (judge_expiries(topic, channel, flow)) return true;
+  if (judge_expiries(topic, channel, flow) || judge_hung_jobs(topic, channel, flow, false)) return true;
   if (flow.http()) return false;
   const wire::ChannelRates rates = channel.rates.value_or(wire::ChannelRates{});
   if (rates.timed_out <= rates.finished / kFinishesPerTimeoutMin || channel.in_flight == 0 || flow.lost_consumer()) return false;
@@ -227,18 +241,20 @@ void Diagnoser::judge_backlog(const Topic& topic, const Channel& channel, std::s
               "否则请启动一个消费者",
               busy->second, channel.name),
           fmt::format("clients {} {}", busy->second, channel.name));
+    // Its consumers may be connected to a Broker that does not respond.
+    const bool sees_all = std::ranges::none_of(brokers_, [](const BrokerReport& broker) { return broker.health == nullptr; });
     return tell("no_consumer",
                 say("no consumer; start one, or read the log of the one that is running",
                     "但没有消费者；请启动一个，若已在运行，请查看其日志"),
-                "peek " + names, (channel.declared ? "channel empty " : "channel delete ") + names);
+                "peek " + names, sees_all ? (channel.declared ? "channel empty " : "channel delete ") + names : "");
   }
-  if (judge_held_leases(topic, channel, flow)) return;
+  if (judge_hung_jobs(topic, channel, flow, true)) return;
   const NsqFlow* nsq = flow.nsq();
   const HttpFlow* http = flow.http();
   // A dead worker keeps its slots until its leases expire, and a higher limit doesn't fix that.
   const bool lacks_slots = channel.limited_by == wire::kLimitedByRunning || channel.limited_by == wire::kLimitedByKeys;
-  if (lacks_slots && http && http->has_paused())
-    return tell("backlog_limited", held_slots_text(channel, period(held_seconds(flow))), "clients " + names);
+  const std::optional<Text> trouble = http ? lease_trouble_text(flow) : std::nullopt;
+  if (lacks_slots && trouble) return tell("backlog_limited", held_slots_text(channel, *trouble), "clients " + names);
   if (!channel.limited_by.empty()) return tell("backlog_limited", limit_text(channel), fmt::format("topics {}", topic.name));
   if (judge_pace(topic, channel, shares, flow) || !grows) return;
   if (nsq && nsq->rate_limited()) {
@@ -248,25 +264,10 @@ void Diagnoser::judge_backlog(const Topic& topic, const Channel& channel, std::s
          fmt::format("topics {}", topic.name));
   } else if (http && http->holds_nothing()) {
     tell("backlog_growing", idle_workers_text(topic, channel), "clients " + names);
-  } else if (http && http->has_paused()) {
-    tell("backlog_growing",
-         say("its HTTP workers hold leases but have finished nothing for {}; unless their jobs take that long, they have died or "
-             "a handler hangs",
-             "HTTP 消费者持有租约，但已有 {}没有完成任何任务；除非任务本就需要这么久，否则它们已退出或处理程序已卡住",
-             period(held_seconds(flow))),
-         "clients " + names);
-  } else if (http && oldest_lease_seconds(flow) >= flow.grace()) {
-    tell(
-        "backlog_growing",
-        say("some of its HTTP workers hold leases that are {} old, while others finish their jobs; unless a job takes that long, "
-            "restart those that `clients` calls silent",
-            "部分 HTTP 消费者持有租约已达 {}，而其他消费者仍在完成任务；除非任务本就需要这么久，否则请重启 `clients` 标为 "
-            "`silent` 的消费者",
-            period(oldest_lease_seconds(flow))),
-        "clients " + names);
+  } else if (trouble) {
+    tell("backlog_growing", *trouble, "clients " + names);
   } else if (flow.works()) {
-    tell("backlog_growing", say("its consumers are slower than its producers; add consumers", "消费者比生产者慢"),
-         fmt::format("topics {}", topic.name));
+    tell("backlog_growing", busy_workers_text(flow), fmt::format("topics {}", topic.name));
   }
 }
 

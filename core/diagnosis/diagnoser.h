@@ -64,7 +64,9 @@ class Diagnoser {
   void judge_strays(const Topic& topic);
   void judge_schedule(const Topic& topic);
   static Text limit_text(const Channel& channel);
-  static Text held_slots_text(const Channel& channel, const Text& held_for);
+  static Text held_slots_text(const Channel& channel, const Text& trouble);
+  static std::optional<Text> lease_trouble_text(const Flow& flow);
+  static Text busy_workers_text(const Flow& flow);
   void judge_history(const Topic& topic);
   void judge_limit(const Topic& topic);
   void judge_dead_letters(const DeadLetters& letters);
@@ -83,7 +85,7 @@ class Diagnoser {
   bool judge_readers(const Topic& topic, const Channel& channel, std::span<const Share> shares, const Flow& flow);
   bool judge_consumers(const Topic& topic, const Channel& channel, const Flow& flow);
   bool judge_expiries(const Topic& topic, const Channel& channel, const Flow& flow);
-  bool judge_held_leases(const Topic& topic, const Channel& channel, const Flow& flow);
+  bool judge_hung_jobs(const Topic& topic, const Channel& channel, const Flow& flow, bool has_backlog);
   bool judge_pace(const Topic& topic, const Channel& channel, std::span<const Share> shares, const Flow& flow);
   bool judge_drops(const Topic& topic, const Text& cure);
   bool judge_held_topic(const Topic& topic, std::uint64_t seconds);

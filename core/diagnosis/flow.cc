@@ -5,6 +5,7 @@
 #include "core/base/check.h"
 #include "core/diagnosis/http_flow.h"
 #include "core/diagnosis/nsq_flow.h"
+#include "core/wire/worker_deaths.h"
 
 namespace rq::diagnosis {
 namespace {
@@ -41,6 +42,7 @@ bool Flow::finishes(const wire::ChannelCounts& counts) const { return counts.las
 
 Flow::Verdict Flow::verdict() const {
   Verdict first = dying();
+  if (!first) first = crashing();
   if (!first) first = hanging();
   if (!first) first = requeuing();
   RQ_CHECK(!flows() || (first.fault != Fault::requeuing && first.fault != Fault::expiring));
@@ -56,6 +58,14 @@ Flow::Verdict Flow::dying() const {
       worst = {Fault::dying, counts.lost_consumers, counts.first_lost_seconds};
   }
   return worst;
+}
+
+Flow::Verdict Flow::crashing() const {
+  wire::WorkerDeaths deaths;
+  for (const Share& share : shares_)
+    if (share.delivers()) deaths.add(*share.counts);
+  const std::optional<wire::WorkerDeaths::Series> loop = deaths.crash_loop(grace_);
+  return loop ? Verdict{Fault::crashing, loop->deaths.size(), loop->seconds} : Verdict{};
 }
 
 Flow::Verdict Flow::requeuing() const {

@@ -34,10 +34,10 @@ class HttpFlow;
 
 class Flow {
  public:
-  enum class Fault : std::uint8_t { none, dying, expiring, timing_out, unanswered, requeuing };  // The first counts.
+  enum class Fault : std::uint8_t { none, dying, crashing, expiring, timing_out, unanswered, requeuing };  // The first counts.
   struct Verdict {
     Fault fault = Fault::none;
-    std::uint64_t count = 0, seconds = 0;  // the disconnects, expiries, timeouts or requeues, and for how long it has been so
+    std::uint64_t count = 0, seconds = 0;  // the deaths, expiries, timeouts or requeues, and for how long it has been so
 
     explicit operator bool() const { return fault != Fault::none; }
   };
@@ -72,6 +72,7 @@ class Flow {
   virtual Verdict hanging() const = 0;                      // Consumers hold messages, and give no answer.
   virtual bool is_neglected(const Share& share) const = 0;  // of an owner with rates, on which nothing is finished
   Verdict dying() const;
+  Verdict crashing() const;  // HTTP workers, which may be listed nowhere at this moment
   Verdict requeuing() const;
 
   const std::span<const Share> shares_;

@@ -1,5 +1,6 @@
 // The findings about Topics that have a home, and about their limits, keys and schedules.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <map>
@@ -7,6 +8,7 @@
 #include "core/base/utc.h"
 #include "core/diagnosis/diagnoser.h"
 #include "core/diagnosis/flow.h"
+#include "core/diagnosis/words.h"
 #include "core/nsq/dead_letter_name.h"
 #include "core/wire/shares.h"
 
@@ -48,6 +50,16 @@ std::optional<Text> obstacle_of(const wire::MergedTopic& topic) {
   return text;
 }
 
+// A Broker of 0.17.0 names only the first entry, which is the finding's subject.
+Text entries_text(const wire::Home& home) {
+  constexpr std::size_t kNamedMax = 10;
+  const std::span named = std::span(home.entries).first(std::min(home.entries.size(), kNamedMax));
+  if (named.empty()) return say("", " ");
+  const std::uint64_t more = home.entry_count - std::min<std::uint64_t>(home.entry_count, named.size());
+  return say(" ({}{})", "（{}{}）", fmt::format("{}", fmt::join(named, ", ")),
+             more > 0 ? say(" and {} more", " 及另外 {} 个", grouped(more)) : Text{});
+}
+
 Text time_text(std::uint64_t ms) { return say("{}", "{}", rfc3339_seconds(static_cast<std::int64_t>(ms / 1'000))); }
 
 }  // namespace
@@ -56,25 +68,27 @@ Text time_text(std::uint64_t ms) { return say("{}", "{}", rfc3339_seconds(static
 void Diagnoser::judge_homes(std::vector<Finding>& out) const {
   const BrokerReport* first = nullptr;
   const BrokerReport* dissenter = nullptr;
-  std::map<std::uint64_t, std::string_view> homes;
+  std::map<std::uint64_t, const wire::Home*> homes;
   for (const BrokerReport& broker : brokers_) {
     if (broker.health == nullptr) continue;
     if (first == nullptr) first = &broker;
     if (!name_the_same_homes(*first->health, *broker.health)) dissenter = &broker;
-    for (const wire::Home& home : broker.health->homes) homes.try_emplace(home.node_id, home.topic);
+    for (const wire::Home& home : broker.health->homes) homes.try_emplace(home.node_id, &home);
   }
   const std::size_t before = out.size();
-  for (const auto& [node_id, topic] : homes) {
+  for (const auto& [node_id, named] : homes) {
     const auto home = std::ranges::find_if(brokers_, [id = node_id](const BrokerReport& each) { return is_home(each, id); });
     if ((home != brokers_.end() && home->health->publish_ready) || out.size() - before == kFindingsPerCodeMax) continue;
-    const Text state = home == brokers_.end()
-                           ? say("no Broker responds as that home; start it", "没有 Broker 以该身份应答；请启动它")
-                           : say("{0} takes no publishes; fix that", "{0} 不接受发布；请解决该问题", home->name);
-    out.push_back(
-        about({.name = topic}, kCritical, "home_unavailable",
-              say("publishes fail for it and every other Topic whose home is node ID {0}, because {1}, or change `home`",
-                  "它以及其他以节点 ID {0} 为主 Broker 的 Topic 都无法发布，因为{1}，或修改 `home`", node_id, state),
-              "brokers"));
+    const Text state =
+        home == brokers_.end() ? say("no Broker responds as that home; start it", "没有 Broker 以该身份应答；请启动它")
+        : home->health->draining
+            ? say("{0} takes no publishes while it drains; end the drain", "{0} 正在排空，不接受发布；请结束排空", home->name)
+            : say("{0} takes no publishes; fix that", "{0} 不接受发布；请解决该问题", home->name);
+    out.push_back(about(
+        {.name = named->topic}, kCritical, "home_unavailable",
+        say("publishes fail for every Topic whose home is node ID {0}{1}, because {2}, or change `home`",
+            "以节点 ID {0} 为主 Broker 的 Topic{1}都无法发布，因为{2}，或修改 `home`", node_id, entries_text(*named), state),
+        "brokers"));
   }
   if (dissenter != nullptr)
     out.push_back(about(*dissenter, kWarning, "home_unavailable",
@@ -171,8 +185,8 @@ void Diagnoser::judge_schedule(const Topic& topic) {
 bool Diagnoser::judge_keys(const Topic& topic, const Channel& channel, std::span<const Share> shares) {
   const Share* worst = nullptr;
   for (const Share& share : shares)
-    if (share.counts->key_blocker_attempts >= wire::kBlockerAttemptsMin && !share.paused && !share.stalled &&
-        (worst == nullptr || share.counts->key_blocker_waiting > worst->counts->key_blocker_waiting))
+    if ((share.counts->blocked_keys > 0 || share.counts->key_blocker_attempts >= wire::kBlockerAttemptsMin) && !share.paused &&
+        !share.stalled && (worst == nullptr || share.counts->key_blocker_waiting > worst->counts->key_blocker_waiting))
       worst = &share;
   if (worst == nullptr || worst->age_seconds < options_.grace_seconds) return false;
   const wire::ChannelCounts& counts = *worst->counts;
@@ -180,11 +194,11 @@ bool Diagnoser::judge_keys(const Topic& topic, const Channel& channel, std::span
                           ? say(", and {} keys are blocked in all", "，共有 {} 个键被阻塞", grouped(channel.blocked_keys))
                           : say("", "");
   report("key_blocked", topic.name, channel.name, counts.key_blocker_waiting + 1,
-         say("job {0} has had {1} attempts, with {2} of the same key behind it{3}; until it ends, they count against the size "
+         say("job {0} has had {1}, with {2} of the same key behind it{3}; until it ends, they count against the size "
              "limit and hold up a scale-down; fix what makes it fail, or give it up with `keys skip`",
-             "任务 {0} 已尝试 {1} 次，其后有 {2}使用同一个键{3}；在它结束前，这些消息会占用容量上限并阻碍缩容；"
+             "任务 {0} 已尝试 {1}，其后有 {2}使用同一个键{3}；在它结束前，这些消息会占用容量上限并阻碍缩容；"
              "请排除它失败的原因，或用 `keys skip` 放弃它",
-             counts.key_blocker_id, counts.key_blocker_attempts,
+             counts.key_blocker_id, counted(counts.key_blocker_attempts, "attempt", "次"),
              counted(counts.key_blocker_waiting, "waiting message", "条等待中的消息"), others),
          {fmt::format("keys blocked {} {}", topic.name, channel.name), {}, worst->age_seconds});
   return true;
@@ -202,13 +216,8 @@ Text Diagnoser::limit_text(const Channel& channel) {
              limit_of(channel));
 }
 
-Text Diagnoser::held_slots_text(const Channel& channel, const Text& held_for) {
-  return say(
-      "its {} holds them back, and the HTTP workers in its slots have finished nothing for {}; unless their jobs take that "
-      "long, they have died or a handler hangs, and the slots come free when their leases expire",
-      "受其 {}限制，而占用名额的 HTTP 消费者已有 {}没有完成任何任务；除非任务本就需要这么久，否则它们已退出或处理程序已卡住，"
-      "名额将在租约到期后释放",
-      limit_of(channel), held_for);
+Text Diagnoser::held_slots_text(const Channel& channel, const Text& trouble) {
+  return say("its {} holds them back, and {}", "受其 {}限制，而且{}", limit_of(channel), trouble);
 }
 
 }  // namespace rq::diagnosis

@@ -8,7 +8,6 @@ namespace rq::diagnosis {
 namespace {
 
 constexpr std::uint64_t kBetweenJobsSecondsMax = 2;  // A worker with a free slot gets a waiting job well within this time.
-constexpr std::uint64_t kPausedSeconds = 3;
 // A proxy asks every Broker again within this time of a receive: its watch may be open, and then the Broker may rest.
 constexpr std::uint64_t kAskedSecondsMax = 45;
 
@@ -19,12 +18,14 @@ std::uint64_t unheld_seconds(const wire::ChannelCounts& counts) {
 
 }  // namespace
 
-std::uint64_t held_seconds(const Flow& flow) { return std::min(oldest_lease_seconds(flow), flow.finished_seconds()); }
-
-std::uint64_t oldest_lease_seconds(const Flow& flow) {
-  std::uint64_t oldest = 0;
-  for (const Share& share : flow.shares()) oldest = std::max(oldest, share.counts->oldest_lease_seconds.value_or(0));
-  return oldest;
+Leases::Leases(const Flow& flow) {
+  for (const Share& share : flow.shares()) {
+    times.add(*share.counts);
+    held_seconds = std::max(held_seconds, share.counts->oldest_lease_seconds.value_or(0));
+    silent_jobs += share.counts->silent_jobs;
+  }
+  if (!times.known()) held_seconds = std::min(held_seconds, flow.finished_seconds());
+  pace = times.pace_of(held_seconds, flow.grace());
 }
 
 HttpFlow::HttpFlow(std::span<const Share> shares, std::uint64_t grace_seconds) : Flow(shares, grace_seconds) {
@@ -37,9 +38,7 @@ HttpFlow::HttpFlow(std::span<const Share> shares, std::uint64_t grace_seconds) :
 
 Flow::Verdict HttpFlow::hanging() const { return all_expire(*this); }
 
-bool HttpFlow::holds_long() const { return works() && held_seconds(*this) >= grace(); }
-
-bool HttpFlow::has_paused() const { return works() && held_seconds(*this) >= std::min(grace(), kPausedSeconds); }
+bool HttpFlow::holds_long() const { return works() && std::min(Leases(*this).held_seconds, finished_seconds()) >= grace(); }
 
 bool HttpFlow::holds_nothing() const {
   // A lease that has just expired is no sign of life, so the pause doesn't count from its end.

@@ -10,7 +10,6 @@
 namespace rq::diagnosis {
 namespace {
 
-constexpr std::uint64_t kGracesWithHeldLeases = 12;
 constexpr std::uint64_t kFinishesPerExpiryMin = 10;
 
 Text expiry_advice() {
@@ -21,6 +20,13 @@ Text expiry_advice() {
       "若任务比租约更久，请申请更长的 `lease`，或在运行期间调用 /v1/extend；若消费者已在延长租约，请提高该 Topic 的 "
       "max_lease_seconds；"
       "否则请在消费者的日志中查找崩溃，以及遗漏或收到 410 的完成请求");
+}
+
+Text job_time_text(std::uint64_t ms) { return ms < 1'000 ? say("{} ms", "{} 毫秒", ms) : period((ms + 500) / 1'000); }
+
+Text usual_text(const wire::JobTimes& times) {
+  return say("its jobs usually take {}, and at most {}", "其任务通常需要 {}，最长 {}",
+             job_time_text(times.usual_ms().value_or(0)), job_time_text(times.longest_ms().value_or(0)));
 }
 
 bool many_expire(const wire::MergedChannel& channel) {
@@ -51,20 +57,43 @@ bool Diagnoser::judge_expiries(const Topic& topic, const Channel& channel, const
               0);
 }
 
-// The caller has found an old backlog.
-bool Diagnoser::judge_held_leases(const Topic& topic, const Channel& channel, const Flow& flow) {
-  const std::uint64_t seconds = held_seconds(flow);
+// Without finished jobs to compare with, a long one matters only if others wait.
+bool Diagnoser::judge_hung_jobs(const Topic& topic, const Channel& channel, const Flow& flow, bool has_backlog) {
+  const Leases leases(flow);
   const std::uint64_t declared = topic.declared ? topic.declared->max_lease_seconds.value_or(0) : 0;
-  if (seconds / kGracesWithHeldLeases < std::max<std::uint64_t>(options_.grace_seconds, 1) || seconds < declared) return false;
+  if (leases.pace != wire::Pace::hung || leases.held_seconds < declared || !(has_backlog || leases.times.known())) return false;
   report("consumers_hung", topic.name, channel.name, channel.in_flight,
-         say("its HTTP workers have held a lease and finished nothing for {}, with {} behind them; either they hang or have "
-             "died, so "
-             "read their log and restart them, or their jobs take that long, so raise --grace or the Topic's max_lease_seconds",
-             "HTTP 消费者持有租约且 {}没有完成任何任务，其后有 {}；若它们已卡住或退出，请查看其日志并重启它们；"
-             "若任务本就需要这么久，请提高 --grace 或该 Topic 的 max_lease_seconds",
-             period(seconds), counted(channel.waiting, "waiting message", "条等待的消息")),
-         {fmt::format("clients {} {}", topic.name, channel.name), {}, seconds});
+         say("an HTTP worker has held a lease for {}, while {}; its log should show whether the handler hangs; if jobs may take "
+             "that long, raise --grace or the Topic's max_lease_seconds",
+             "有 HTTP 消费者持有租约已达 {}，而{}；请查看其日志，确认处理程序是否卡住；"
+             "若任务本就可能需要这么久，请提高 --grace 或该 Topic 的 max_lease_seconds",
+             period(leases.held_seconds),
+             leases.times.known() ? usual_text(leases.times) : say("no job was finished", "没有任何任务完成")),
+         {fmt::format("clients {} {}", topic.name, channel.name), {}, leases.held_seconds});
   return true;
+}
+
+std::optional<Text> Diagnoser::lease_trouble_text(const Flow& flow) {
+  const Leases leases(flow);
+  if (leases.silent_jobs > 0)
+    return say(
+        "the HTTP workers of {} have stopped renewing the leases, so they have died or are cut off; those jobs run again "
+        "when the leases expire",
+        "持有 {}的 HTTP 消费者已停止续租，它们已退出或连接中断；租约到期后这些任务会再次运行",
+        counted(leases.silent_jobs, "job", "个任务"));
+  if (leases.pace != wire::Pace::slow) return std::nullopt;
+  return say("an HTTP worker has held a job for {}, while {}; `clients` calls it slow, and its log should say why",
+             "有 HTTP 消费者持有任务已达 {}，而{}；`clients` 将其标为 `slow`，请查看其日志", period(leases.held_seconds),
+             usual_text(leases.times));
+}
+
+Text Diagnoser::busy_workers_text(const Flow& flow) {
+  const Leases leases(flow);
+  if (leases.are_first())
+    return say("its HTTP workers are busy, and have finished no job for {}; if jobs take that long, it needs more workers",
+               "HTTP 消费者都在忙，已有 {}没有完成任务；若任务本就需要这么久，则需要更多消费者", period(leases.held_seconds));
+  const Text advice = say("its consumers are slower than its producers; add consumers", "消费者比生产者慢");
+  return leases.times.known() ? say("{} ({})", "{}（{}）", advice, usual_text(leases.times)) : advice;
 }
 
 // A Broker lists the workers for a while after their last request, so they may have stopped.

@@ -27,12 +27,17 @@ bool RecentWorkers::note(std::string_view host, std::string_view user_agent, Ins
   return is_new;
 }
 
-void RecentWorkers::note_header(std::string_view header, Instant until, Instant now) {
+std::vector<RecentWorkers::Name> RecentWorkers::note_header(std::string_view header, Instant until, Instant now) {
   const std::optional<http::Query> pairs = http::Query::parse(header);
   if (!pairs || pairs->find(kIncomplete) != nullptr) incomplete_until_ = std::max(incomplete_until_, until);
-  if (!pairs) return;
-  for (const auto& [host, user_agent] : *pairs)
-    if (host != kIncomplete) note(host, user_agent, until, now);
+  std::vector<Name> named;
+  if (!pairs) return named;
+  for (const auto& [host, user_agent] : *pairs) {
+    if (host == kIncomplete) continue;
+    note(host, user_agent, until, now);
+    named.emplace_back(host.substr(0, kWorkerTextBytesMax), user_agent.substr(0, kWorkerTextBytesMax));
+  }
+  return named;
 }
 
 std::vector<RecentWorkers::Name> RecentWorkers::list(Instant now) const {

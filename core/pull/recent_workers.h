@@ -25,7 +25,7 @@ class RecentWorkers {
 
   // It stays listed until then. Returns whether it is new.
   bool note(std::string_view host, std::string_view user_agent, Instant until, Instant now);
-  void note_header(std::string_view header, Instant until, Instant now);
+  std::vector<Name> note_header(std::string_view header, Instant until, Instant now);  // Returns those that it names.
 
   std::vector<Name> list(Instant now) const;
   bool is_complete(Instant now) const { return now >= incomplete_until_; }

@@ -9,14 +9,28 @@
 #include "core/queue/jobs/space_release.h"
 
 namespace rq::queue {
+namespace {
+
+// Every poll of a Broker's health carries these, so the names are limited.
+std::vector<wire::Home> reported_homes(const declared::Declarations& declarations, std::uint64_t own_node_id) {
+  constexpr std::size_t kNamesPerHomeMax = 64, kNamesMax = 256;
+  std::vector<wire::Home> homes;
+  for (const auto& [node_id, topic] : declarations.homes()) homes.push_back({node_id, topic, node_id == own_node_id});
+  for (const declared::Entry& entry : declarations.entries()) {
+    if (entry.home == 0) continue;
+    wire::Home& home = *std::ranges::lower_bound(homes, entry.home, {}, &wire::Home::node_id);
+    if (++home.entry_count <= std::min(kNamesPerHomeMax, kNamesMax / homes.size())) home.entries.push_back(entry.name);
+  }
+  return homes;
+}
+
+}  // namespace
 
 void Engine::declare(declared::Declarations declarations) {
   if (impl_->shared.state != EngineState::closed)
     impl_->shared.shares.note_homes(impl_->shared.declarations, declarations, impl_->host.clock.now());
   impl_->shared.declarations = std::move(declarations);
-  impl_->shared.metrics.homes.clear();
-  for (const auto& [node_id, topic] : impl_->shared.declarations.homes())
-    impl_->shared.metrics.homes.push_back({node_id, topic, node_id == impl_->options.node_id});
+  impl_->shared.metrics.homes = reported_homes(impl_->shared.declarations, impl_->options.node_id);
   for (const auto& [name, topic] : impl_->topics) topic->declared.adopt();
   impl_->sweep.restart();
 }

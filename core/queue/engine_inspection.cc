@@ -37,7 +37,7 @@ void Engine::empty(std::string_view topic, std::string_view channel, MessageId t
 }
 
 void Engine::peek(PeekRequest request, WaiterId waiter) {
-  if (Outcome refused = impl_->check_call(request.topic, std::nullopt); !refused.ok())
+  if (Outcome refused = impl_->check_call(request.topic, request.tail, request.tail_start); !refused.ok())
     return impl_->shared.events.peeked.push_back({.waiter = waiter, .outcome = std::move(refused)});
   impl_->peeks.request(std::move(request), waiter);
 }

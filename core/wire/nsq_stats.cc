@@ -44,6 +44,9 @@ constexpr Field<StatsClient> kStatsClientFields[] = {
     field<&StatsClient::rate_per_hour>("rate_per_hour", kIfSet),
     field<&StatsClient::recent_workers>("recent_workers", kIfSet),
     field<&StatsClient::lists_all_workers>("lists_all_workers", kIfSet),
+    field<&StatsClient::held_seconds>("held_seconds", kIfSet),
+    field<&StatsClient::heard_at_ms>("heard_at_ms", kIfSet),
+    field<&StatsClient::missed_at_ms>("missed_at_ms", kIfSet),
 };
 Fields<StatsClient> fields_of(const StatsClient&) { return kStatsClientFields; }
 
@@ -89,6 +92,13 @@ constexpr Field<StatsChannel> kStatsChannelFields[] = {
     field<&StatsChannel::expiry_rounds, StatsChannel>("expiry_rounds", kIfSet),
     field<&StatsChannel::first_expiry_seconds, StatsChannel>("first_expiry_seconds", kIfSet),
     field<&StatsChannel::last_expiry_seconds, StatsChannel>("last_expiry_seconds", kIfSet),
+    field<&StatsChannel::job_ms, StatsChannel>("job_ms", kIfSet),
+    field<&StatsChannel::longest_job_ms, StatsChannel>("longest_job_ms", kIfSet),
+    field<&StatsChannel::timed_jobs, StatsChannel>("timed_jobs", kIfSet),
+    field<&StatsChannel::max_lease_seconds, StatsChannel>("max_lease_seconds", kIfSet),
+    field<&StatsChannel::silent_jobs, StatsChannel>("silent_jobs", kIfSet),
+    field<&StatsChannel::lost_workers, StatsChannel>("lost_workers", kIfSet),
+    field<&StatsChannel::blocked_keys, StatsChannel>("blocked_keys", kIfSet),
     field<&StatsChannel::limited_by, StatsChannel>("limited_by", kIfSet),
     field<&StatsChannel::outcomes, StatsChannel>("outcomes"),
 };

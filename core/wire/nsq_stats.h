@@ -43,6 +43,9 @@ struct StatsClient {
   // In the row of the totals: the HTTP workers that have asked for jobs lately.
   std::vector<RecentWorker> recent_workers;
   bool lists_all_workers = false;
+  // In the row of a receive that has jobs: for how long, and the wall times of its worker's latest request and of a renewal that
+  // is overdue.
+  std::uint64_t held_seconds = 0, heard_at_ms = 0, missed_at_ms = 0;
 
   bool is_http() const { return protocol == kHttpProtocol; }
 };

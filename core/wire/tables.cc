@@ -2,6 +2,19 @@
 
 namespace rq::wire {
 
+constexpr Field<LostWorker> kLostWorkerFields[] = {
+    field<&LostWorker::host>("host"),
+    field<&LostWorker::user_agent>("user_agent"),
+    field<&LostWorker::jobs>("jobs"),
+    field<&LostWorker::first_seen_at_ms>("first_seen_at_ms", kIfSet),
+    field<&LostWorker::received_at_ms>("received_at_ms"),
+    field<&LostWorker::missed_at_ms>("missed_at_ms"),
+    field<&LostWorker::heard_at_ms>("heard_at_ms"),
+    field<&LostWorker::expired_seconds>("expired_seconds"),
+    field<&LostWorker::renews>("renews", kIfSet),
+};
+Fields<LostWorker> fields_of(const LostWorker&) { return kLostWorkerFields; }
+
 constexpr Field<ChannelCounts> kChannelCountsFields[] = {
     field<&ChannelCounts::name>("name", kRequired),
     field<&ChannelCounts::depth>("depth", kRequired),
@@ -37,6 +50,12 @@ constexpr Field<ChannelCounts> kChannelCountsFields[] = {
     field<&ChannelCounts::expiry_rounds>("expiry_rounds", kIfSet),
     field<&ChannelCounts::first_expiry_seconds>("first_expiry_seconds", kIfSet),
     field<&ChannelCounts::last_expiry_seconds>("last_expiry_seconds", kIfSet),
+    field<&ChannelCounts::job_ms>("job_ms", kIfSet),
+    field<&ChannelCounts::longest_job_ms>("longest_job_ms", kIfSet),
+    field<&ChannelCounts::timed_jobs>("timed_jobs", kIfSet),
+    field<&ChannelCounts::max_lease_seconds>("max_lease_seconds", kIfSet),
+    field<&ChannelCounts::silent_jobs>("silent_jobs", kIfSet),
+    field<&ChannelCounts::lost_workers>("lost_workers", kIfSet),
     field<&ChannelCounts::fsync_wait_ms>("fsync_wait_ms", kIfSet),
     field<&ChannelCounts::waiting_seconds>("waiting_seconds", kDetail),
     field<&ChannelCounts::timeouts_since_finish>("timeouts_since_finish", kDetail),
@@ -87,6 +106,11 @@ constexpr Field<DeclaredFigures> kDeclaredFiguresFields[] = {
     field<&DeclaredFigures::unique_bytes>("unique_bytes", kIfSet),
     field<&DeclaredFigures::duplicate_messages>("duplicate_messages", kIfSet),
     field<&DeclaredFigures::replaced_messages>("replaced_messages", kIfSet),
+    field<&DeclaredFigures::sources>("sources", kIfSet),
+    field<&DeclaredFigures::last_tick_at_ms>("last_tick_at_ms", kIfSet),
+    field<&DeclaredFigures::last_tick_id>("last_tick_id", kIfSet),
+    field<&DeclaredFigures::skipped_ticks>("skipped_ticks", kIfSet),
+    field<&DeclaredFigures::last_skipped_at_ms>("last_skipped_at_ms", kIfSet),
 };
 Fields<DeclaredFigures> fields_of(const DeclaredFigures&) { return kDeclaredFiguresFields; }
 
@@ -94,6 +118,8 @@ constexpr Field<Home> kHomeFields[] = {
     field<&Home::node_id>("node_id"),
     field<&Home::topic>("topic"),
     field<&Home::here>("here", kIfSet),
+    field<&Home::entries>("entries", kIfSet),
+    field<&Home::entry_count>("entry_count", kIfSet),
 };
 Fields<Home> fields_of(const Home&) { return kHomeFields; }
 

@@ -9,6 +9,7 @@
 
 namespace rq::wire {
 
+Fields<LostWorker> fields_of(const LostWorker&);
 Fields<ChannelCounts> fields_of(const ChannelCounts&);
 Fields<DeclaredFigures> fields_of(const DeclaredFigures&);
 Fields<Home> fields_of(const Home&);

@@ -16,6 +16,7 @@ void add_earliest(std::optional<std::uint64_t>& out, const std::optional<std::ui
 
 void add_missing(Missing& missing, const Part& part) {
   missing.seen_at_ms = missing.owners.empty() ? part.seen_at_ms : std::min(missing.seen_at_ms, part.seen_at_ms);
+  missing.counted_at_ms = missing.owners.empty() ? part.counted_at_ms : std::min(missing.counted_at_ms, part.counted_at_ms);
   missing.owners.push_back(part.broker);
 }
 
@@ -31,6 +32,15 @@ void add_rates(MergedChannel& to, const ChannelCounts& from, bool first) {
   } else {
     to.rates.reset();
   }
+}
+
+void add_settings(MergedChannel& to, const ChannelCounts& from) {
+  to.declared = to.declared || from.declared;
+  if (!to.max_deliveries) to.max_deliveries = from.max_deliveries;
+  if (to.rate.empty()) to.rate = from.rate;
+  if (to.max_running == 0) to.max_running = from.max_running;
+  if (to.max_running_per_key == 0) to.max_running_per_key = from.max_running_per_key;
+  if (to.rate_per_key.empty()) to.rate_per_key = from.rate_per_key;
 }
 
 void add_channel(MergedChannel& to, const ChannelCounts& from, const Part& part) {
@@ -55,12 +65,8 @@ void add_channel(MergedChannel& to, const ChannelCounts& from, const Part& part)
   add_up(to.timed_out, from.timeout_count);
   to.paused = to.paused || from.paused;
   to.ephemeral = to.ephemeral || from.ephemeral;
-  to.declared = to.declared || from.declared;
-  if (!to.max_deliveries) to.max_deliveries = from.max_deliveries;
-  if (to.rate.empty()) to.rate = from.rate;
-  if (to.max_running == 0) to.max_running = from.max_running;
-  if (to.max_running_per_key == 0) to.max_running_per_key = from.max_running_per_key;
-  if (to.rate_per_key.empty()) to.rate_per_key = from.rate_per_key;
+  add_settings(to, from);
+  to.job_times.add(from);
   add_up(to.waiting_for_key, from.waiting_for_key);
   add_up(to.blocked_keys, from.blocked_keys);
   if (to.limited_by.empty() || from.limited_by == kLimitedByMove) to.limited_by = from.limited_by;
@@ -88,6 +94,13 @@ void add_declared(MergedTopic& to, const DeclaredFigures& from, const Part& part
   add_up(to.declared->replaced_messages, other.replaced_messages);
   add_earliest(to.declared->next_tick_at_ms, other.next_tick_at_ms);
   to.declared->last_timestamp_ms = std::max(to.declared->last_timestamp_ms, other.last_timestamp_ms);
+  if (to.declared->sources.empty()) to.declared->sources = other.sources;
+  if (other.last_tick_at_ms > to.declared->last_tick_at_ms) {
+    to.declared->last_tick_at_ms = other.last_tick_at_ms;
+    to.declared->last_tick_id = other.last_tick_id;
+  }
+  add_up(to.declared->skipped_ticks, other.skipped_ticks);
+  to.declared->last_skipped_at_ms = std::max(to.declared->last_skipped_at_ms, other.last_skipped_at_ms);
 }
 
 void add_topic(MergedTopic& to, const TopicCounts& from, const Part& part) {
@@ -96,6 +109,10 @@ void add_topic(MergedTopic& to, const TopicCounts& from, const Part& part) {
     add_up(to.missing.stored, from.message_count);
     add_up(to.missing.waiting, from.unrouted());
     if (to.owners.empty() && to.missing.owners.size() == 1) to.policy.ttl_discard = from.policy.ttl_discard;  // the mode alone
+    if (from.declared && (to.last_declared == nullptr || from.declared->next_tick_at_ms)) {
+      to.last_declared = &*from.declared;
+      to.last_declared_by = part.broker;
+    }
     return;
   }
   if (to.owners.empty()) {
@@ -173,6 +190,8 @@ std::vector<MergedTopic> merge_by_topic(std::span<const Part> parts) {
       channel.name = channel_name;
       for (std::size_t i = 0; i < channel_rows.size(); ++i)
         if (channel_rows[i] != nullptr) add_channel(channel, *channel_rows[i], parts[i]);
+      for (const ChannelCounts* row : channel_rows)
+        if (row != nullptr && channel.owners.empty()) add_settings(channel, *row);
       add_to_topic(topic, channel);
     });
   });

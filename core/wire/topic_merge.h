@@ -1,6 +1,7 @@
 // The statistics of all Brokers merged by Topic: sums, and each owner's share. The result points into the parts.
 //
-//  I1 What a Broker reported before it stopped responding is in no sum. It is listed as `missing`.
+//  I1 What a Broker reported before it stopped responding is in no sum. It is listed as `missing`. Only its settings
+//     stand in for those of a Channel that no other Broker has.
 #pragma once
 
 #include <cstdint>
@@ -9,6 +10,7 @@
 #include <string_view>
 #include <vector>
 
+#include "core/wire/job_times.h"
 #include "core/wire/topic_stats.h"
 
 namespace rq::wire {
@@ -19,11 +21,12 @@ struct Part {
   const std::vector<TopicCounts>* topics;  // null: it never reported any
   std::int64_t seen_at_ms = 0;             // by the reader's clock
   bool answers = true;
+  std::int64_t counted_at_ms = 0;  // when `topics` were read, by the same clock
 };
 
 struct Missing {
   std::vector<std::string_view> owners;
-  std::int64_t seen_at_ms = 0;  // the earliest
+  std::int64_t seen_at_ms = 0, counted_at_ms = 0;  // the earliest
   std::uint64_t stored = 0, waiting = 0, in_flight = 0, deferred = 0;
 };
 
@@ -41,6 +44,7 @@ struct MergedChannel {
   std::string_view rate{}, rate_per_key{}, limited_by{};  // of the first owner that has one, like the next two
   std::uint64_t max_running = 0, max_running_per_key = 0;
   std::uint64_t waiting_for_key = 0, blocked_keys = 0;
+  JobTimes job_times{};
   Missing missing;
 
   bool limits_keys() const { return max_running_per_key > 0 || !rate_per_key.empty(); }
@@ -62,6 +66,8 @@ struct MergedTopic {
   // The home and the schedule come from any owner that has them, and the next tick from the one that publishes it.
   std::optional<DeclaredFigures> declared{};
   std::string_view fullest{};
+  const DeclaredFigures* last_declared = nullptr;  // by a missing owner; by the one that ticks, if several are
+  std::string_view last_declared_by{};
   std::vector<MergedChannel> channels;
   Missing missing;
 };

@@ -35,6 +35,18 @@ inline constexpr std::string_view kLimitedByRate = "rate", kLimitedByRunning = "
 
 inline constexpr std::uint64_t kBlockerAttemptsMin = 3;  // From here on, a job counts as one that keeps failing.
 
+// An HTTP worker that has let the leases of some jobs expire. The times are the Broker's wall times.
+struct LostWorker {
+  std::string host{}, user_agent{};
+  std::uint64_t jobs = 0;
+  std::uint64_t first_seen_at_ms = 0;  // 0 if it is unknown
+  std::uint64_t received_at_ms = 0;    // of the first of those jobs
+  std::uint64_t missed_at_ms = 0;      // when it should have renewed that job's lease, or else when the lease expired
+  std::uint64_t heard_at_ms = 0;       // It is later than that if the worker, or one with its name, is back.
+  std::uint64_t expired_seconds = 0;   // since the last of those leases expired
+  bool renews = false;                 // It is one of our libraries, which renew every lease.
+};
+
 struct ChannelCounts {
   std::string name;
   std::uint64_t depth = 0;  // all unfinished messages, including those in flight and deferred
@@ -72,6 +84,11 @@ struct ChannelCounts {
   // The current series of expired leases, and how long ago it began and last grew. Leases that were held at the same time are one
   // round, so a single worker that dies causes only one.
   std::uint64_t expiry_rounds = 0, first_expiry_seconds = 0, last_expiry_seconds = 0;
+  // The median and the longest time from a receive to its finish, and how many recent jobs the median is of.
+  std::uint64_t job_ms = 0, longest_job_ms = 0, timed_jobs = 0;
+  std::uint64_t max_lease_seconds = 0;  // as declared, while it has HTTP workers
+  std::uint64_t silent_jobs = 0;        // Their workers have missed a renewal, and were not heard since.
+  std::vector<LostWorker> lost_workers{};
   // For how long its average consumer has held no message and had no credit, because its FINs and REQs were not durable yet.
   std::optional<std::uint64_t> fsync_wait_ms{};
   bool declared = false;                          // The topics file lists it.
@@ -89,7 +106,7 @@ struct ChannelCounts {
   std::string move_waits_for{};       // why this Broker may not deliver, as in shares.h
   std::uint64_t move_node_id = 0;     // whose jobs or file that is
   std::uint64_t waiting_for_key = 0;  // the part of waiting() that is known to wait for its key
-  std::uint64_t blocked_keys = 0;     // whose job keeps failing
+  std::uint64_t blocked_keys = 0;     // whose job keeps failing, or holds others up with a long retry delay
   // Of those jobs, the one that has the most others of its key behind it. If the Channel has stopped, any job qualifies.
   std::string key_blocker_id{};
   std::uint64_t key_blocker_attempts = 0, key_blocker_waiting = 0;
@@ -103,6 +120,9 @@ struct Outcomes {
   std::uint64_t timed_out = 0;
   std::uint64_t dead_letters = 0;  // messages that have left it for its dead-letter Topic
 };
+
+inline constexpr std::uint64_t kSkippedTicksCountedMax =
+    1'440;  // of one outage, so from here on `skipped_ticks` is a lower bound
 
 // The entry of the topics file that matches a Topic, and what it has done on this Broker since the start.
 struct DeclaredFigures {
@@ -128,6 +148,11 @@ struct DeclaredFigures {
   std::optional<std::uint64_t> unique_seconds{};
   std::uint64_t unique_bytes = 0;                               // of memory, for its unique IDs and request IDs
   std::uint64_t duplicate_messages = 0, replaced_messages = 0;  // since the start
+  std::vector<std::string> sources{};                           // the files or ConfigMaps that declare the entry
+  // Only the home has these, and only since its start: the latest tick that it has stored, and the ticks that it has left out.
+  std::optional<std::uint64_t> last_tick_at_ms{}, last_skipped_at_ms{};
+  std::string last_tick_id{};
+  std::uint64_t skipped_ticks = 0;
 
   bool exact() const { return !entry.ends_with('*'); }  // Only then is the Topic itself a declared name.
 };
@@ -135,8 +160,10 @@ struct DeclaredFigures {
 // A Broker that the topics file names as a home. Only the home has its Topics, so the others report this for it.
 struct Home {
   std::uint64_t node_id = 0;
-  std::string topic{};  // the first entry with this home
-  bool here = false;    // The reporting Broker is that home.
+  std::string topic{};                 // the first entry with this home
+  bool here = false;                   // The reporting Broker is that home.
+  std::vector<std::string> entries{};  // the first of all entries with this home
+  std::uint64_t entry_count = 0;
 };
 
 struct TopicFigures {

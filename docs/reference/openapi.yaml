@@ -1559,6 +1559,25 @@ components:
         unique_bytes: {type: integer, format: int64, description: The memory that its unique IDs and request IDs take.}
         duplicate_messages: {type: integer, format: int64, description: Messages whose unique ID was taken.}
         replaced_messages: {type: integer, format: int64, description: Jobs that a publish with `replace` has cancelled.}
+        sources: {type: array, items: {type: string}, description: The files or ConfigMaps that declare it.}
+        last_tick_at_ms: {type: integer, format: int64, description: The latest tick that its home has stored since it started.}
+        last_tick_id: {$ref: "#/components/schemas/MessageId"}
+        skipped_ticks: {type: integer, format: int64, description: 'Since its home started. Of one outage, at most 1,440 count.'}
+        last_skipped_at_ms: {type: integer, format: int64}
+    LostWorker:
+      type: object
+      description: An HTTP worker whose leases have expired in the last 15 minutes.
+      required: [host, user_agent, jobs, received_at_ms, missed_at_ms, heard_at_ms, expired_seconds]
+      properties:
+        host: {type: string}
+        user_agent: {type: string}
+        jobs: {type: integer, format: int64}
+        first_seen_at_ms: {type: integer, format: int64}
+        received_at_ms: {type: integer, format: int64}
+        missed_at_ms: {type: integer, format: int64}
+        heard_at_ms: {type: integer, format: int64}
+        expired_seconds: {type: integer, format: int64}
+        renews: {type: boolean}
     ChannelStatistics:
       type: object
       required: [name, depth, message_count, in_flight_count, deferred_count, requeue_count, timeout_count, paused, ephemeral,
@@ -1607,6 +1626,12 @@ components:
         expiry_rounds: {type: integer, format: int64}
         first_expiry_seconds: {type: integer, format: int64}
         last_expiry_seconds: {type: integer, format: int64}
+        job_ms: {type: integer, format: int64, description: The median duration of the recent jobs of its HTTP workers.}
+        longest_job_ms: {type: integer, format: int64}
+        timed_jobs: {type: integer, format: int64}
+        max_lease_seconds: {type: integer, format: int64}
+        silent_jobs: {type: integer, format: int64, description: Jobs whose workers have stopped renewing their leases.}
+        lost_workers: {type: array, items: {$ref: "#/components/schemas/LostWorker"}}
         blocked_by_ack_window: {type: boolean}
         dead_letters_refused: {type: string, description: Why its dead letters cannot be stored at present.}
         dead_letters_pending: {type: integer, format: int64}
@@ -1620,7 +1645,7 @@ components:
         limited_by: {type: string, description: 'The name of the limit that messages wait behind, or move.'}
         move_waits_for: {type: string, enum: [jobs, topics_file, absent_broker, discovery]}
         move_node_id: {type: integer, format: int64, description: The Broker whose jobs or topics file a move waits for.}
-        blocked_keys: {type: integer, format: int64, description: Keys whose job has had at least three attempts.}
+        blocked_keys: {type: integer, format: int64, description: Keys whose job keeps failing or has a long retry delay.}
         waiting_for_key: {type: integer, format: int64, description: Messages that wait for their key.}
         key_blocker_id: {$ref: "#/components/schemas/MessageId"}
         key_blocker_attempts: {type: integer, format: int64}
@@ -1711,6 +1736,13 @@ components:
         expiry_rounds: {type: integer, format: int64}
         first_expiry_seconds: {type: integer, format: int64}
         last_expiry_seconds: {type: integer, format: int64}
+        job_ms: {type: integer, format: int64, description: The median duration of the recent jobs of its HTTP workers.}
+        longest_job_ms: {type: integer, format: int64}
+        timed_jobs: {type: integer, format: int64}
+        max_lease_seconds: {type: integer, format: int64}
+        silent_jobs: {type: integer, format: int64, description: Jobs whose workers have stopped renewing their leases.}
+        lost_workers: {type: array, items: {$ref: "#/components/schemas/LostWorker"}}
+        blocked_keys: {type: integer, format: int64}
         limited_by: {type: string, description: The name of the limit that messages wait behind.}
         outcomes: {$ref: "#/components/schemas/Outcomes"}
     Outcomes:
@@ -1767,6 +1799,9 @@ components:
         last_finish_ts: {type: integer, format: int64}
         unanswered_seconds: {type: integer, format: int64}
         rate_per_hour: {type: integer, format: int64}
+        held_seconds: {type: integer, format: int64}
+        heard_at_ms: {type: integer, format: int64}
+        missed_at_ms: {type: integer, format: int64}
     PublishCount:
       type: object
       required: [topic, count]

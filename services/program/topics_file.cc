@@ -111,7 +111,10 @@ declared::Parsed parse_directory(const declared::Directory& directory, const dec
 
 declared::Parsed parse_topics_text(std::string_view text, const declared::Reading& reading) {
   const std::optional<declared::Directory> directory = declared::Directory::unpack(text);
-  return directory ? parse_directory(*directory, reading) : parse_one_file(text, reading, &declared::read_file_root);
+  if (directory) return parse_directory(*directory, reading);
+  declared::Parsed parsed = parse_one_file(text, reading, &declared::read_file_root);
+  if (parsed) declared::read_origins(text, parsed->declarations);
+  return parsed;
 }
 
 declared::Parsed parse_topics_source(std::string_view text) {

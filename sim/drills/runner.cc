@@ -186,7 +186,8 @@ namespace rq::sim::drills {
   X(BrokerScene, a_cancellation_survives_a_power_loss_at_its_reply) \
   X(BrokerScene, ticks_follow_local_time) \
   X(ProxyScene, a_move_keeps_limits_order_and_ticks) \
-  X(ProxyScene, a_move_stops_no_channel_for_long)
+  X(ProxyScene, a_move_stops_no_channel_for_long) \
+  X(ProxyScene, busy_workers_are_told_from_dead_ones)
 // clang-format on
 
 #define RQ_DECLARE_DRILL(Stage, name) void name(Stage& s);

@@ -28,6 +28,13 @@ class HomeIncidents : public Incidents {
     subscribe(5);
     answer = [](const std::string& id) { return "FIN " + id + "\n"; };
   }
+  kube::Json row(std::string_view name) {
+    const kube::Json now = snapshot();
+    for (const char* list : {"topics", "missing_topics"})
+      for (const kube::Json& topic : kube::list_at(now, {list}))
+        if (kube::text_at(topic, {"name"}) == name) return topic;
+    return {};
+  }
   bool says(std::string_view words) const { return !found.empty() && found[0].detail.find(words) != std::string::npos; }
 };
 
@@ -45,6 +52,55 @@ TEST_F(HomeIncidents, ADrainedHomeTakesNoPublishes) {
   pass(10);
   findings();
   EXPECT_TRUE(says("b2:4151 takes no publishes"));
+}
+
+TEST_F(HomeIncidents, EveryTopicOfADeadHomeIsMarkedAndKeepsItsDeclaration) {
+  declare(
+      "home = 2\nchannels = [{ name = 'billing', max_running = 3 }]\n[[topics]]\nname = 'reports'\nhome = 2\n"
+      "schedule = '* * * * *'\nchannels = [{ name = 'nightly', rate = '5/m' }]");
+  pass(100);
+  const kube::Json before = row("reports");
+  EXPECT_EQ(kube::text_at(before, {"home_state"}), "");
+  post(2, "/v1/drain", R"({"enabled":true})");
+  pass(5);
+  EXPECT_EQ(kube::text_at(row("reports"), {"home_state"}), "draining");
+
+  brokers[1]->process().kill();
+  pass(10);
+  const kube::Json now = snapshot(), reports = row("reports");
+  EXPECT_EQ(kube::text_at(row("orders"), {"home_state"}), "down");
+  EXPECT_EQ(kube::text_at(reports, {"home_state"}), "down");
+  for (const char* key : {"schedule", "home", "sources"})
+    EXPECT_EQ(reports.at("declared").at(key), before.at("declared").at(key));
+  EXPECT_GE(kube::number_at(reports, {"declared", "next_tick_at_ms"}),
+            kube::number_at(before, {"declared", "next_tick_at_ms"}).value());
+  EXPECT_EQ(reports.at("channels").at(0).at("rate"), "5/m");
+  EXPECT_EQ(now.at("brokers").at(1).at("node_id"), 2);
+  EXPECT_EQ(now.at("homes"), boost::json::parse(R"([{"node_id":2,"broker":"b2:4151","state":"down","entries":["orders","reports"],
+                                                     "entry_count":2}])"));
+  const auto names_both = [](const kube::Json& one) {
+    return kube::text_at(one, {"detail"}).contains("node ID 2 (orders, reports)");
+  };
+  EXPECT_TRUE(std::ranges::any_of(kube::list_at(now, {"anomalies"}), names_both)) << now.at("anomalies");
+}
+
+TEST_F(HomeIncidents, AScheduleHasItsLastTickAndThoseThatItSkipped) {
+  declare("home = 1\nschedule = '* * * * *'\nchannels = [{ name = 'billing' }]");
+  pass(100);
+  const kube::Json first = row("orders").at("declared");
+  EXPECT_EQ(first.at("last_tick_at_ms").as_int64() + 60'000, first.at("next_tick_at_ms"));
+  EXPECT_FALSE(first.as_object().contains("skipped_ticks"));
+  const std::string find = fmt::format("/api/v1/find?topic=orders&id={}", kube::text_at(first, {"last_tick_id"}));
+  EXPECT_TRUE(get(find).body.contains(R"("state":"waiting")")) << get(find).body;
+
+  post(1, "/v1/drain", R"({"enabled":true})");
+  pass(240);
+  post(1, "/v1/drain", R"({"enabled":false})");
+  pass(35);
+  const kube::Json later = row("orders").at("declared");
+  EXPECT_EQ(later.at("skipped_ticks"), 3);
+  EXPECT_LT(later.at("last_skipped_at_ms").as_int64(), later.at("last_tick_at_ms").as_int64());
+  EXPECT_NE(later.at("last_tick_id"), first.at("last_tick_id"));
 }
 
 TEST_F(HomeIncidents, BrokersThatNameDifferentHomesAreFound) {
@@ -99,8 +155,10 @@ TEST_F(HomeIncidents, ADeadWorkerInTheOnlySlotIsNoReasonToRaiseTheLimit) {
   declare("home = 1\nchannels = [{ name = 'billing', max_running = 1 }]");
   publish(0, "orders", 5);
   pass(130);
-  post(1, "/v1/receive?topic=orders&channel=billing&wait=0");
-  pass(20);
+  ask("b1:4151", "POST", "/v1/receive?topic=orders&channel=billing&wait=0&lease=300000", "",
+      {{"User-Agent", "rustqueue-go/0.18.0"}});
+  pass(240);
+  EXPECT_EQ(why(), "worker_silent");
   EXPECT_EQ(findings(), "backlog_limited orders/billing: rustqueuectl clients orders billing\n");
   EXPECT_TRUE(says("they have died") && !says("raise"));
 }

@@ -1,4 +1,5 @@
 // A Channel's page shows each HTTP worker once, however many receives it has open on however many Brokers.
+#include "core/console/clients.h"
 #include "tests/console/letters_stage.h"
 
 namespace rq::console {
@@ -34,7 +35,37 @@ TEST_F(HttpWorkerRows, ReceivesAreGroupedByAddressAndUserAgent) {
 
   world->run_for(30 * kSecond);
   receive(0, "192.0.2.7:1005", "mailer/2");
-  EXPECT_EQ(column(json(get("/api/v1/clients?topic=t&channel=c")).at("http"), "workers", "state"), (Texts{"silent", "working"}));
+  EXPECT_EQ(column(json(get("/api/v1/clients?topic=t&channel=c")).at("http"), "workers", "state"), (Texts{"slow", "working"}));
+}
+
+TEST_F(HttpWorkerRows, AWorkerThatNeedNotRenewIsDeadOnlyOnceItsLeaseHasExpiredAndUntilItIsBack) {
+  begin_with_channel(1);
+  const auto shown = [&] { return json(get("/api/v1/clients?topic=t&channel=c")).at("http"); };
+  publish(0, "t", 1);
+  ASSERT_EQ(at(0, "/v1/receive?topic=t&channel=c&lease=60000").status, 200);
+  world->run_for(58 * kSecond);
+  EXPECT_EQ(column(shown(), "workers", "state"), Texts{"working"});
+  world->run_for(60 * kSecond);
+  EXPECT_EQ(column(shown(), "workers", "state"), Texts{"dead"});
+  EXPECT_EQ(shown().at("count"), 0);
+  ASSERT_EQ(at(0, "/v1/receive?topic=t&channel=c").status, 200);
+  EXPECT_EQ(column(shown(), "workers", "state"), Texts{"working"});
+}
+
+TEST(HttpWorkersOfAnOlderBroker, AreNotJudgedByFiguresThatItLacks) {
+  const std::string stats = R"({"topics":[{"topic_name":"t","channels":[{"channel_name":"c","in_flight_count":2,"client_count":2,
+      "http_clients":2,"oldest_lease_seconds":400,"last_finish_seconds":400,"clients":[
+      {"client_id":"http-workers","version":"HTTP","lists_all_workers":true},
+      {"client_id":"http-7","version":"HTTP","remote_address":"192.0.2.7:1","user_agent":"rustqueue-python/0.17.0 (a)",
+       "in_flight_count":2,"connect_ts":1800000000}]
+}]
+}]
+})";
+  const kube::Json page =
+      boost::json::parse(clients_json("t", "c", 0, 60, {{"b1", Slice::copy_of(bytes_of(stats)), {}}}).json);
+EXPECT_EQ(page.at("http").at("workers").at(0).at("state"), "working");
+EXPECT_EQ(page.at("why"), "first_jobs");
+EXPECT_TRUE(page.at("job_ms").is_null());
 }
 
 }  // namespace

@@ -17,9 +17,13 @@ class WithFailedJobs : public Stage {
   static constexpr const char* kList = "/api/v1/management/dead-letters?topic=t&channel=c";
 
   void begin_with_channel(std::size_t count) {
-    adapt = [](broker::Config& config, sim::SimDisk&) {
+    adapt = [this](broker::Config& config, sim::SimDisk& own) {
       config.security.console_dead_letters = config.security.console_errors = config.security.open_bodies = true;
       config.queue.http_consumers = true;
+      if (topics_file.empty()) return;
+      config.queue.topics_file = "topics.toml";
+      config.storage.feature_level = 4;
+      own.put("topics.toml", topics_file);
     };
     begin(count);
     world->net().fragment = false;
@@ -115,7 +119,8 @@ class WithFailedJobs : public Stage {
     return out;
   }
 
-  Headers page;  // what an unlocked page sends
+  std::string topics_file;  // of each Broker, if it is set before the start
+  Headers page;             // what an unlocked page sends
   Texts log;
 };
 

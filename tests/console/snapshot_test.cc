@@ -108,11 +108,13 @@ TEST_F(Snapshots, ABrokerThatComesOrGoesMakesAGapAndNoFall) {
   one.published = 10;
   two.published = 1'000'000;
   take({&one, &two});
-  EXPECT_EQ(last("publish_per_second"), 0);
+  EXPECT_EQ(last("publish_per_second"), 10);
+  EXPECT_TRUE(kube::flag_at(seen(), {"summary", "rates_partial"}));
   EXPECT_TRUE(kube::flag_at(kube::list_at(seen(), {"history"}).back(), {"gap"}));
   EXPECT_EQ(kube::list_at(seen(), {"history"}).size(), 2u);
+  one.published = 15;
   take({&one, nullptr});
-  EXPECT_EQ(last("publish_per_second"), 0);
+  EXPECT_EQ(last("publish_per_second"), 5);
   EXPECT_TRUE(kube::flag_at(kube::list_at(seen(), {"history"}).back(), {"partial"}));
 }
 
@@ -212,6 +214,43 @@ TEST_F(Snapshots, AChannelSaysHowFastItShrinksAndWhenItIsEmpty) {
   told.topics[0].channels[0] = {.depth = 0, .finished = 1'000};
   take({&told}, 10'000);
   EXPECT_TRUE(kube::find(kube::list_at(topic(), {"channels"})[0], {"finished_per_second"})->is_null());
+}
+
+TEST_F(Snapshots, ASilentBrokersBacklogIsNoLargerThanItsLastTotal) {
+  Told told;
+  told.topics = {{.stored = 5'000, .channels = {{.depth = 5'000}}}};
+  take({&told});
+  const std::int64_t counted_at_ms = at_ms;
+  with_catalogs = false;
+  told.waiting = 7;
+  take({&told}, 5'000);
+  take({nullptr});
+  const kube::Json missing = seen().at("missing_topics").at(0).at("channels").at(0).at("missing");
+  EXPECT_EQ(missing.at("waiting"), 7);
+  EXPECT_EQ(missing.at("counted_at_ms"), counted_at_ms);
+}
+
+TEST_F(Snapshots, APartOfAChannelGivesNoForecastAndNoAdviceToDeleteIt) {
+  Told one, two;
+  two.node_id = 2;
+  one.topics = two.topics = {{.stored = 900, .published = 900, .channels = {{.depth = 900}}}};
+  take({&one, &two});
+  one.at_ms += 10'000;
+  one.finished = 400;
+  one.topics[0].channels[0] = {.depth = 500, .finished = 400, .more = R"(,"waiting_seconds":120)"};
+  take({&one, nullptr}, 10'000);
+  take({&one, nullptr});
+  one.at_ms += 10'000;
+  one.finished = 500;
+  one.topics[0].channels[0].depth = 400;
+  one.topics[0].channels[0].finished = 500;
+  take({&one, nullptr}, 10'000);
+  const kube::Json now = seen(), channel = topic().at("channels").at(0);
+  EXPECT_EQ(channel.at("depth_change_per_second").to_number<double>(), -10);
+  EXPECT_TRUE(channel.at("empty_in_seconds").is_null());
+  const kube::Json& advice = kube::list_at(now, {"anomalies"}).back();
+  EXPECT_TRUE(kube::text_at(advice, {"detail"}).starts_with("it has at least 400 waiting messages")) << advice;
+  EXPECT_TRUE(advice.at("last_resort").is_null());
 }
 
 TEST_F(Snapshots, AChannelThatNobodyConsumesIsReportedAfterTwoMinutes) {

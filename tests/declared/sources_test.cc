@@ -22,7 +22,10 @@ std::string merged_text(const std::vector<std::string>& texts) {
   for (const std::string& text : texts) directory.files.push_back({fmt::format("{}.toml", directory.files.size()), text});
   const auto outcome = [&] {
     const Parsed parsed = service::parse_topics_file(directory.packed());
-    return parsed ? file_text(parsed->declarations) : parsed.error();
+    if (!parsed) return parsed.error();
+    std::vector<Entry> entries = parsed->declarations.entries();
+    for (Entry& entry : entries) entry.origins = {};
+    return file_text(Declarations(std::move(entries)));
   };
   const std::string forward = outcome();
   std::ranges::reverse(directory.files);
@@ -66,6 +69,19 @@ TEST(Sources, TwoThatDisagreeConflict) {
     EXPECT_TRUE(error.starts_with(fmt::format(R"("t": 0.toml and 1.toml disagree about {})", what))) << error;
     EXPECT_EQ(merged_text({entry_text("t", one), entry_text("t", one)}), canonical(entry_text("t", one)));
   }
+}
+
+TEST(Sources, TheOperatorsFileCarriesTheOriginsOfItsEntries) {
+  const Directory maps{.dead_letter_suffix = ".DLQ",
+                       .files = {{"shop/topics.toml", entry_text("t")}, {"platform/all.toml", entry_text("*", "home = 1")}}};
+  const std::string merged = file_text(service::parse_topics_file(maps.packed()).value().declarations);
+  const auto origins = [](const std::string& text) {
+    return service::parse_topics_file(text).value().declarations.find("t", ".DLQ")->origins.names;
+  };
+  const std::string heading = std::string(kOperatorsComment) + ".\n";
+  EXPECT_EQ(origins(heading + merged), (sim::Bodies{"shop/topics.toml", "platform/all.toml"}));
+  EXPECT_EQ(origins(heading + canonical(entry_text("t"))), sim::Bodies{"spec.topics"});
+  EXPECT_EQ(origins(merged), sim::Bodies{});
 }
 
 TEST(Sources, DropOldestIsNotInherited) {
@@ -146,6 +162,7 @@ TEST(TopicsDirectory, ABrokerMergesItsFilesAndIgnoresAnEditWithABadOne) {
   ASSERT_TRUE(b.h.restart()) << b.h.last_exit_reason();
   b.publish("t", 1, 1);
   EXPECT_EQ(b.channels("t"), (sim::Bodies{"invoice", "mail"}));
+  EXPECT_EQ(b.topic("t").declared->sources, (sim::Bodies{"billing.toml", "shop.toml"}));
   b.h.disk().put("topics.d/billing.toml", entry_text("t", "chanels = []"));
   b.h.disk().put("topics.d/new.toml", entry_text("u", "channels = ['c']"));
   b.h.run_for(3'000);

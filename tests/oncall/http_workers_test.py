@@ -32,3 +32,19 @@ def test_a_worker_with_eight_jobs_on_three_brokers_is_one_row(workspace):
     assert [(row["user_agent"], row["in_flight"], len(row["brokers"])) for row in document["http_workers"]] == [(AGENT, 8, 3)]
     billing = json.loads(shown("topics", "orders", output="json"))["topics"][0]["channels"][0]
     assert (billing["http_workers"], sum(part["consumers"] for part in billing["brokers"])) == (1, 11)
+
+
+def test_a_dead_worker_stays_in_the_list_and_topics_names_the_file(workspace):
+    topics = workspace.file("shop.toml", '[[topics]]\nname = "orders"\nchannels = ["billing"]\n')
+    cluster = Cluster(workspace, {"queue": {"http_consumers": True, "topics_file": topics}}, brokers=1)
+    cluster.publish("orders", 2)
+    address, names = cluster.brokers[0].address, "topic=orders&channel=billing"
+    receipt = exchange(address, "POST", f"/v1/receive?{names}", None, {"User-Agent": AGENT})[2]["X-RustQueue-Receipt"]
+    assert exchange(address, "POST", f"/v1/finish?{names}&receipt={receipt}")[0] == 200
+    assert exchange(address, "POST", f"/v1/receive?{names}&lease=1000", None, {"User-Agent": AGENT})[0] == 200
+
+    def shown(*words):
+        return cluster.ctl(*words, "-o", "table").stdout.decode()
+    until("the worker is dead", lambda: re.search(r"^orders +billing +127.0.0.1 +dead +0 ", shown("clients"), re.M))
+    assert "; jobs usually take " in shown("clients") and "0 HTTP workers\n" in shown("clients")
+    assert "\nDeclared in: shop.toml\n" in shown("topics", "orders")

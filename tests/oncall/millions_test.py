@@ -1,9 +1,9 @@
-"""A million messages that are delayed by up to 30 days, a million that are mostly cancelled, a million dead letters, and `find`
-among ten million. They print their figures.
+"""A million messages that are delayed by up to 30 days, a million that are mostly cancelled, a million dead letters, `find`
+among ten million, and the Console's search among 100,000 failed jobs. They print their figures.
 
     scripts/pytest tests/oncall/millions_test.py --programs build/release/bin [--messages N]
 """
-import argparse, json, random, statistics, subprocess, time
+import argparse, concurrent.futures, json, random, statistics, subprocess, time
 
 import pytest
 
@@ -11,8 +11,9 @@ from tests.oncall.output import rows, table
 from tests.support import clock
 from tests.support.client import Nsq, sized
 from tests.support.cluster import Cluster
+from tests.support.ports import free_port
 from tests.support.waiting import until
-from tests.support.web import exchange
+from tests.support.web import answers, exchange, request
 from tests.support.workspace import Workspace
 
 pytestmark = pytest.mark.gate
@@ -179,3 +180,48 @@ def test_a_million_dead_letters_keep_their_errors_and_ids(workspace: Workspace, 
     disk = subprocess.run(["du", "-sm", broker.data / "dead-letters"], capture_output=True, text=True).stdout.split()[0]
     print(f"peak RSS: {peak / MIB:.0f} MiB while moving, {broker.peak_bytes() / MIB:.0f} MiB while listing; records: {disk} MiB")
     assert max(peak, broker.peak_bytes()) < 256 * MIB
+
+
+def test_the_console_searches_100_000_failed_jobs_while_publishes_go_on(workspace: Workspace, options: argparse.Namespace) -> None:
+    """One Broker has them all, and has restarted since, so it reads their errors from its files."""
+    count, address = options.messages or 100_000, f"127.0.0.1:{free_port()}"
+    cluster = Cluster(workspace, {"security": {"console_dead_letters": True, "console_errors": True, "open_bodies": True}}, brokers=1)
+    [broker] = cluster.brokers
+    cluster.create("t", "c")
+    with broker.connect() as producer, broker.connect() as consumer:
+        consumer.body("IDENTIFY", json.dumps({"feature_negotiation": True, "reject": True}).encode())
+        assert consumer.frame()
+        consumer.subscribe("t", "c", 2_500)
+        for first in range(0, count, BATCH):
+            producer.mpub("t", [b"%d" % number for number in range(first, min(first + BATCH, count))])
+            jobs = [consumer.message() or pytest.fail("one is missing") for _ in range(min(BATCH, count - first))]
+            consumer.send("".join(f"REJ {job.id} 0 HTTPError: {(500, 502, 503, 404)[int(job.body) % 4]} from the payment API for "
+                                  f"the invoice inv{int(job.body):08}\n" for job in jobs).encode())
+        until("all have failed", lambda: broker.channel("t", "c")["depth"] == 0)
+    broker.restart()
+    workspace.run("rustqueue-console", "--brokers", cluster.broker_list, "--address", address, "--dead-letters")
+    until("the Console is ready", lambda: answers(address, "/readyz"))
+    unlocked = exchange(address, "POST", "/api/v1/management/unlock", {"confirmation": "rustqueue"}, {"Origin": f"http://{address}"})
+    cookie = {"Cookie": unlocked[2]["Set-Cookie"].split(";")[0]}
+
+    def search(query: str) -> tuple[float, int, int]:
+        began = time.monotonic()
+        page = request(address, "GET", f"/api/v1/management/dead-letters?topic=t&channel=c&count=true&{query}", None, cookie)[1]
+        return time.monotonic() - began, page["matching"], len(page["groups"])
+
+    print("\n| Search | Seconds | Publishes meanwhile | Their median (ms) | The slowest (ms) |\n" + "| --- " * 5 + "|")
+    with broker.connect() as producer, concurrent.futures.ThreadPoolExecutor(1) as pool:
+        def publish() -> float:
+            began = time.monotonic()
+            producer.pub("other", b"x")
+            return 1000 * (time.monotonic() - began)
+
+        calm = [publish() for _ in range(200)][1:]
+        print(f"| none | | {len(calm)} | {statistics.median(calm):.1f} | {max(calm):.1f} |")
+        for query, expected in (f"error=inv{count - 1:08}", (1, 1)), ("error=%20404%20", (count // 4, 1)), ("", (count, 4)):
+            answer, waits = pool.submit(search, query), [publish()]
+            while not answer.done():
+                waits.append(publish())
+            seconds, *found = answer.result()
+            assert tuple(found) == expected
+            print(f"| {query or 'all groups'} | {seconds:.2f} | {len(waits)} | {statistics.median(waits):.1f} | {max(waits):.1f} |")

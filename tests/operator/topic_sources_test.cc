@@ -63,6 +63,8 @@ TEST_F(AppTopics, TwoApplicationsShareATopicAndOnesMistakesNeverReachTheOther) {
   ASSERT_TRUE(declares("orders", "invoice mail "));
   EXPECT_TRUE(reports("InForce"));
   EXPECT_EQ(events("shop", "its entries go to the Brokers of q"), 1u);
+  EXPECT_EQ(k8s.program<broker::Broker>("q-0")->engine().declarations().find("orders", ".DLQ")->origins.names,
+            (std::vector<std::string>{"billing/topics.toml", "shop/topics.toml"}));
 
   put("billing", orders("chanels = []"));
   ASSERT_TRUE(reports("SourceRefused"));

@@ -197,7 +197,8 @@ class HttpApi {
   // http_backlog.cc: peek, dead letters, cancels, rewinds and policies
   void act_find(Exchange& exchange);
   void act_key_retry(Exchange& exchange);
-  http::Response blocked_keys_response(queue::PeekDone page) const;
+  http::Response blocked_keys_response(queue::PeekDone page, const Routed& routed) const;
+  bool shows_errors(const Routed& routed) const;  // and keys
   void act_peek(Exchange& exchange);
   void act_transfer(Exchange& exchange);
   void act_cancel(Exchange& exchange);

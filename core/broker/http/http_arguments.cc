@@ -9,6 +9,7 @@
 #include "core/base/attributes.h"
 #include "core/base/hex.h"
 #include "core/base/text.h"
+#include "core/nsq/last_error.h"
 #include "core/nsq/names.h"
 #include "core/wire/failed_jobs.h"
 #include "core/wire/message_ids.h"
@@ -40,6 +41,13 @@ class Arguments {
     if (value && *value >= least && *value <= most) return *value;
     refuse("E_BAD_ARGUMENT", fmt::format("{} must be a number from {} to {}", key, least, most));
     return otherwise;
+  }
+
+  std::string text(std::string_view key, std::size_t bytes_max) {
+    const std::string* text = query_.find(key);
+    if (text != nullptr && text->size() > bytes_max)
+      refuse("E_BAD_ARGUMENT", fmt::format("{} has at most {} bytes", key, bytes_max));
+    return text == nullptr ? std::string() : *text;
   }
 
   std::optional<storage::MessageId> id(std::string_view key) {
@@ -161,7 +169,7 @@ std::expected<queue::PeekRequest, http::Response> parse_peek(Route route, std::s
     request.scope = Scope::blocked_keys;
     request.channel = arguments.channel();
     request.limit = static_cast<std::uint32_t>(arguments.number("limit", 1, kPeekMessagesMax, request.limit));
-    request.errors = true;
+    request.errors = arguments.choice<bool>("errors", {{"true", true}, {"false", false}}).value_or(true);
     return arguments.result(std::move(request));
   }
   if (route == Route::dead_letters) {
@@ -237,12 +245,21 @@ std::expected<queue::PeekRequest, http::Response> parse_console_list(std::string
   const std::uint64_t after_ms = arguments.number("after_ms", 0, kMostMs, 0) + (node_id < after_node ? 1 : 0);
   request.since_ms = static_cast<std::int64_t>(std::max(after_ms, arguments.number("since_ms", 0, kMostMs, 0)));
   if (node_id == after_node) request.from = std::max(request.from, after_position + 1);
+  request.error_part = arguments.text("error", nsq::kLastErrorBytesMax);
+  request.error_group = arguments.id("group");
+  request.counts = arguments.choice<bool>("count", {{"true", true}, {"false", false}}).value_or(false);
+  if (const std::optional<wire::Tail> tail = arguments.tail()) {
+    request.tail = tail->id;
+    request.tail_start = tail->start;
+  }
   return arguments.result(std::move(request));
 }
 
 std::expected<queue::TransferRequest, http::Response> parse_console_transfer(Route route, std::string_view query) {
   std::expected<queue::TransferRequest, http::Response> request = parse_transfer(route, query);
-  if (request) request->strict = true;
+  if (!request) return request;
+  // Of the unfinished jobs, the Console may give up only those that block their keys.
+  (route == Route::letters_move ? request->blocking : request->strict) = true;
   return request;
 }
 

@@ -58,18 +58,27 @@ void HttpApi::on_done(queue::FindDone& done) {
   respond(*exchange, http::json_response(wire::whereabouts_json(done.message)));
 }
 
+bool HttpApi::shows_errors(const Routed& routed) const {
+  return routed.for_console ? env_.config.security.shows_console_errors() : env_.config.security.shows_bodies();
+}
+
 void HttpApi::act_peek(Exchange& exchange) {
   const Routed& routed = *exchange.routed;
-  auto request = routed.for_console ? parse_console_list(routed.target.query, env_.config.node.id)
-                                    : parse_peek(routed.route, routed.target.query);
+  auto request = routed.for_console && routed.route == Route::dead_letters
+                     ? parse_console_list(routed.target.query, env_.config.node.id)
+                     : parse_peek(routed.route, routed.target.query);
   if (!request) return respond(exchange, std::move(request.error()));
   if (server_.output_bytes() > kOutputBytesMax) return respond(exchange, peeks_unread());
   if (!env_.config.security.shows_bodies()) request->body_bytes = 0;
-  const Config::Security& security = env_.config.security;
-  if (!(routed.for_console ? security.shows_console_errors() : security.shows_bodies())) request->errors = false;
+  if (!shows_errors(routed)) {
+    // Which letters match would give their errors away.
+    if (request->filters_errors())
+      return respond(exchange, http::error_response(403, "E_ERRORS_HIDDEN", "a search by error needs security.console_errors"));
+    request->errors = false;
+  }
   Waiter waiter;
   waiter.bodies = request->body_bytes > 0;
-  if (!waiter.bodies && !request->errors) exchange.audit.reset();
+  if (!waiter.bodies && !request->errors && !request->filters_errors()) exchange.audit.reset();
   waiter.whole_log = request->scope == queue::PeekRequest::Scope::log;
   env_.engine.peek(std::move(*request), wait(exchange, std::move(waiter)));
 }
@@ -80,7 +89,8 @@ void HttpApi::on_done(queue::PeekDone& done) {
   if (exchange == nullptr) return;
   if (!done.outcome.ok()) return refuse(*exchange, done.outcome);
   if (server_.output_bytes() > kOutputBytesMax) return respond(*exchange, peeks_unread());  // many may have asked at once
-  if (exchange->routed->route == Route::blocked_keys) return respond(*exchange, blocked_keys_response(std::move(done)));
+  if (exchange->routed->route == Route::blocked_keys)
+    return respond(*exchange, blocked_keys_response(std::move(done), *exchange->routed));
   if (exchange->routed->route == Route::failed_list) return answer_failed_list(*exchange, std::move(done));
   std::uint64_t bytes = 0;
   std::vector<queue::ConsumerId> holders;

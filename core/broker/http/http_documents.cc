@@ -151,7 +151,7 @@ void HttpApi::answer_native(Exchange& exchange, std::vector<queue::TopicStats> t
   std::vector<ClientRow> clients;
   if (!env_.gates.delivering()) {
     env_.sessions.for_each([&](const Session& session) { clients.push_back(session.row()); });
-    env_.pulls.clients(clients, now_.mono);
+    env_.pulls.clients(clients, now_);
   }
   return respond(exchange, http::json_response(drain_json(node(), topics, clients)));
 }
@@ -185,7 +185,7 @@ StatsView HttpApi::stats_view(const Exchange& exchange, std::vector<queue::Topic
   if (!stats.query.include_clients) return stats;
   env_.sessions.for_each([&](const Session& session) { stats.clients.push_back(session.row()); });
   env_.feeds.clients(stats.clients);
-  env_.pulls.clients(stats.clients, now_.mono);
+  env_.pulls.clients(stats.clients, now_);
   return stats;
 }
 

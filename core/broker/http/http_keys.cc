@@ -16,12 +16,12 @@ void HttpApi::act_key_retry(Exchange& exchange) {
   env_.engine.retry_blocking_job(request->topic, request->channel, request->id, wait(exchange), now_);
 }
 
-http::Response HttpApi::blocked_keys_response(queue::PeekDone page) const {
+http::Response HttpApi::blocked_keys_response(queue::PeekDone page, const Routed& routed) const {
   std::ranges::stable_sort(page.messages, std::greater(), &queue::PeekedMessage::waiting);
   std::string body;
   JsonWriter json(body);
   json.begin_object().key("node_id").value(env_.config.node.id).key("blocked").value(page.blocked);
-  json.key("complete").value(page.complete).key("shows_errors").value(env_.config.security.shows_bodies());
+  json.key("complete").value(page.complete).key("shows_errors").value(shows_errors(routed));
   json.key("jobs").begin_array();
   for (const queue::PeekedMessage& job : page.messages) {
     json.begin_object().key("id").value(hex16(job.id));

@@ -82,7 +82,7 @@ struct Routed {
   Route route = Route::ping;
   http::Target target;
   std::string argument;              // <opt> of /config/<opt>, or the action of /v1/manage/...
-  bool for_console = false;          // the Console's narrower form of a route for dead letters
+  bool for_console = false;          // the Console's narrower form of a route for dead letters or blocked keys
   const char* parameters = nullptr;  // all that its query may have, as Query::defect() takes them; null for any
 };
 

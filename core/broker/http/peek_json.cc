@@ -22,13 +22,25 @@ class PeekText final : public http::Rendering {
     json_.key("log_id").value(hex16(page.log_id)).key("bodies").value(view_.bodies).key("next").or_null(page.next);
     if (page.pending > 0) json_.key("pending").value(page.pending);
     if (page.refused) json_.key("refused").value(true);
-    if (view_.console)
-      json_.key("start_id").value(hex16(view_.console->start_id)).key("shows_errors").value(view_.console->shows_errors);
+    if (view_.console) put_for_console();
     json_.key("messages").begin_array();
   }
 
  private:
   static constexpr std::uint32_t kPieceBytes = 3 * 16'384;  // a multiple of 3 needs no padding
+
+  void put_for_console() {
+    const queue::PeekDone& page = view_.page;
+    json_.key("start_id").value(hex16(view_.console->start_id)).key("shows_errors").value(view_.console->shows_errors);
+    if (page.last_id != 0) json_.key("last_id").value(hex16(page.last_id));
+    if (!page.matching) return;
+    json_.key("matching").value(*page.matching).key("counted_all").value(page.complete).key("groups").begin_array();
+    for (const queue::ErrorGroup& group : page.groups) {
+      json_.begin_object().key("id").value(hex16(group.id)).key("error").value(group.error).key("count").value(group.count);
+      json_.key("last_timestamp_ns").value(group.last_timestamp_ns).end_object();
+    }
+    json_.end_array();
+  }
 
   bool step() override {
     if (index_ == view_.page.messages.size()) {

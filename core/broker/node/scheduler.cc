@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "core/base/hex.h"
 #include "core/base/json_writer.h"
 #include "core/base/probe.h"
 #include "core/base/utc.h"
@@ -15,6 +16,13 @@ namespace {
 constexpr std::uint64_t kTickCharge = publish_charge(std::string_view("2027-01-05T03:00:00+01:00").size(), 1);
 
 std::int64_t unix_seconds(WallTime time) { return time.ns / kSecond; }
+
+// From `first` on, and before `end`. Thousands of schedules may have skipped years, so it stops counting after a day of minutes.
+std::uint64_t ticks_between(const declared::Schedule& schedule, std::int64_t first, std::int64_t end) {
+  std::uint64_t count = 0;
+  for (std::int64_t tick = first; tick < end && count < wire::kSkippedTicksCountedMax; tick = schedule.next(tick)) ++count;
+  return count;
+}
 
 std::string_view tick_refusal_reason(const queue::Outcome& outcome) {
   if (!outcome.detail.empty()) return outcome.detail;
@@ -190,11 +198,14 @@ void Scheduler::on_done(const queue::PublishDone& done, Now now) {
   if (!done.outcome.ok()) return retry_later(tick.topic, done.outcome, now);
   if (tick.time > scheduled.next) {
     ++skips_;
+    scheduled.skipped += ticks_between(scheduled.schedule, scheduled.next, tick.time);
+    scheduled.last_skipped = scheduled.schedule.latest(tick.time - 1);
     log_.log(io::Level::warn, "ticks_skipped",
              fmt::format("topic={} first_skipped={} published={}", tick.topic, rfc3339_seconds(scheduled.next),
                          rfc3339_seconds(tick.time)));
   }
-  scheduled.stored_through = tick.time;
+  scheduled.stored_through = scheduled.last_tick = tick.time;
+  scheduled.last_tick_id = done.first_id;
   scheduled.next = scheduled.schedule.next(tick.time);
   by_time_.emplace(scheduled.next, tick.topic);
 }
@@ -223,8 +234,16 @@ void Scheduler::add_ticks(std::vector<queue::TopicStats>& topics) const {
       topic.share.schedule = left->second.schedule;
       topic.share.ticks_after = static_cast<std::uint64_t>(left->second.ticks_after);
     }
-    if (const auto found = topics_.find(topic.name); found != topics_.end() && topic.declared)
-      topic.declared->next_tick_at_ms = static_cast<std::uint64_t>(found->second.next) * 1'000;
+    const auto found = topics_.find(topic.name);
+    if (found == topics_.end() || !topic.declared) continue;
+    const Scheduled& scheduled = found->second;
+    const auto in_ms = [](std::int64_t seconds) { return static_cast<std::uint64_t>(seconds) * 1'000; };
+    topic.declared->next_tick_at_ms = in_ms(scheduled.next);
+    if (scheduled.last_tick_id == 0) continue;
+    topic.declared->last_tick_at_ms = in_ms(scheduled.last_tick);
+    topic.declared->last_tick_id = hex16(scheduled.last_tick_id);
+    topic.declared->skipped_ticks = scheduled.skipped;
+    if (scheduled.skipped > 0) topic.declared->last_skipped_at_ms = in_ms(scheduled.last_skipped);
   }
 }
 

@@ -51,7 +51,7 @@ class Scheduler {
   void on_done(const queue::PublishDone& done, Now now);
   Instant next_deadline(Now now) const;
 
-  void add_ticks(std::vector<queue::TopicStats>& topics) const;  // the next ones, and those that a new home owes
+  void add_ticks(std::vector<queue::TopicStats>& topics) const;  // the last and next ones, and those that a new home owes
   ScheduleFigures figures(Now now) const;
   void check_invariants() const;
 
@@ -59,10 +59,13 @@ class Scheduler {
   // Times are Unix seconds.
   struct Scheduled {
     declared::Schedule schedule;
-    std::int64_t stored_through = 0;  // I1
-    std::int64_t next = 0;            // the first tick that is neither stored nor skipped
-    storage::SavedSchedule saved{};   // I5
-    std::uint64_t publish = 0;        // its key in `publishes_`; 0 without one
+    std::int64_t stored_through = 0;               // I1
+    std::int64_t next = 0;                         // the first tick that is neither stored nor skipped
+    storage::SavedSchedule saved{};                // I5
+    std::uint64_t publish = 0;                     // its key in `publishes_`; 0 without one
+    std::int64_t last_tick = 0, last_skipped = 0;  // since the start; 0 without one
+    storage::MessageId last_tick_id = 0;
+    std::uint64_t skipped = 0;
   };
   struct Tick {
     std::string topic;

@@ -41,6 +41,7 @@ std::string TopicsFile::apply(bool missing) {
     host_.log.log(io::Level::warn, "topics_file_doubtful", file + " reason=" + json_quoted(warning));
   host_.log.log(io::Level::info, "topics_file_applied",
                 fmt::format("{} entries={}", file, parsed_->declarations.entries().size()));
+  parsed_->declarations.set_missing_origins(path_.substr(path_.rfind('/') + 1));
   if (!ended()) engine_.declare(std::move(parsed_->declarations));
   changed_ = true;
   doubt_ = parsed_->warnings.empty() ? "" : parsed_->warnings.front();

@@ -5,7 +5,6 @@
 #include <algorithm>
 
 #include "core/base/check.h"
-#include "core/base/host_port.h"
 #include "core/base/probe.h"
 #include "core/broker/node/waiter.h"
 
@@ -41,8 +40,7 @@ void Pulls::wait(Ticket ticket, const pull::Request& request, Worker worker, std
     return replies_.push_back(refusal(ticket, {queue::Code::busy, why, queue::Limit::leases}));
   }
   channel.latest_worker = worker;
-  if (receives) channel.workers.note(host_of(worker.address), worker.user_agent, now.mono + kListedNs, now.mono);
-  if (!roll_call.empty()) channel.workers.note_header(roll_call, now.mono + kListedNs, now.mono);
+  note_workers(channel, receives ? &worker : nullptr, roll_call, now);
   const std::int64_t lease_ms = request.lease_ms.value_or(config_.queue.message_timeout_ms);
   const Instant deadline = now.mono + (request.wait_ms > 0 ? request.wait_ms * kMillisecond : kOverdueNs);
   waits_.emplace(ticket, Wait{&channel, std::move(worker), lease_ms, request.max, deadline});
@@ -65,6 +63,8 @@ Pulls::Channel& Pulls::channel_of(const std::string& topic, const std::string& n
     const std::uint64_t number = ++last_number_;
     Channel& added = channels_.emplace(number, Channel{number, topic, name}).first->second;
     added.began_unix = now.wall.ns / kSecond;
+    added.kept = &records_[{topic, name}];
+    added.kept->unused_since.reset();
     found = by_name_.emplace(std::pair<std::string_view, std::string_view>(added.topic, added.name), &added).first;
   }
   found->second->used_at = now.mono;
@@ -260,11 +260,13 @@ Instant Pulls::next_deadline() const {
 
 void Pulls::forget_idle_channels(Now now) {
   sweep_at_ = now.mono + kSweepNs;
+  forget_old_records(now);
   for (auto at = channels_.begin(); at != channels_.end();) {
     Channel& channel = (at++)->second;
     if (channel.subscribing || !channel.receives.empty() || !channel.watches.empty() || !channel.leases.empty()) continue;
     if (channel.watcher != ConsumerId::none && now.mono < channel.used_at + kLingerNs) continue;
     drop_watcher(channel, now);
+    release_record(channel, now);
     by_name_.erase({channel.topic, channel.name});
     const std::uint64_t number = channel.number;
     lacking_topic_.erase(number);
@@ -284,6 +286,8 @@ void Pulls::check_invariants() const {
     waits += channel.receives.size() + channel.watches.size();
     leases += channel.leases.size();
     watchers += channel.watcher != ConsumerId::none ? 1 : 0;
+    RQ_CHECK(!channel.kept->unused_since);
+    channel.kept->record.check_invariants();
     RQ_CHECK(channel.leases.empty() || channel.watcher != ConsumerId::none);
     const bool is_served = channel.watcher != ConsumerId::none || channel.subscribing || lacking_topic_.contains(number);
     RQ_CHECK(is_served || (channel.receives.empty() && channel.watches.empty()));

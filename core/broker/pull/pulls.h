@@ -25,6 +25,7 @@
 #include "core/broker/node/admission.h"
 #include "core/broker/node/client_row.h"
 #include "core/broker/pull/endings.h"
+#include "core/broker/pull/worker_record.h"
 #include "core/config/config.h"
 #include "core/http/server.h"
 #include "core/pull/recent_workers.h"
@@ -42,6 +43,8 @@ class Pulls {
   using Ticket = http::ExchangeId;  // Tickets rise in the order of their requests.
   struct Worker {
     std::string address, user_agent;
+
+    WorkerRecord::Name name() const;
   };
   struct Message {
     queue::Delivery delivery;
@@ -99,11 +102,16 @@ class Pulls {
 
   std::size_t waiting() const { return waits_.size(); }
   std::size_t jobs() const;  // that workers hold
-  void clients(std::vector<ClientRow>& out, Instant now) const;
+  void clients(std::vector<ClientRow>& out, Now now) const;
+  void add_workers(std::vector<queue::TopicStats>& topics, Now now) const;
   std::optional<ClientRow> client(queue::ConsumerId lease) const;
   void check_invariants() const;
 
  private:
+  struct Kept {
+    WorkerRecord record;
+    std::optional<Instant> unused_since;  // while no Channel points to it
+  };
   struct Channel {
     std::uint64_t number = 0;
     std::string topic, name;
@@ -118,6 +126,7 @@ class Pulls {
     // The watcher's row in the statistics has the counts of all leases.
     Worker latest_worker{};
     pull::RecentWorkers workers{};
+    Kept* kept = nullptr;
     std::int64_t began_unix = 0;
     std::uint64_t delivered = 0, finished = 0, requeued = 0;
     std::optional<WallTime> finished_at{};
@@ -137,6 +146,7 @@ class Pulls {
     std::int64_t lease_ms = 0;
     Instant end{};
     WallTime expires{INT64_MAX};  // by its Topic's TTL
+    Instant renewed_at{};         // or delivered
     bool at_limit = false;        // The last extension was cut short.
     bool over = false;
     Ticket answer = Ticket::none;   // the finish, requeue or reject that is not durable yet
@@ -201,7 +211,7 @@ class Pulls {
 
   // pulls_receipts.cc: finishes, requeues, rejections and extensions
   struct Target;
-  std::vector<Target> find_targets(const pull::Request& request, Answer& answer);
+  std::vector<Target> find_targets(const pull::Request& request, Answer& answer, Now now);
   queue::ConsumerId consumer_of(const pull::Receipt& receipt) const;
   void finish(std::span<const Target> targets, Answer& answer, Now now);
   queue::Code apply(const Target& target, const pull::Request& request, std::string_view error, Now now);
@@ -210,6 +220,15 @@ class Pulls {
   void on_command_done(const queue::CommandDone& done, Now now);
   void settle_answers(Job& job, const Reply* failure);
   void reply_if_complete(Ticket ticket);
+
+  // pulls_workers.cc: the workers' signs of life
+  void note_workers(Channel& channel, const Worker* receiver, std::string_view roll_call, Now now);
+  void note_expiry(const Lease& lease, const Job& job, Now now);
+  static std::optional<WallTime> overdue_renewal(const Lease& lease, Now now);  // when it was due
+  static WallTime heard_at(const Lease& lease, Now now);
+  static std::optional<Instant> renewal_due(const Lease& lease, const Job& job);
+  void release_record(const Channel& channel, Now now);
+  void forget_old_records(Now now);
 
   // pulls_restart.cc
   storage::SavedLease record_of(queue::ConsumerId consumer, const Lease& lease, Now now) const;
@@ -228,11 +247,12 @@ class Pulls {
   std::map<LeaseName, queue::ConsumerId> restored_;  // the leases of earlier starts
   std::map<Ticket, Answer> answers_;
   Endings endings_;
-  std::set<std::pair<Instant, Ticket>> deadlines_;       // one for each Wait
+  std::map<std::pair<std::string, std::string>, Kept, std::less<>> records_;  // by Topic and Channel
+  std::set<std::pair<Instant, Ticket>> deadlines_;                            // one for each Wait
   std::deque<std::pair<Instant, std::uint64_t>> wakes_;  // Channel::wake_all_at with its number; it may be outdated
   std::vector<Reply> replies_;
   std::uint64_t last_number_ = 0, topics_created_ = 0;
-  Instant sweep_at_{};
+  Instant sweep_at_{}, sweep_records_at_{};
   std::optional<Instant> stop_ends_at_;
   std::vector<std::pair<Instant, queue::ConsumerId>> by_delivery_;  // the leases at the start of the stop
 };

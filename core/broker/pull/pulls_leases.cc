@@ -41,7 +41,7 @@ void Pulls::on_deliveries(const queue::Events& events, std::size_t first, std::s
       engine_.written(consumer, delivery.body.size());
       continue;
     }
-    lease.jobs.push_back({delivery.id, delivery.token, lease.lease_ms, *lease_end, delivery.expires});
+    lease.jobs.push_back({delivery.id, delivery.token, lease.lease_ms, *lease_end, delivery.expires, now.mono});
     lease.unsent_bytes += delivery.body.size();
     reply.messages.push_back({delivery, lease.jobs.back().remaining_ms(now)});
   }
@@ -130,6 +130,7 @@ void Pulls::on_timed_out(const queue::TimedOut& timed_out, Now now) {
   RQ_SOMETIMES(true, "pull: a lease runs out");
   Lease& lease = found->second;
   const pull::Ending ending = job->ending(now);
+  if (ending == pull::Ending::expired) note_expiry(lease, *job, now);
   end_job(lease, *job, ending);
   if (lease.jobs_left == 0) end_lease(timed_out.consumer, pull::Ending::unknown, now);
 }

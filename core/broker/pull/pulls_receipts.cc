@@ -19,7 +19,7 @@ void Pulls::use_receipts(Ticket ticket, const pull::Request& request, std::strin
   RQ_CHECK(!pull::waits(request.verb));
   Answer answer{{.kind = Reply::Kind::results, .ticket = ticket, .is_batch = request.lists_receipts}};
   answer.reply.results.resize(request.receipts.size());
-  const std::vector<Target> targets = find_targets(request, answer);
+  const std::vector<Target> targets = find_targets(request, answer, now);
   if (request.verb == pull::Verb::finish) {
     finish(targets, answer, now);
   } else {
@@ -42,7 +42,7 @@ void Pulls::use_receipts(Ticket ticket, const pull::Request& request, std::strin
 }
 
 // The targets come by lease and id. Every other receipt gets its result here, or once its earlier answer is durable.
-std::vector<Pulls::Target> Pulls::find_targets(const pull::Request& request, Answer& answer) {
+std::vector<Pulls::Target> Pulls::find_targets(const pull::Request& request, Answer& answer, Now now) {
   const auto is_named = [&](const Lease& lease) {
     return lease.channel->topic == request.topic && lease.channel->name == request.channel;
   };
@@ -55,7 +55,9 @@ std::vector<Pulls::Target> Pulls::find_targets(const pull::Request& request, Ans
     if (job == nullptr) {
       answer.reply.results[index].ending = endings_.find(Endings::key_of(request.topic, request.channel), receipt);
     } else if (job->is_open()) {
-      found->second.has_arrived = true;
+      Lease& lease = found->second;
+      lease.has_arrived = true;
+      if (targets.empty() || targets.back().consumer != found->first) lease.channel->kept->record.hear(lease.worker.name(), now);
       targets.push_back({found->first, job, index});
     } else {
       RQ_SOMETIMES(true, "pull: a receipt is used again before its first answer is durable");
@@ -103,6 +105,7 @@ queue::Code Pulls::extend(queue::ConsumerId consumer, Job& job, std::int64_t lea
   const queue::Code code = engine_.touch(consumer, job.id, now, lease_ms + stop_ms);
   if (code != queue::Code::ok) return code;
   job.lease_ms = lease_ms;
+  job.renewed_at = now.mono;
   job.end = engine_.lease_end(consumer, job.id).value_or(now.mono);
   job.at_limit = job.end < now.mono + lease_ms * kMillisecond;
   return code;
@@ -127,6 +130,7 @@ void Pulls::on_command_done(const queue::CommandDone& done, Now now) {
   const bool ok = done.outcome.ok();
   if (ok) (done.requeue ? lease.channel->requeued : lease.channel->finished) += done.count;
   if (ok && !done.requeue) lease.channel->finished_at = now.wall;
+  if (ok && !done.requeue) lease.channel->kept->record.add_job(now.mono - lease.delivered_at, now.mono);
   const Reply failure{.kind = Reply::Kind::refused, .ticket = Ticket::none, .outcome = done.outcome};
   for (queue::MessageId id = done.id; id < done.id + done.count; ++id) {
     Job* job = lease.find(id);

@@ -73,7 +73,7 @@ void Pulls::on_restored(const queue::RestoredLease& restored, Now now) {
               .jobs_left = saved.jobs.size()};
   for (const storage::SavedJob& job : saved.jobs) {
     const Instant end = engine_.lease_end(restored.consumer, job.id).value_or(now.mono);
-    lease.jobs.push_back({.id = job.id, .lease_ms = job.lease_ms, .end = end});
+    lease.jobs.push_back({.id = job.id, .lease_ms = job.lease_ms, .end = end, .renewed_at = now.mono});
   }
   restored_.emplace(lease.name, restored.consumer);
   leases_.emplace(restored.consumer, std::move(lease));

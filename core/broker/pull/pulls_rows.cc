@@ -30,20 +30,26 @@ std::size_t Pulls::jobs() const {
   return count;
 }
 
-void Pulls::clients(std::vector<ClientRow>& out, Instant now) const {
+void Pulls::clients(std::vector<ClientRow>& out, Now now) const {
   for (const auto& [watcher, channel] : by_watcher_) {
     ClientRow& row = out.emplace_back(worker_row(watcher, channel->latest_worker, channel->began_unix));
     row.client_id = row.hostname = wire::kHttpTotalsRow;
-    for (const auto& [host, user_agent] : channel->workers.list(now))
+    for (const auto& [host, user_agent] : channel->workers.list(now.mono))
       row.recent_workers.push_back({escaped_controls(host), escaped_controls(user_agent)});
-    row.lists_all_workers = channel->workers.is_complete(now);
+    row.lists_all_workers = channel->workers.is_complete(now.mono);
     row.ready_count = channel->watches.size();
     row.message_count = channel->delivered;
     row.finish_count = channel->finished;
     row.requeue_count = channel->requeued;
     if (channel->finished_at) row.last_finish_ts = channel->finished_at->ns / kSecond;
   }
-  for (const auto& [consumer, lease] : leases_) out.push_back(*client(consumer));
+  for (const auto& [consumer, lease] : leases_) {
+    ClientRow& row = out.emplace_back(*client(consumer));
+    if (lease.jobs.empty()) continue;
+    row.held_seconds = static_cast<std::uint64_t>((now.mono - lease.delivered_at) / kSecond);
+    row.heard_at_ms = static_cast<std::uint64_t>(heard_at(lease, now).ms());
+    row.missed_at_ms = static_cast<std::uint64_t>(overdue_renewal(lease, now).value_or(WallTime{}).ms());
+  }
 }
 
 std::optional<ClientRow> Pulls::client(queue::ConsumerId lease) const {

@@ -45,7 +45,7 @@ void put_channel_limits(MetricsText& out, const std::vector<queue::TopicStats>& 
     if (row.channel->max_running_per_key > 0 || !row.channel->rate_per_key.empty())
       out.sample("rustqueue_channel_waiting_for_key", row.labels(), std::to_string(row.channel->waiting_for_key));
   out.family("rustqueue_channel_blocked_keys", "gauge",
-             "Keys whose job has had at least three attempts, and holds up the others under `max_running_per_key`.");
+             "Keys whose job holds up the others under `max_running_per_key`, after three attempts or with a long delay.");
   for (const Row& row : rows)
     if (row.channel->max_running_per_key > 0)
       out.sample("rustqueue_channel_blocked_keys", row.labels(), std::to_string(row.channel->blocked_keys));

@@ -354,6 +354,10 @@ std::string Backlog::json(const Command& command) const {
     for (const wire::MergedChannel& channel : topic.channels) {
       boost::json::object row = channel_json(channel.name, counts_of(channel), shares);
       if (const wire::HttpWorkers* workers = http_workers_.find(topic.name, channel.name)) row["http_workers"] = workers->size();
+      if (channel.job_times.known()) {
+        row["job_ms"] = *channel.job_times.usual_ms();
+        row["longest_job_ms"] = *channel.job_times.longest_ms();
+      }
       if (channel.declared) row["declared"] = true;
       if (channel.max_deliveries) row["max_deliveries"] = *channel.max_deliveries;
       if (!channel.rate.empty()) row["rate"] = std::string(channel.rate);

@@ -30,6 +30,18 @@ std::string limited_channel_text(const wire::MergedChannel& channel) {
                                channel.limited_by, channel.limit_value()));
 }
 
+std::string past_ticks_text(std::string_view topic, const wire::DeclaredFigures& declared) {
+  const auto time = [](std::uint64_t ms) { return rfc3339_seconds(static_cast<std::int64_t>(ms / 1'000)); };
+  if (!declared.last_tick_at_ms) return {};
+  std::string text = printable(fmt::format("Last tick: {}; `find {} --id {}` shows how its job has ended",
+                                           time(*declared.last_tick_at_ms), topic, declared.last_tick_id));
+  if (declared.last_skipped_at_ms)
+    text += fmt::format("\nSkipped since its home started: {}{}, the last at {}",
+                        declared.skipped_ticks >= wire::kSkippedTicksCountedMax ? "at least " : "",
+                        count_of(declared.skipped_ticks, "tick"), time(*declared.last_skipped_at_ms));
+  return text + "\n";
+}
+
 }  // namespace
 
 std::string Backlog::next_tick_of(const Topic& topic, std::int64_t now_ms) {
@@ -70,6 +82,8 @@ std::string Backlog::declared_table(const Topic& topic, std::int64_t now_ms) {
               "\n";
   }
   const wire::DeclaredFigures& declared = *topic.declared;
+  if (!declared.sources.empty())
+    text += "\n" + printable(fmt::format("Declared in: {}", fmt::join(declared.sources, ", "))) + "\n";
   if (declared.max_lease_seconds) text += fmt::format("\nLongest lease: {}\n", diagnosis::age_text(*declared.max_lease_seconds));
   if (declared.home > 0) text += fmt::format("\nHome: the Broker with node ID {}\n", declared.home);
   if (declared.unique_seconds)
@@ -79,7 +93,7 @@ std::string Backlog::declared_table(const Topic& topic, std::int64_t now_ms) {
   if (!declared.schedule.empty())
     text += fmt::format("\nSchedule: {}{}\nNext tick: {}\n", printable(declared.schedule),
                         declared.time_zone.empty() ? " (UTC)" : "", next_tick_of(topic, now_ms));
-  return text;
+  return text + past_ticks_text(topic.name, declared);
 }
 
 kube::Json Backlog::declared_json(const Topic& topic) {

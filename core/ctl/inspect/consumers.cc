@@ -79,11 +79,11 @@ std::string Consumers::for_people(Now now) const {
   const std::size_t workers = http_workers_.size();
   std::string out;
   std::vector<std::string> counts;
-  if (connections > 0 || workers == 0) {
+  if (connections > 0 || !http_workers_.has_rows()) {
     out += table(now) + "\n";
     counts.push_back(count_of(connections, "consumer connection"));
   }
-  if (workers > 0) {
+  if (http_workers_.has_rows()) {
     out += http_workers_.table(now.wall.ns / kSecond);
     counts.push_back((http_workers_.is_exact() ? "" : "at least ") + count_of(workers, "HTTP worker"));
   }

@@ -21,6 +21,7 @@ class ChannelWorkers {
   void add(std::string_view broker, const wire::NsqStats& stats);
 
   const wire::HttpWorkers* find(std::string_view topic, std::string_view channel) const;  // null if it has none
+  bool has_rows() const;  // also of dead workers, which size() leaves out
   bool is_exact() const;
   std::size_t size() const;                     // A worker counts once for each Channel.
   std::string table(std::int64_t now_s) const;  // for people

@@ -111,7 +111,7 @@ TopicsFile::TopicsFile(const Observation& seen, const Spec& spec)
     withholds_schedules_ = !has_time_zones_;
   }
   text_ =
-      fmt::format("# Written by the operator from spec.topics{}.\n{}{}", sourced != nullptr ? " and ConfigMaps" : "",
+      fmt::format("{}{}.\n{}{}", declared::kOperatorsComment, sourced != nullptr ? " and ConfigMaps" : "",
                   has_time_zones_ ? kZonesComment : "",
                   withholds_schedules_ ? declared::file_text(without_time_zones(entries)) : declared::file_text(declarations));
   keeps_history_ = std::ranges::any_of(entries, [](const declared::Entry& entry) { return entry.keep_finished_seconds > 0; });

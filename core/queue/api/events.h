@@ -189,6 +189,12 @@ struct PeekedMessage {
   std::string key, traceparent;       // only with its body, or if errors are requested
   std::uint64_t waiting = 0;          // for a blocked key, behind this job
 };
+struct ErrorGroup {
+  std::uint64_t id = 0;
+  std::string error = {};  // with "*" for what differs; empty for the letters without one
+  std::uint64_t count = 0;
+  std::int64_t last_timestamp_ns = 0;
+};
 struct PeekDone {
   WaiterId waiter = WaiterId::none;
   Outcome outcome = {};
@@ -201,7 +207,10 @@ struct PeekDone {
   std::uint64_t pending = 0;  // dead messages that have not reached these letters yet
   bool refused = false;       // Their move is refused.
   std::uint64_t blocked = 0;  // jobs that block their keys
-  bool complete = true;       // Otherwise the Channel has too many started jobs to look at, and there may be more.
+  bool complete = true;       // Otherwise there are too many started jobs or letters to look at, and there may be more.
+  std::optional<std::uint64_t> matching = {};  // if the request counts
+  std::vector<ErrorGroup> groups = {};         // of those, the largest first; only if errors are requested
+  MessageId last_id = 0;                       // No later letter is in `matching`, or else in `depth`. It is 0 if it is unknown.
 };
 
 struct FindDone {

@@ -107,6 +107,14 @@ struct PeekRequest {
   std::int64_t since_ms = 0;     // Unix ms; older messages are left out
   bool errors = false;           // Errors and keys are shown also without the bodies.
   bool strict = false;           // The Channel must exist, and must not share its dead-letter Topic.
+  // A search among dead letters, as in letter_search.h.
+  std::string error_part = {};
+  std::optional<std::uint64_t> error_group = {};
+  bool counts = false;                           // It goes on behind the page, and counts all that match.
+  std::optional<MessageId> tail = {};            // Newer messages are left out.
+  std::optional<std::uint64_t> tail_start = {};  // as in ManagedRequest
+
+  bool filters_errors() const { return !error_part.empty() || error_group; }
 };
 // `topic` and `channel` name the Channel whose dead letters are meant, never the dead-letter Topic.
 struct TransferRequest {

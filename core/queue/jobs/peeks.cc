@@ -62,7 +62,13 @@ void Peeks::request(PeekRequest request, WaiterId waiter) {
   shared_.events.peeked.push_back({.waiter = waiter, .outcome = {Code::busy, "too many peeks wait"}});
 }
 
+void Peeks::end_turn() {
+  began_in_turn_ = false;
+  looks_in_turn_ = 0;
+}
+
 void Peeks::advance(Now now) {
+  yielded_ = false;
   if (ready() && !std::exchange(began_in_turn_, true)) {
     begin(std::move(queue_.front()));
     queue_.pop_front();
@@ -90,6 +96,8 @@ void Peeks::begin(Queued queued) {
       task.done.refused = task.done.pending > 0 && !lane.letters.refused.empty();
     }
   }
+  if (request.counts || request.filters_errors()) task.by_error.emplace(request);
+  if (request.counts) task.done.matching = 0;
   if (request.since_ms > 0) task.search = IdSearch::by_time(request.since_ms * kMillisecond - 1);
   if (request.id && request.scope != PeekRequest::Scope::dead_letters) task.lookup.emplace(std::vector{*request.id});
 }
@@ -126,6 +134,8 @@ bool Peeks::step(Now now) {
     task.done.end = found->log().deliverable() + 1;
     task.done.log_id = shared_.start_id + static_cast<std::uint64_t>(task.topic);
     task.done.depth = found->count_through(task.done.end);
+    if (task.request.counts) task.by_error->report(task.done);
+    if (task.request.strict && !task.request.counts) add_last_id(*found);
     // The oldest ones may have been collected while the selection waited for a page.
     while (!task.selected.empty() &&
            found->log().next_present(task.selected.front().position) != task.selected.front().position) {
@@ -141,6 +151,29 @@ bool Peeks::step(Now now) {
   for (std::size_t i = 0; i < bodies.size(); ++i)
     add_body(task.done.messages[i], std::move(bodies[i]), task.request, shared_.has_keys());
   return true;
+}
+
+// The newest message is nearly always in memory, so it is not worth a wait.
+void Peeks::add_last_id(const Backlog& backlog) {
+  MessageMeta newest;
+  if (task_->done.depth > 0 && backlog.log().find(backlog.log().deliverable(), newest) == Lookup::found)
+    task_->done.last_id = newest.id;
+}
+
+// The origins keep what they have found, which a search needs only once.
+bool Peeks::must_yield() {  // I4
+  if (!task_->by_error || ++looks_in_turn_ <= kSearchLooksPerTurn) return false;
+  origins_ = LetterOrigins(log_);
+  yielded_ = true;
+  return true;
+}
+
+void Peeks::count(const MessageMeta& message, std::string_view error, bool matches) {
+  Task& task = *task_;
+  if (!task.request.counts || message.position <= task.counted_through) return;
+  task.counted_through = message.position;
+  task.done.last_id = message.id;
+  if (matches) task.by_error->count(error, message.timestamp_ns);
 }
 
 void Peeks::choose_blockers(const Backlog& backlog) {
@@ -201,6 +234,7 @@ bool Peeks::select(const Backlog& backlog, Now now) {
     task.position = task.selected.front().position;
     task.selected.clear();
     task.done.messages.clear();
+    task.done.next.reset();
     task.bytes = 0;
   }
   const std::vector<storage::Range> delayed =
@@ -208,16 +242,23 @@ bool Peeks::select(const Backlog& backlog, Now now) {
   for (;; ++task.position, ++task.looks) {
     task.position = next_candidate(backlog, delayed);
     if (task.position > log.deliverable()) return true;
-    if (task.selected.size() == request.limit || task.looks == kLooksMax) break;
+    const bool is_full = task.selected.size() == request.limit;
+    if ((is_full && !request.counts) || task.looks == (task.by_error ? kSearchLooksMax : kLooksMax)) break;
+    if (must_yield()) return false;
     MessageMeta message;
     const Lookup lookup = log.find(task.position, message);
     if (lookup == Lookup::loading) return false;
     if (lookup == Lookup::absent || backlog.topic().expiry.expired(message.timestamp_ns, now)) continue;
+    if (request.tail && message.id > *request.tail) return true;
     PeekedMessage row = describe_message(backlog, message, now);
     if (request.state.value_or(row.state) != row.state) continue;
     const std::optional<LetterRecord> letter =
         task.blockers ? origins_.draft_for(row.id, letter_key_of(shared_, request)) : origins_.of_letter(row.id);
     if (!letter) return false;
+    const bool matches = !task.by_error || task.by_error->matches(letter->error);
+    count(message, letter->error, matches);
+    if (matches && is_full && !task.done.next) task.done.next = task.position;
+    if (!matches || is_full) continue;
     if (task.blockers) add_blocker(row, task.blockers->at(row.position), now);
     task.bytes += std::min(message.body_bytes, request.body_bytes);
     if (task.bytes > kPageBytesMax && !task.selected.empty()) break;
@@ -227,7 +268,8 @@ bool Peeks::select(const Backlog& backlog, Now now) {
     task.selected.push_back(message);
     task.done.messages.push_back(std::move(row));
   }
-  task.done.next = task.position;
+  if (!task.done.next) task.done.next = task.position;
+  if (request.counts) task.done.complete = false;
   return true;
 }
 
@@ -235,6 +277,7 @@ void Peeks::fail_all(const Outcome& outcome) {
   if (task_) shared_.events.peeked.push_back({.waiter = task_->done.waiter, .outcome = outcome});
   for (const Queued& queued : queue_) shared_.events.peeked.push_back({.waiter = queued.waiter, .outcome = outcome});
   task_.reset();
+  yielded_ = false;
   queue_.clear();
 }
 

@@ -68,14 +68,23 @@ void add_known_deferred(Topic& topic, ChannelStats& row, Now now) {
   row.deferred_count = std::min(deferred, row.depth - std::min(row.depth, row.in_flight_count));
 }
 
+// With long delays, a job would take far too long to reach its third attempt.
+bool holds_others_up(const Channel& channel, const Channel::KeyBlocker& job, Now now) {
+  constexpr std::int64_t kLongDelayNs = 60 * kSecond;
+  if (!job.has_failed || job.waiting == 0) return false;
+  const Now later{now.mono + kLongDelayNs, {now.wall.ns + kLongDelayNs}};
+  const std::optional<MessageView::Due> due = channel.standing(job.position).due;
+  return job.paused_until > later.mono || (due && !due->reached(later));
+}
+
 // If the Channel has stopped behind a job, that job is named whether it keeps failing or not.
-void add_key_waits(const Channel& channel, ChannelStats& row) {
+void add_key_waits(const Channel& channel, ChannelStats& row, Now now) {
   constexpr std::size_t kLooksMax = 1'024;  // The oldest started jobs are the likely ones.
   row.waiting_for_key = std::min(channel.key_counts().waiting, row.waiting());
   std::set<storage::KeyHash> blocked;
   std::optional<Channel::KeyBlocker> worst;
   for (const Channel::KeyBlocker& job : channel.key_blockers(kLooksMax).jobs) {
-    const bool keeps_failing = job.attempts >= wire::kBlockerAttemptsMin;
+    const bool keeps_failing = job.attempts >= wire::kBlockerAttemptsMin || holds_others_up(channel, job, now);
     if (keeps_failing) blocked.insert(job.key);
     if ((keeps_failing || (row.blocked_by_ack_window && job.waiting > 0)) && (!worst || job.waiting > worst->waiting))
       worst = job;
@@ -203,7 +212,7 @@ void Snapshots::count_deferred(TopicStats& stats, Topic& topic, const DeferredCo
     row.deferred_counted = true;
     row.held_deferred = std::min(figures.held, row.deferred_count);
     if (lane != nullptr && row.waiting() > 0) row.limited_by = topic.dispatcher.limited_by(*lane, now);
-    if (lane != nullptr) add_key_waits(lane->channel(), row);
+    if (lane != nullptr) add_key_waits(lane->channel(), row, now);
   }
 }
 

@@ -4,6 +4,7 @@
 #include <limits>
 
 #include "core/base/hex.h"
+#include "core/base/utf8.h"
 #include "core/queue/topic/topic.h"
 
 namespace rq::queue {
@@ -150,6 +151,7 @@ void DeclaredTopic::add_stats(TopicStats& stats) const {
                     .home = entry_->home,
                     .schedule = entry_->schedule};
   if (const io::Zone* zone = entry_->time_zone()) stats.declared->time_zone = zone->name();
+  for (const std::string& name : entry_->origins.names) stats.declared->sources.push_back(escaped_controls(name));
   stats.declared->unique_seconds = entry_->unique_seconds;
   topic_.unique.add_stats(*stats.declared);
   if (entry_->max_lease_seconds > 0) stats.declared->max_lease_seconds = entry_->max_lease_seconds;
