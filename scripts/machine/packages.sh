@@ -31,7 +31,7 @@ packages_of() {
     images) echo skopeo ;;
     chroots) echo debootstrap iproute2 ;;
     builder) echo buildah ;;
-    prometheus | postgres) ;;
+    prometheus | postgres | nginx) ;;
     *) return 1 ;;
   esac
 }
@@ -42,6 +42,7 @@ unpacked_of() {
   case $1 in
     prometheus) echo prometheus ;;
     postgres) echo postgresql ;;
+    nginx) echo nginx ;;
     nodes) [ "$(id -u)" != 0 ] || echo containerd runc containernetworking-plugins busybox-static ;;
   esac
 }

@@ -140,7 +140,7 @@ GATE = (
           ("scripts/kube-conformance", "scripts/ui manage", f"python3 -m tests.k8s.run base --programs {DEV}"),
           prepare="build dev rustqueued rustqueuectl rustqueue-{discovery,proxy,console,operator,ledger,bench} && k8s/cluster/build",
           after=("k8s-tools",), needs="nodes browser"),
-    Stage("ui-long", Load.WAITS, ("scripts/ui long",), after=("ui",), needs="browser"),
+    Stage("ui-long", Load.WAITS, ("scripts/ui long",), after=("ui",), needs="browser nginx"),
     Stage("compat-long", Load.WAITS, ("scripts/compat --long",), after=("compat",), urgent=True, needs="clients debian-12"),
     Stage("cluster-load", Load.WAITS, pytest(UNDER_LOAD),
           prepare="build dev rustqueued rustqueuectl rustqueue-{discovery,proxy,ledger,bench}", needs="clients"),

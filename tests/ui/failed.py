@@ -99,7 +99,7 @@ def confirm(page, label):
 
 
 def panel_of(page):
-    panel = page.locator("section.failed")
+    panel = page.locator("section.failed:not(.blocked)")
     panel.wait_for()
     return panel
 

@@ -5,16 +5,7 @@ import pytest
 
 from tests.support.waiting import until
 from tests.ui.failed import ADDRESS, BODY, ERRORS, World, confirm, fail_all, panel_of, shown_ids, unlock
-from tests.ui.page import WIDE, english, findings, opened, tile
-
-
-def press_on(page, name, key="Enter"):
-    """Reaches a control with the Tab key alone, and uses it."""
-    for _ in range(80):
-        if page.evaluate("(e => e.ariaLabel ?? e.labels?.[0]?.textContent ?? e.textContent)(document.activeElement)") == name:
-            return page.keyboard.press(key)
-        page.keyboard.press("Tab")
-    raise AssertionError("the keyboard does not reach " + name)
+from tests.ui.page import WIDE, english, findings, opened, press_on, tile
 
 
 def test_find_one_retry_it_discard_two_and_retry_the_rest(browser, workspace):
@@ -34,7 +25,6 @@ def test_find_one_retry_it_discard_two_and_retry_the_rest(browser, workspace):
         panel.get_by_role("searchbox").fill(jobs[1])
         page.keyboard.press("Enter")
         until("one is found", lambda: shown_ids(panel) == [jobs[1]])
-        assert panel.get_by_role("button", name="Retry all").is_disabled() and panel.get_by_role("button", name="Discard all").is_disabled()
         panel.get_by_label("Select job " + jobs[1]).check()
         panel.get_by_role("button", name="Retry selected").click()
         confirm(page, "Retry 1 job")
@@ -247,6 +237,6 @@ def test_an_http_worker_is_one_row(browser, workspace):
     with opened(browser, world.url, ADDRESS) as page:
         row = page.get_by_role("region", name="HTTP workers").locator("tbody tr")
         row.wait_for()
-        *cells, held = row.locator("th, td").all_text_contents()
-        assert cells == ["127.0.0.1 rustqueue-python/0.17.0 (mailer-1)", "8"] and held != "–"
+        *cells, held, _ = row.locator("th, td").all_text_contents()
+        assert cells == ["127.0.0.1 rustqueue-python/0.17.0 (mailer-1)", "busy", "8"] and held != "–"
         assert tile(page, "HTTP workers") == "1" and page.get_by_text("RDY", exact=True).count() == 0

@@ -3,8 +3,9 @@ import csv, pathlib, re
 
 from tests.support.waiting import until
 from tests.support.web import get
+from tests.ui import fleet
 from tests.ui.failed import ADDRESS, World, confirm, fail_all, panel_of, shown_ids, unlock
-from tests.ui.page import opened, tile
+from tests.ui.page import looks_right, opened, tile
 from tests.ui.world import Console
 
 
@@ -56,12 +57,13 @@ def test_a_dead_broker_makes_no_figure_zero(browser, workspace):
         until("the Console has read them", lambda: {"emails": 6, "emails.sender.DLQ": 3, "elsewhere": 0} == {
             topic["name"]: topic["waiting"] for topic in get(world.console.address, "/api/v1/snapshot")["topics"]})
         world.brokers[2].kill()
-        until("the backlog is a lower bound", lambda: tile(page, "Waiting") == "at least 6")
+        page.get_by_text("Not included: 6 unfinished").wait_for()
+        until("the backlog is unknown", lambda: tile(page, "Waiting") == "unknown")
         panel_of(page).get_by_text("No failed jobs were found on the other Brokers.").wait_for()
-        assert tile(page, "In flight") == "unknown" and not re.search(r"\b0 dead letters", page.inner_text("main"))
+        assert tile(page, "In flight") == "unknown" and not re.search(r"\b(0|unknown) dead letters", page.inner_text("main"))
 
         row = exported(page, world.url)["emails", "sender"]
-        assert (row["waiting"], row["in_flight"], row["complete"]) == ("6", "", "false")
+        assert (row["waiting"], row["in_flight"], row["complete"], row["last_known_unfinished"]) == ("", "", "false", "6")
         assert exported(page, world.url)["elsewhere", "idle"]["complete"] == "true"
         page.goto(world.url + "#topics?topic=elsewhere&channel=idle")
         page.get_by_text("No job is waiting or running.").wait_for()
@@ -76,3 +78,52 @@ def test_a_dead_broker_makes_no_figure_zero(browser, workspace):
         assert "There are no Topics yet" not in page.inner_text("main")
     with opened(browser, late.url, "#topics?topic=only-on-the-dead-one", quiet=False) as page:
         page.get_by_text("it may be on another one").wait_for()
+
+
+def test_jobs_that_were_finished_before_a_broker_died_are_no_backlog(browser, workspace):
+    world = fleet.World(workspace)
+    world.brokers[0].publish("emails", ["finish"] * 500)
+    world.cluster.create("orders", "billing")
+    world.brokers[1].publish("orders", ["x"] * 7)
+    # This Console counts once, and not again before the Broker dies.
+    slow = world.start_console(refresh_seconds=3600)
+    with opened(browser, slow.url, "#overview", quiet=False) as page:
+        until("the backlog is counted", lambda: page.locator(".deepest strong").all_text_contents() == ["500", "7"])
+        world.start_worker(concurrency=50)
+        until("all are finished", lambda: world.cluster.depths("emails", "sender") == [0] * 3)
+        world.brokers[0].kill()
+        until("only the other backlog is left", lambda: page.locator(".deepest strong").all_text_contents() == ["at least 7"])
+        assert tile(page, "Waiting") == "at least 7"
+        row = exported(page, slow.url)["emails", "sender"]
+        assert (row["waiting"], row["unfinished"], row["complete"]) == ("", "", "false")
+
+
+def test_nothing_is_forecast_or_deleted_from_a_part(browser, workspace, pictures):
+    world = fleet.World(workspace)
+    world.cluster.create("orders", "billing")
+    for broker in world.brokers:
+        broker.publish("emails", ["sleep 0.1"] * 2000)
+        broker.publish("orders", ["x"] * 200)
+    world.start_worker()
+    with opened(browser, world.url, "#topics?topic=emails", quiet=False) as page:
+        page.get_by_text("empty in about").wait_for()
+        world.brokers[2].kill()
+        row = page.get_by_role("region", name="Channels").locator("tbody tr")
+        row.get_by_text("Not included").wait_for()
+        row.get_by_text(re.compile(r"at least [\d.]+/s")).wait_for()
+        assert "empty in about" not in page.inner_text("main")
+
+        page.goto(world.url + "#overview")
+        finding = page.locator(".anomaly", has_text="orders/billing")
+        finding.get_by_text("at least 400 messages").wait_for()
+        known, old = (page.locator(".deepest").nth(nth).locator("li", has_text="orders / billing").inner_text() for nth in (0, 1))
+        assert "at least 400" in known and re.search(r"200\s+Last counted .*\(.*\)", old), (known, old)
+        assert not re.search("channel delete|empty in about|600", finding.inner_text() + known)
+        looks_right(page, pictures, "broker-down")
+
+        world.brokers[2].start()
+
+        def is_whole():
+            assert tile(page, "Finished") != "0/s"
+            return "at least" not in page.locator(".tiles").inner_text()
+        until("the figures are whole again", is_whole)

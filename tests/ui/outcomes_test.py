@@ -82,11 +82,11 @@ def test_discard_all_spares_a_job_that_fails_before_the_unlock(browser, workspac
         until("all are listed", lambda: shown_ids(panel) == jobs)
         panel.get_by_role("button", name="Discard all").click()
         page.get_by_label("Type shop to unlock").wait_for()
-        world.fail(0, b"while the dialog is open")
+        late = world.fail(0, b"while the dialog is open")
         page.keyboard.type("shop\n")
-        page.get_by_text("More jobs have failed since you pressed the button.").wait_for()
-        assert page.get_by_role("dialog").locator("button[type=submit]").is_disabled()
-    assert world.listed()["total"] == 7
+        page.get_by_label("Type emails/sender to confirm").fill("emails/sender")
+        confirm(page, "Discard 6 jobs")
+        until("only that one is left", lambda: shown_ids(panel) == [late])
 
 
 def test_the_list_follows_a_colleague(browser, workspace):

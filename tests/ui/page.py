@@ -1,7 +1,8 @@
 """The page as a person has it open: at an address, with what they chose, and with an ear for everything that goes wrong in it."""
-import contextlib, json, re, shutil
+import contextlib, json, pathlib, re, shutil
 
 from tests.support import ROOT
+from tests.support.waiting import until
 
 UI = ROOT / "services" / "rustqueue-console" / "ui"
 AXE = UI / "node_modules" / "axe-core" / "axe.min.js"
@@ -59,6 +60,34 @@ def findings(page):
     """What axe finds on the page as it is."""
     page.evaluate(AXE.read_text() + ";0") if not page.evaluate("'axe' in window") else None
     return page.evaluate("""async () => (await axe.run()).violations.map(v => `${v.id}: ${v.nodes.slice(0, 2).map(n => n.html.slice(0, 200)).join(" ")}`)""")
+
+
+def fact(page, name):
+    return page.locator(f"dt:text-is('{name}') + dd").inner_text()
+
+
+def press_on(page, name, key="Enter"):
+    """Reaches a control with the Tab key alone, and uses it."""
+    for _ in range(80):
+        if page.evaluate("(e => e.ariaLabel ?? e.labels?.[0]?.textContent ?? e.textContent)(document.activeElement)") == name:
+            return page.keyboard.press(key)
+        page.keyboard.press("Tab")
+    raise AssertionError("the keyboard does not reach " + name)
+
+
+def looks_right(page, pictures, name):
+    """What the page shows now is accessible and fits the window: in English on a laptop, and in Chinese on a phone."""
+    before = page.viewport_size
+    for width, language, other in ((1280, "en", "中文"), (400, "zh", "English")):
+        page.set_viewport_size({"width": width, "height": 900})
+        if pictures:
+            pathlib.Path(pictures).mkdir(parents=True, exist_ok=True)
+            page.screenshot(path=f"{pictures}/{name}-{width}-{language}.png", full_page=True, animations="disabled")
+        until("the charts have followed the window", lambda: page.evaluate(WIDE) <= 0)
+        assert findings(page) == []
+        assert language == "en" or english(page, "code, kbd, samp, pre, [lang=en]") == []
+        page.locator("header button", has_text=other).dispatch_event("click")
+    page.set_viewport_size(before)
 
 
 def english(page, but="code, kbd, pre"):

@@ -4,7 +4,7 @@ import urllib.parse
 from tests.support.waiting import until
 from tests.support.web import exchange, get
 from tests.ui.failed import BODY, World, panel_of, shown_ids
-from tests.ui.page import WIDE, english, findings, opened
+from tests.ui.page import WIDE, english, fact, findings, opened
 
 TOPICS = """[[topics]]
 name = "emails"
@@ -59,18 +59,15 @@ def test_a_unique_id_leads_to_its_job_and_stays_text(browser, workspace, picture
         page.get_by_role("button", name="Find by unique ID").click()
         page.locator("main").get_by_text(shown).wait_for()
 
-    def fact(name):
-        return page.locator(f"dt:text-is('{name}') + dd").inner_text()
-
     world = World(workspace, config={"topics_file": workspace.file("topics.toml", TOPICS)})
     home, target = world.brokers[1], "/pub?topic=emails&defer=600000&unique_id=" + urllib.parse.quote(ODD_ID, safe="")
     job = exchange(home.address, "POST", target, BODY.encode())[2]["X-RustQueue-Message-Id"]
     with opened(browser, world.url, "#topics?topic=emails", 400) as page:
-        assert (fact("Schedule"), fact("Time zone")) == ("0 0 29 2 * Europe/Berlin", "Europe/Berlin")
-        assert fact("Unique IDs") == "Taken until their jobs are finished, and for at least 2 hr"
+        assert (fact(page, "Schedule"), fact(page, "Time zone")) == ("0 0 29 2 * Europe/Berlin", "Europe/Berlin")
+        assert fact(page, "Unique IDs") == "Taken until their jobs are finished, and for at least 2 hr"
         page.get_by_role("textbox", name="Unique ID").fill(ODD_ID)
         page.keyboard.press("Enter")
-        assert fact("Job ID").startswith(job) and fact("Topic") == "emails" and fact("Channel sender").startswith("Deferred")
+        assert fact(page, "Job ID").startswith(job) and fact(page, "Topic") == "emails" and fact(page, "Channel sender").startswith("Deferred")
         assert page.locator("main h2").text_content() == ODD_ID and page.locator("main img, main b").count() == 0
         assert BODY not in page.content() and findings(page) == [] and page.evaluate(WIDE) <= 0
         if pictures:
@@ -88,7 +85,7 @@ def test_a_unique_id_leads_to_its_job_and_stays_text(browser, workspace, picture
         home.start().wait_ready()
     with opened(browser, world.url, shared, choices={"language": "zh"}) as page:
         page.get_by_role("link", name="emails").wait_for()
-        assert fact("任务 ID").startswith(job) and english(page, "main h2, code, kbd") == []
+        assert fact(page, "任务 ID").startswith(job) and english(page, "main h2, code, kbd") == []
         assert page.get_by_role("textbox", name="唯一 ID").input_value() == ODD_ID
 
 

@@ -30,6 +30,10 @@ def test_backlog_first(browser, world):
         names = page.evaluate(NAMES)
         assert names == sorted(names, key=str.lower)
         assert page.url.endswith("#topics?sort=name"), page.url
+        page.get_by_role("button", name="Oldest", exact=True).click()
+        page.locator("thead th[aria-sort=ascending]", has_text="Oldest").wait_for()
+        page.set_viewport_size({"width": 1280, "height": 900})
+        assert page.get_by_role("button", name="Largest backlog", exact=True).is_visible()
 
 
 def test_rows_stay(browser, world):
@@ -194,7 +198,7 @@ def test_a_file(browser, world):
 
 
 def test_a_lost_broker(browser, world):
-    """a Broker that stops answering is said, its backlog stays as "at least", and the figures before are kept when the Console is
+    """a Broker that stops answering is said, its last backlog stays beside the figures, and the figures before are kept when the Console is
     gone"""
     with opened(browser, world.url, "#topics", quiet=False) as page:
         silent = world.brokers[1].process
@@ -202,7 +206,7 @@ def test_a_lost_broker(browser, world):
         try:
             page.wait_for_function("() => document.getElementById('announcements').textContent.includes('has stopped responding')")
             row = page.locator("tbody tr", has=page.get_by_role("link", name="reports", exact=True))
-            row.get_by_text("at least 2,500").first.wait_for()
+            row.get_by_text("Not included: 2,500 unfinished").wait_for()
         finally:
             silent.send_signal(signal.SIGCONT)
         page.wait_for_function("() => document.getElementById('announcements').textContent.includes('is responding again')")

@@ -19,7 +19,9 @@ export interface HttpWorker {
   address: string;
   user_agent: string;
   in_flight: number;
-  state: "idle" | "working" | "silent";
+  state: "idle" | "working" | "slow" | "hung" | "silent" | "dead" | "crashing";
+  /** Its last receive, renewal or answer. */
+  heard_at_ms: number | null;
   held_since_ms: number | null;
 }
 
@@ -52,12 +54,16 @@ export interface Clients {
   why: string;
   why_on_responding: string;
   paused_owners: number;
+  /** The median and the longest of the HTTP workers' recent jobs. Null before the first has finished. */
+  job_ms: number | null;
+  longest_job_ms: number | null;
   waiting: number;
   in_flight: number;
   deferred: number;
   /** It counts each receive of an HTTP worker, which `connections` and `clients` leave out. */
   client_count: number;
   connections: number;
+  /** `count` leaves out the dead workers. */
   http: { count: number; exact: boolean; finish_count: number; requeue_count: number; last_finish_at_ms: number | null; workers: HttpWorker[] };
   owners: Owner[];
   clients: Client[];

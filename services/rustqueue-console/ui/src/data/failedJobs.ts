@@ -1,4 +1,4 @@
-// What the routes under `api/v1/management/dead-letters` return. The page calls a dead letter a failed job.
+// What the routes under `api/v1/management/dead-letters` and `blocked-keys` return. The page calls a dead letter a failed job.
 export interface FailedJob {
   /** The dead letter's own ID. Changes use this one, because it works only once. */
   id: string;
@@ -31,9 +31,38 @@ export interface FailedPage {
   missing_brokers: MissingBroker[];
   next: string | null;
   jobs: FailedJob[];
+  /** Tells a preview how far this list went. A filtered list has it only together with its count. */
+  shown: string | null;
+  /** These four come with `count=true`. */
+  matching?: number;
+  counted_all?: boolean;
+  groups?: ErrorGroup[];
+  ungrouped?: number;
+}
+
+/** Failed jobs whose errors differ only in IDs, which `error` has as `*`. */
+export interface ErrorGroup {
+  id: string;
+  error: string | null;
+  count: number;
+  last_failed_at_ms: number;
+}
+
+/** A job that has failed and will run again. Until it succeeds, the later jobs of its key wait. */
+export interface BlockingJob extends Pick<FailedJob, "id" | "broker" | "key" | "error" | "error_is_cut"> {
+  attempts: number;
+  waiting: number;
+  state: "waiting" | "in_flight" | "deferred";
+  due_at_ms: number | null;
+}
+
+export interface BlockedPage extends Pick<FailedPage, "total" | "has_errors" | "with_errors" | "missing_brokers"> {
+  complete: boolean;
+  jobs: BlockingJob[];
 }
 
 export type FailedAction = "retry" | "discard";
+export type BlockedAction = "retry_now" | "skip";
 
 export interface FailedPreview {
   /** Null if there is no job to act on. */
@@ -45,7 +74,7 @@ export interface FailedPreview {
 
 export interface FailedChange {
   id: string;
-  action: FailedAction;
+  action: FailedAction | BlockedAction;
   running: boolean;
   total: number;
   done: number;

@@ -10,6 +10,11 @@ export class Refused extends Error {
   ) {
     super(message);
   }
+
+  /** The Console may have acted all the same: a proxy's 502 or 504 only says that no response came back. */
+  get isUnanswered() {
+    return this.status === 0 || (this.status >= 500 && !this.code.startsWith("E_"));
+  }
 }
 
 /** Something in front of the Console has responded instead of it. */

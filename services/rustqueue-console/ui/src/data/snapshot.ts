@@ -5,11 +5,13 @@ export interface Histogram {
   sum_us: number;
 }
 
-/** What Brokers that do not answer had when they last did: the sums beside it are "at least". */
+/** What Brokers that do not answer had when they last did. The sums beside it leave that out, so they are "at least". */
 export interface Missing {
   owners: string[];
   /** Null if none of them was ever read. */
   last_seen_at_ms: number | null;
+  /** When the figures below were read. */
+  counted_at_ms: number | null;
   stored_messages: number;
   waiting: number;
   in_flight: number;
@@ -69,6 +71,10 @@ export interface Channel extends Counts, Managed {
   rate_per_key?: string;
   /** Its messages that wait for their key. It comes with either limit for each key. */
   waiting_for_key?: number;
+  /** Keys that wait for a job that has failed. */
+  blocked_keys?: number;
+  /** The median of its HTTP workers' recent jobs. */
+  job_ms?: number;
   /** The limit that keeps its waiting messages back. */
   limited_by?: "rate" | "max_running" | "max_running_per_key" | "rate_per_key" | "move";
 }
@@ -76,6 +82,8 @@ export interface Channel extends Counts, Managed {
 /** The entry of the topics file that matches a Topic. A limit applies on each Broker, so its use is that of the fullest owner. */
 export interface Declared {
   entry: string;
+  /** ConfigMaps, `spec.topics` or files. */
+  sources?: string[];
   max_backlog_bytes: number;
   backlog_bytes: number;
   drop_oldest: boolean;
@@ -93,6 +101,23 @@ export interface Declared {
   unique_seconds?: number;
   /** Only the home reports it. It is in the past while the tick is overdue. */
   next_tick_at_ms?: number;
+  /** These four go back no further than the home's start. */
+  last_tick_at_ms?: number;
+  last_tick_id?: string;
+  skipped_ticks?: number;
+  last_skipped_at_ms?: number;
+}
+
+export type HomeTrouble = "draining" | "refusing" | "down";
+
+/** A node ID that the topics file names as a home. It is known even if that Broker has never responded. */
+export interface Home {
+  node_id: number;
+  broker: string | null;
+  state: "ready" | HomeTrouble;
+  /** The first of `entry_count` names and patterns. */
+  entries: string[];
+  entry_count: number;
 }
 
 export interface Topic extends Counts, Managed {
@@ -115,6 +140,8 @@ export interface Topic extends Counts, Managed {
   channels: Channel[];
   declared?: Declared;
   fullest_owner?: string;
+  /** Why it takes no publishes. */
+  home_state?: HomeTrouble;
 }
 
 export interface Observation {
@@ -137,6 +164,8 @@ export interface Observation {
 
 export interface Broker {
   name: string;
+  /** Null if it has never responded. */
+  node_id: number | null;
   node_name: string;
   pod_ip: string;
   phase: string;
@@ -212,9 +241,7 @@ export interface Sample {
   gap: boolean;
   /** Some Brokers did not answer: sums are too small. */
   partial: boolean;
-  /** What they reported last. */
-  missing_waiting?: number;
-  /** The dead letters in `waiting` and `missing_waiting`. */
+  /** The dead letters in `waiting`, and those that silent Brokers reported last. */
   waiting_letters: number;
 }
 
@@ -236,11 +263,11 @@ export interface Summary {
   retry_total: number;
   dead_letter_total: number;
   throttled_total: number;
-  /** What silent Brokers reported last. */
-  missing: Record<"stored_messages" | "waiting" | "waiting_letters" | "dead_letters" | "in_flight" | "deferred" | "retry_total" | "dead_letter_total", number>;
   retries_in_window: number;
   dead_letters_in_window: number;
   window_seconds: number;
+  /** The rates lack a Broker that is silent, or has only just returned. */
+  rates_partial: boolean;
   counted_at_ms: number | null;
 }
 
@@ -265,6 +292,7 @@ export interface Snapshot {
   };
   summary: Summary;
   brokers: Broker[];
+  homes: Home[];
   topics: Topic[];
   missing_topics: Topic[];
   storage: {

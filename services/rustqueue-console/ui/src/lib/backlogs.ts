@@ -1,6 +1,5 @@
 // A backlog is the unfinished messages of a Channel that are due. Dead letters are neither a backlog nor waiting, although the API counts them so.
 import type { Channel, Sample, Topic } from "../data/snapshot";
-import { total, unfinished, type Counted } from "./lastKnown";
 
 export interface Backlog {
   topic: Topic;
@@ -11,20 +10,21 @@ export interface Backlog {
 export const holdsLetters = (topic: Topic) => topic.holds_dead_letters === true;
 
 /** A delayed message waits for its time, and not for a consumer. */
-const due = (of: Topic | Channel) => unfinished(of) - total(of, "deferred");
+const due = (of: Pick<Channel, "waiting" | "in_flight"> | null) => (of === null ? 0 : of.waiting + of.in_flight);
 
-/** The deepest comes first. The messages that wait for a Topic's first Channel are a backlog too. */
-export function backlogs(topics: readonly Topic[]): Backlog[] {
+/** The messages that wait for a Topic's first Channel are a backlog too. */
+function deepestFirst(topics: readonly Topic[], depth: (of: Topic | Channel) => number): Backlog[] {
   return topics
     .filter((topic) => !holdsLetters(topic))
     .flatMap((topic): Backlog[] => (topic.channels.length === 0 ? [{ topic, channel: null, of: topic }] : topic.channels.map((channel) => ({ topic, channel, of: channel }))))
-    .filter(({ of }) => due(of) > 0)
-    .sort((a, b) => due(b.of) - due(a.of));
+    .filter(({ of }) => depth(of) > 0)
+    .sort((a, b) => depth(b.of) - depth(a.of));
 }
 
-export const waitingInCluster = (summary: Counted<"waiting" | "waiting_letters">): Counted<"waiting"> => ({
-  waiting: total(summary, "waiting") - total(summary, "waiting_letters"),
-  missing: null,
-});
+export const backlogs = (topics: readonly Topic[]) => deepestFirst(topics, due);
 
-export const waitingInSample = (sample: Pick<Sample, "waiting" | "missing_waiting" | "waiting_letters">) => sample.waiting + (sample.missing_waiting ?? 0) - sample.waiting_letters;
+/** Those that silent Brokers had at their last count. */
+export const lastKnownBacklogs = (topics: readonly Topic[]) => deepestFirst(topics, (of) => due(of.missing));
+
+/** Of the summary or of a sample. A sample's dead letters include those of silent Brokers, so the result is then a lower bound. */
+export const waitingInCluster = (of: Pick<Sample, "waiting" | "waiting_letters">) => Math.max(0, of.waiting - of.waiting_letters);

@@ -13,14 +13,13 @@ function answer(seconds: number, ...finished: (number | null)[]): Clients {
     error: null,
     ...(count === null ? {} : { outcomes: { finished: count, requeued: 2 * count, timed_out: 0, dead_letters: 1 } }),
   }));
-  return { ...counts, collected_at_ms: seconds * 1000, complete: true, errors: [], why_on_responding: "flowing", paused_owners: 0, owners, clients: [], http: { count: 0, exact: true, finish_count: 0, requeue_count: 0, last_finish_at_ms: null, workers: [] } };
+  return { ...counts, collected_at_ms: seconds * 1000, complete: true, errors: [], why_on_responding: "flowing", paused_owners: 0, job_ms: null, longest_job_ms: null, owners, clients: [], http: { count: 0, exact: true, finish_count: 0, requeue_count: 0, last_finish_at_ms: null, workers: [] } };
 }
 
 const after = (...answers: Clients[]) => answers.reduce<Watched | null>((before, now) => watch(now, before), null);
 
-test("the backlog includes what a silent Broker reported last", () => {
-  const missing = { owners: ["b1"], last_seen_at_ms: 0, stored_messages: 0, waiting: 70, in_flight: 0, deferred: 0 };
-  expect(watch({ ...answer(0, 1), complete: false }, null, missing).backlog).toEqual([{ at_ms: 0, gap: false, partial: true, waiting: 77 }]);
+test("the backlog is partial while a Broker is silent", () => {
+  expect(watch({ ...answer(0, 1), complete: false }, null).backlog).toEqual([{ at_ms: 0, gap: false, partial: true, waiting: 7 }]);
 });
 
 test("rates are sums over the owners", () => {

@@ -1,7 +1,5 @@
 // A Channel's last minutes, from the answers that its open page has had. The Console keeps no history for each Channel.
 import type { Clients, Outcomes } from "../data/clients";
-import type { Missing } from "../data/snapshot";
-import { stillMissing, total } from "./lastKnown";
 import { SPAN_MS, type Moment } from "./trend";
 
 export interface Watched extends Clients {
@@ -14,9 +12,9 @@ export interface Watched extends Clients {
 const PAUSE_MS = 90_000;
 const KINDS = ["finished", "requeued", "timed_out", "dead_letters"] as const;
 
-export function watch(now: Clients, before: Watched | null, missing: Missing | null = null): Watched {
+export function watch(now: Clients, before: Watched | null): Watched {
   const at_ms = now.collected_at_ms;
-  const backlog = { at_ms, gap: false, partial: !now.complete, waiting: total({ ...now, missing: stillMissing(missing, now.owners) }, "waiting") };
+  const backlog = { at_ms, gap: false, partial: !now.complete, waiting: now.waiting };
   // After a clock was set back, the samples would be out of order.
   if (before === null || at_ms <= before.collected_at_ms) return { ...now, backlog: [backlog], rates: [] };
   const gap = at_ms - before.collected_at_ms > PAUSE_MS;

@@ -1,10 +1,10 @@
 // Figures as a spreadsheet reads them: exact integers, times in UTC, nothing where something is unknown.
 import type { Channel, Topic } from "../data/snapshot";
 import { holdsLetters } from "./backlogs";
-import { total, unfinished } from "./lastKnown";
+import { unfinished } from "./lastKnown";
 
 export type Cell = string | number | boolean | null;
-const HEAD = ["topic", "channel", "waiting", "in_flight", "deferred", "unfinished", "oldest_unfinished_at", "finished_per_second", "clients", "paused", "topic_stored_messages", "holds_dead_letters", "complete"];
+const HEAD = ["topic", "channel", "waiting", "in_flight", "deferred", "unfinished", "oldest_unfinished_at", "finished_per_second", "clients", "paused", "topic_stored_messages", "holds_dead_letters", "complete", "last_known_unfinished", "last_known_at"];
 
 function cell(value: Cell): string {
   if (value === null) return "";
@@ -21,12 +21,13 @@ const figure = (of: Topic | Channel, value: number) => (of.missing !== null && v
 
 function line(topic: Topic, channel: Channel | null): Cell[] {
   const of = channel ?? topic;
-  const counts = [total(of, "waiting"), total(of, "in_flight"), total(of, "deferred"), unfinished(of)].map((value) => figure(of, value));
+  const counts = [of.waiting, of.in_flight, of.deferred, unfinished(of)].map((value) => figure(of, value));
   // Only a Channel's own page knows how many HTTP workers it has.
   const clients = channel?.client_count == null || channel.http_clients !== undefined ? null : figure(channel, channel.client_count);
   const rate = channel?.finished_per_second == null ? null : figure(channel, channel.finished_per_second);
-  const stored = figure(topic, total(topic, "stored_messages"));
-  return [topic.name, channel?.name ?? null, ...counts, time(of.oldest_unfinished_at_ms), rate, clients, of.paused || topic.paused, stored, holdsLetters(topic), topic.missing === null];
+  const stored = figure(topic, topic.stored_messages);
+  const lastKnown = of.missing?.counted_at_ms == null ? [null, null] : [unfinished(of.missing), time(of.missing.counted_at_ms)];
+  return [topic.name, channel?.name ?? null, ...counts, time(of.oldest_unfinished_at_ms), rate, clients, of.paused || topic.paused, stored, holdsLetters(topic), topic.missing === null, ...lastKnown];
 }
 
 const lines = (topic: Topic) => (topic.channels.length === 0 ? [line(topic, null)] : topic.channels.map((channel) => line(topic, channel)));

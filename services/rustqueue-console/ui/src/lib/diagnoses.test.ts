@@ -27,11 +27,11 @@ test("advice that the live reason or the detail has given is left out", () => {
 });
 
 test("HTTP workers that have stopped or may hang get no advice to add more", () => {
-  const details = ["its HTTP workers hold no job", "its HTTP workers hold leases but have finished nothing"];
+  const details = ["its HTTP workers hold no job", "the HTTP workers of 2 jobs have stopped renewing the leases"];
   expect(details.map((detail) => adviceOf({ ...growing, detail }))).toEqual(["checkWorkers", "checkHandlers"]);
   expect(adviceOf({ ...growing, detail: "" }, "workers_idle")).toBe("next_backlog_stalled");
   const hung = { code: "consumers_hung" };
-  for (const why of ["leases_expire", "leases_held"]) expect(beside(why, [hung]).advised).toEqual([hung]);
+  for (const why of ["leases_expire", "worker_hung"]) expect(beside(why, [hung]).advised).toEqual([hung]);
 });
 
 test("a backlog behind a limit is named once, and gets no advice to add workers", () => {

@@ -6,8 +6,8 @@ import { known, type Key } from "../text/text";
 const SAME: Record<string, readonly string[]> = {
   no_consumer: ["no_clients"],
   paused: ["topic_paused", "channel_paused", "partly_paused"],
-  consumers_die: ["dying"],
-  consumers_hung: ["timing_out", "unanswered", "leases_expire", "leases_held", "worker_silent"],
+  consumers_die: ["dying", "workers_crash"],
+  consumers_hung: ["timing_out", "unanswered", "leases_expire", "worker_hung", "worker_silent"],
   consumers_requeue: ["requeuing"],
   channel_blocked: ["ack_window"],
   backlog_limited: ["limited_by_rate", "limited_by_max_running", "limited_by_max_running_per_key", "limited_by_rate_per_key"],
@@ -24,10 +24,11 @@ export function beside<A extends Pick<Anomaly, "code">>(why: string | null, anom
 
 /** The text above an anomaly's command. It only says what the command shows if the detail or the live reason has given the advice. */
 export function adviceOf({ code, detail }: Pick<Anomaly, "code" | "detail">, why?: string): Key | null {
-  if (code === "backlog_growing" && why?.startsWith("limited_by_") === true) return "showsWaiting";
-  if (code === "backlog_growing" && (why === "workers_idle" || why === "leases_held" || why === "worker_silent")) return "next_backlog_stalled";
+  if (code === "backlog_growing" && (why === "key_blocked" || why?.startsWith("limited_by_") === true)) return "showsWaiting";
+  if (code === "backlog_growing" && (why === "workers_idle" || why === "worker_slow" || why === "worker_hung" || why === "workers_crash" || why === "worker_silent")) return "next_backlog_stalled";
   if (code === "backlog_growing" && detail.includes("hold no job")) return "checkWorkers";
-  if (code === "backlog_growing" && detail.includes("hold leases")) return "checkHandlers";
+  if (code === "backlog_growing" && /stopped renewing|calls it slow/.test(detail)) return "checkHandlers";
+  if (code === "backlog_growing" && detail.includes("needs more workers")) return "showsWaiting";
   if (code === "backlog_growing" && (why === "clients_busy" || why === "rate_limited")) return "showsWaiting";
   if (code === "backlog_growing" && detail.includes("--rate")) return "raiseRate";
   if (code === "no_consumer" && detail.includes("also serve this Topic")) return "next_consumers_die";

@@ -1,10 +1,21 @@
 import { expect, test } from "vitest";
-import { isFiltered, outcome, pageAddress, UNFILTERED } from "./failedJobs";
+import type { FailedJob, FailedPage } from "../data/failedJobs";
+import { filled, filterOf, isFiltered, outcome, pageAddress, UNFILTERED } from "./failedJobs";
 
-test("a page's address has only what narrows it, and the latest cursor", () => {
+test("a page's address has only what narrows it", () => {
   const target = { topic: "orders", channel: "live#ephemeral" };
-  expect(pageAddress(target, UNFILTERED, 0)).toBe("api/v1/management/dead-letters?topic=orders&channel=live%23ephemeral");
-  expect(pageAddress(target, { id: "", period: "hour", cursors: ["1-1-1", "2-3-4"] }, 3_600_012.5)).toMatch(/&since_ms=12&after=2-3-4$/);
+  expect(pageAddress(target, filterOf(UNFILTERED, 0))).toBe("api/v1/management/dead-letters?topic=orders&channel=live%23ephemeral");
+  expect(pageAddress(target, filterOf({ ...UNFILTERED, error: "a&b c", period: "hour" }, 3_600_012.5), "2-3-4")).toMatch(/&error=a%26b\+c&since_ms=12&after=2-3-4$/);
+});
+
+test("a search goes on past empty pages, and stops at its last match", async () => {
+  const page = (ids: string[], next: string | null) => ({ jobs: ids.map((id) => ({ id }) as FailedJob), next }) as FailedPage;
+  const pages: Record<string, FailedPage> = { a: page([], "b"), b: page(["2"], "c"), c: page([], null) };
+  const asked: string[] = [];
+  const more = (after: string) => Promise.resolve(pages[asked[asked.push(after) - 1] ?? ""] ?? page([], null));
+  expect(await filled({ ...page(["1"], "a"), matching: 2, counted_all: true }, more)).toMatchObject(page(["1", "2"], null));
+  expect(asked).toEqual(["a", "b"]);
+  expect(await filled(page([], "a"), more)).toEqual(page(["2"], null));
 });
 
 test("paging is not a filter", () => {

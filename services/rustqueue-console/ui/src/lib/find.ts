@@ -1,8 +1,8 @@
 // Which Topics are shown: every word must stand in the name of the Topic or of one of its Channels, and each chip must hold.
 import type { Channel, Topic } from "../data/snapshot";
-import { backlogs } from "./backlogs";
+import { backlogs, lastKnownBacklogs } from "./backlogs";
 
-export const CHIPS = ["backlog", "paused", "unread", "failed", "starred"] as const;
+export const CHIPS = ["backlog", "paused", "unread", "closed", "failed", "starred"] as const;
 export type Chip = (typeof CHIPS)[number];
 
 export const chips = (text = ""): Chip[] => CHIPS.filter((chip) => text.split(",").includes(chip));
@@ -23,14 +23,16 @@ export function worst(topic: Topic): Channel | null {
 }
 
 const HOLDS: Record<Chip, (topic: Topic, starred: readonly string[]) => boolean> = {
-  backlog: (topic) => backlogs([topic]).length > 0,
+  backlog: (topic) => backlogs([topic]).length + lastKnownBacklogs([topic]).length > 0,
   paused: (topic) => topic.paused || topic.channels.some((c) => c.paused),
   unread: (topic) => topic.channels.some(unread) || (topic.channels.length === 0 && topic.stored_messages > 0),
+  closed: (topic) => topic.home_state !== undefined,
   failed: (topic) => [topic, ...topic.channels].some((one) => one.managed_phase === "FAILED"),
   starred: (topic, starred) => starred.includes(topic.name),
 };
 
-const isNamed = (topic: Topic, word: string) => topic.name.toLowerCase().includes(word) || topic.channels.some((c) => c.name.toLowerCase().includes(word));
+/** A Channel counts under its full name, `sms/sender`, which is how findings print it. */
+const isNamed = (topic: Topic, word: string) => topic.name.toLowerCase().includes(word) || topic.channels.some((c) => `${topic.name}/${c.name}`.toLowerCase().includes(word));
 
 export function matching(words: string, on: readonly Chip[], starred: readonly string[]): (topic: Topic) => boolean {
   const wanted = words.toLowerCase().split(/\s+/).filter(Boolean);

@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test, vi } from "vitest";
-import { bytes, count, duration, latency, moment, p95, rate, short, zone } from "./format";
+import { bytes, count, duration, jobTime, latency, moment, p95, rate, short, zone } from "./format";
 
 // CO-40
 test("sizes are binary, with a decimal from MiB on", () => {
@@ -11,7 +11,8 @@ test("tables have every digit, tiles a short form, rates their unit", () => {
   expect(short("en", 1234567)).toBe("1.2M");
   expect(short("en", 1397)).toBe("1.3K");
   expect(short("zh", 12345)).toBe("1.2万");
-  expect([rate("en", 0.25), rate("en", 1234.5)]).toEqual(["0.3/s", "1,235/s"]);
+  expect([0, 0.033, 0.25, 1234.5].map((value) => rate("en", value))).toEqual(["0/s", "0.03/s", "0.3/s", "1,235/s"]);
+  expect([12, 2500, 20_400, 600_000].map((ms) => jobTime("en", ms))).toEqual(["12 ms", "2.5 sec", "20 sec", "10 min"]);
 });
 
 // CO-40

@@ -36,8 +36,9 @@ export const short = (language: Language, value: number) =>
   numbers(LOCALE[language], { notation: "compact", maximumFractionDigits: value < 1000 ? 0 : 1, roundingMode: "trunc" }).format(value);
 
 export function rate(language: Language, value: number): string {
-  const digits = Math.abs(value) < 10 ? 1 : 0;
-  return `${numbers(LOCALE[language], { maximumFractionDigits: digits }).format(value)}/s`;
+  // A slow rate keeps one digit, or it would read as none.
+  const digits = Math.abs(value) < 1 ? { maximumSignificantDigits: 1 } : { maximumFractionDigits: Math.abs(value) < 10 ? 1 : 0 };
+  return `${numbers(LOCALE[language], digits).format(value)}/s`;
 }
 
 export function bytes(value: number): string {
@@ -52,6 +53,13 @@ export const percent = (language: Language, value: number) => numbers(LOCALE[lan
 export function duration(language: Language, seconds: number): string {
   const [unit, size] = STEPS.find(([, s]) => seconds >= s) ?? (["second", 1] as const);
   return numbers(LOCALE[language], { style: "unit", unit, unitDisplay: "short" }).format(Math.max(0, Math.floor(seconds / size)));
+}
+
+/** How long a job takes, which may be milliseconds: "12 ms", "2.5 sec", "10 min". */
+export function jobTime(language: Language, ms: number): string {
+  const [unit, seconds] = STEPS.find(([, s]) => ms >= s * 1000) ?? (["millisecond", 0.001] as const);
+  const value = ms / (seconds * 1000);
+  return numbers(LOCALE[language], { style: "unit", unit, unitDisplay: "short", maximumFractionDigits: value < 10 ? 1 : 0 }).format(value);
 }
 
 export function latency(us: number | null): string | null {

@@ -1,15 +1,10 @@
-// The one rule for counts of messages: what a silent Broker reported last still counts, and the sum is marked "at least".
+// What a silent Broker reported last may be far from what it has now. So it is never added to a count, and is shown apart, with its age.
 import type { Clients } from "../data/clients";
 import type { Channel, Missing } from "../data/snapshot";
 
-export type Counted<Key extends string> = Record<Key, number> & { missing: Record<Key, number> | null };
+export const unfinished = (of: Pick<Missing, "waiting" | "in_flight" | "deferred">) => of.waiting + of.in_flight + of.deferred;
 
-/** What it had in flight doesn't count as that, because those workers have moved on. It is still unfinished. */
-export const total = <Key extends string>(of: Counted<NoInfer<Key>>, key: Key): number => of[key] + (key === "in_flight" ? 0 : (of.missing?.[key] ?? 0));
-
-export const unfinished = (of: Counted<"waiting" | "in_flight" | "deferred">) => total(of, "waiting") + of.in_flight + (of.missing?.in_flight ?? 0) + total(of, "deferred");
-
-/** A live answer is newer than the snapshot, so a Broker that is back must not count twice. */
+/** A live answer is newer than the snapshot, so a Broker that is back is no longer missing. */
 export function stillMissing(missing: Missing | null, owners: readonly Pick<Clients["owners"][number], "broker" | "error">[]): Missing | null {
   return owners.some(({ broker, error }) => error === null && missing?.owners.includes(broker) === true) ? null : missing;
 }

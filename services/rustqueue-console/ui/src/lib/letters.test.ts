@@ -11,14 +11,14 @@ test("dead letters belong to one Channel", () => {
 });
 
 test("letters that were redriven are not counted", () => {
-  expect(lettersKnown({ ...letters, waiting: 16 }).letters).toBe(16);
+  expect(lettersKnown({ ...letters, waiting: 16 })).toBe(16);
   expect(lettersCommand("redrive", "orders", "billing", letters, "-n sales")).toBe("rustqueuectl dead-letters redrive orders billing -n sales");
 });
 
-test("a dead-letter Topic counts each letter once, and those of a silent Broker too", () => {
-  const missing = { owners: ["b"], last_seen_at_ms: 0, stored_messages: 9, waiting: 4, in_flight: 0, deferred: 0 };
-  expect(lettersKnown(topic(letters.name, [], { waiting: 16, missing })).letters).toBe(20);
-  expect(lettersKnown(topic(letters.name, [channel("a", { waiting: 5, in_flight: 2 }), channel("b", { waiting: 6 })], { waiting: 11 })).letters).toBe(7);
+test("a dead-letter Topic counts each letter once, and none of a silent Broker", () => {
+  const missing = { owners: ["b"], last_seen_at_ms: 0, counted_at_ms: 0, stored_messages: 9, waiting: 4, in_flight: 0, deferred: 0 };
+  expect(lettersKnown(topic(letters.name, [], { waiting: 16, missing }))).toBe(16);
+  expect(lettersKnown(topic(letters.name, [channel("a", { waiting: 5, in_flight: 2 }), channel("b", { waiting: 6 })], { waiting: 11 }))).toBe(7);
 });
 
 test("letters that a durable Channel holds are taken from there", () => {

@@ -1,9 +1,10 @@
-// Where a backlog is going, from its last two counts.
+// Where a backlog is going, from its last two counts. Nothing is forecast while a Broker's part is missing.
 import type { Channel } from "../data/snapshot";
 
 export type Outlook = { kind: "unknown" | "empty" | "still" } | { kind: "growing"; perSecond: number } | { kind: "emptying" | "emptyingExceptDeferred"; seconds: number };
 
-export function outlook(channel: Pick<Channel, "depth" | "deferred" | "depth_change_per_second" | "deferred_change_per_second" | "empty_in_seconds">): Outlook {
+export function outlook(channel: Pick<Channel, "missing" | "depth" | "deferred" | "depth_change_per_second" | "deferred_change_per_second" | "empty_in_seconds">): Outlook {
+  if (channel.missing !== null) return { kind: "unknown" };
   if (channel.depth === 0) return { kind: "empty" };
   const change = channel.depth_change_per_second;
   if (change === null) return { kind: "unknown" };

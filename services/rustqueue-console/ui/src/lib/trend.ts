@@ -33,7 +33,7 @@ export function points<Key extends string>(history: readonly Sample<NoInfer<Key>
 
 /** A tick between two whole numbers has no label if it would read as one of them. */
 export function tickLabel(value: number, write: (value: number) => string): string {
-  return Number.isInteger(value) || write(value) !== write(Math.round(value)) ? write(value) : "";
+  return Number.isInteger(value) || ![Math.floor(value), Math.ceil(value)].map(write).includes(write(value)) ? write(value) : "";
 }
 
 /** The same as a table: a line a sample, the newest first. */

@@ -12,6 +12,7 @@ export function useFormat() {
       rate: (value: number) => format.rate(language, value),
       percent: (value: number) => format.percent(language, value),
       duration: (seconds: number) => format.duration(language, seconds),
+      jobTime: (ms: number) => format.jobTime(language, ms),
       bytes: format.bytes,
     }),
     [language],

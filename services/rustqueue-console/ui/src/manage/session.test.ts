@@ -45,11 +45,23 @@ test("unlocking keeps what the answer leaves out, and each request after it has 
 
 test("whom the Console has forgotten is locked here as well, and may lock again", async () => {
   const forgotten = new Refused(401, "E_MANAGEMENT_LOCKED", "locked");
-  const { session } = scene(open, forgotten, forgotten);
+  const { session } = scene(open, forgotten, locked, forgotten, locked);
   await session.load(new AbortController().signal);
   await expect(session.ask("apply", {})).rejects.toBe(forgotten);
   expect(session.status).toEqual(locked);
   await session.lock();
+});
+
+test("after an unlock in another tab, a request goes on in that tab's session", async () => {
+  const { asked, session } = scene(open, new Refused(401, "E_MANAGEMENT_LOCKED", "locked"), { ...open, csrf_token: "other" }, { total: 1 });
+  await session.load(new AbortController().signal);
+  await expect(session.ask("preview", {})).resolves.toEqual({ total: 1 });
+  expect(asked.map(([, , headers]) => headers["X-RustQueue-CSRF"])).toEqual(["c", "other"]);
+});
+
+test("a proxy's gateway error is no refusal, but the Console's own 503 is", () => {
+  const responses = [[0, ""], [502, ""], [504, "GATEWAY_TIMEOUT"], [503, "E_BUSY"], [401, ""]] as const;
+  expect(responses.map(([status, code]) => new Refused(status, code, "").isUnanswered)).toEqual([true, true, true, false, false]);
 });
 
 test("a lock that did not arrive is an error, and the page stays unlocked", async () => {

@@ -80,10 +80,15 @@ export class Session {
   }
 
   async ask(what: "lock" | "preview" | "apply" | "dead-letters/preview" | "dead-letters/apply", body: object, signal = AbortSignal.timeout(PATIENCE_MS)): Promise<unknown> {
+    const token = this.status?.csrf_token ?? "";
     try {
-      return await this.ports.post(`${ADDRESS}/${what}`, body, { "X-RustQueue-CSRF": this.status?.csrf_token ?? "" }, signal);
+      return await this.ports.post(`${ADDRESS}/${what}`, body, { "X-RustQueue-CSRF": token }, signal);
     } catch (reason) {
-      if (isLocked(reason)) this.forget();
+      if (!isLocked(reason)) throw reason;
+      // Tabs share the cookie, so an unlock in another one has perhaps replaced this session. Then we go on in the new one.
+      await this.load(signal).catch(() => undefined);
+      if ((this.status?.csrf_token ?? token) !== token) return this.ask(what, body, signal);
+      this.forget();
       throw reason;
     }
   }

@@ -13,6 +13,7 @@ import { Time } from "../parts/Time";
 import { Title } from "../parts/Title";
 import { Reported } from "../parts/Words";
 import { useSay } from "../text/text";
+import { Entries, TroubledHomes } from "./topics/Home";
 
 const version = (b: Broker) => b.observation?.node.version ?? b.image.split("/").at(-1) ?? "";
 const connections = (b: Broker) => b.observation?.runtime.tcp_connections ?? null;
@@ -32,6 +33,7 @@ export function Brokers() {
   ];
   const columns: Column<Broker>[] = [
     { key: "name", title: "broker", by: (b) => b.name, cell: (b) => <a href={format("brokers", { broker: b.name })}>{b.name}</a> },
+    { key: "id", title: "nodeId", by: (b) => b.node_id, cell: (b) => b.node_id ?? "–" },
     { key: "state", title: "state", by: (b) => Number(b.observation !== null) + Number(b.ready), cell: (b) => <BrokerState broker={b} /> },
     { key: "version", title: "version", from: "medium", by: version, cell: version },
     { key: "connections", title: "connected", number: true, from: "medium", by: connections, cell: (b) => show(connections(b), count) },
@@ -41,6 +43,7 @@ export function Brokers() {
   return (
     <>
       <Title title={say("brokers")} />
+      <TroubledHomes />
       <Table title={say("brokers")} columns={columns} rows={brokers} id={(b) => b.name} sort="name" empty={say("noBrokers")} />
     </>
   );
@@ -80,6 +83,7 @@ function BrokerPage({ broker }: { broker: Broker }) {
   const there = broker.observation;
   // The error of a silent Broker is all that its anomaly says.
   const anomalies = useSnapshot().anomalies.filter((a) => a.topic == null && a.subject === broker.name && a.code !== "broker_unreachable");
+  const home = useSnapshot().homes.find((each) => each.node_id === broker.node_id);
   const yes = (value: boolean | undefined) => (value === undefined ? null : say(value ? "yes" : "no"));
   return (
     <>
@@ -93,12 +97,14 @@ function BrokerPage({ broker }: { broker: Broker }) {
           <Tile label={say("stored")} value={short(there.queue.aggregate.message_count)} exact={count(there.queue.aggregate.message_count)} sub={bytes(there.storage.segment_bytes)} />
           <Tile label={say("connected")} value={count(there.runtime.tcp_connections)} />
           <Tile label={say("requeued")} value={short(there.runtime.requeued_messages)} exact={count(there.runtime.requeued_messages)} sub={say("sinceStart")} />
-          <Tile label={say("disk")} value={`${there.disk.used_percent} %`} sub={say("diskFree", { value: bytes(there.disk.available_bytes) })} alarm={there.disk.pressure} />
+          <Tile label={say("disk")} value={`${there.disk.used_percent} %`} sub={say("diskFree", { count: bytes(there.disk.available_bytes) })} alarm={there.disk.pressure} />
         </Tiles>
       )}
       <Panel title={say("about", { name: broker.name })}>
         <Facts
           of={[
+            [say("nodeId"), broker.node_id],
+            [say("homeOf"), home && <Entries key="home" of={home} />],
             [say("address"), broker.pod_ip],
             [say("version"), there?.node.version],
             [say("image"), broker.image],

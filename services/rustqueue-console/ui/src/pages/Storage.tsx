@@ -3,7 +3,6 @@ import type { Broker, Observation, Topic } from "../data/snapshot";
 import { format } from "../lib/address";
 import { byBroker } from "../lib/byBroker";
 import { latency, p95 } from "../lib/format";
-import { total } from "../lib/lastKnown";
 import { useFormat } from "../lib/useFormat";
 import { Count, useFigure } from "../parts/Count";
 import { Meter } from "../parts/Meter";
@@ -48,7 +47,7 @@ export function Storage() {
   const space: Column<Topic>[] = [
     { key: "topic", title: "topic", by: (t) => t.name, cell: (t) => <a href={format("topics", { topic: t.name })}>{t.name}</a> },
     { key: "bytes", title: "onDisk", number: true, by: (t) => t.segment_bytes, cell: (t) => <OnDisk topic={t} /> },
-    { key: "stored", title: "stored", tip: "storedTip", number: true, from: "medium", by: (t) => total(t, "stored_messages"), cell: (t) => <Count value={t.stored_messages} missing={t.missing} of="stored_messages" /> },
+    { key: "stored", title: "stored", tip: "storedTip", number: true, from: "medium", by: (t) => t.stored_messages, cell: (t) => <Count value={t.stored_messages} of={t} /> },
   ];
   const largest = [...topics].sort((a, b) => b.segment_bytes - a.segment_bytes).slice(0, 10);
   return (

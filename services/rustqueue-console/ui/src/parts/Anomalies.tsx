@@ -44,9 +44,9 @@ export function Anomalies({ of, brief = false, why }: { of: readonly Anomaly[]; 
 function Found({ anomaly, brief, why }: { anomaly: Anomaly; brief: boolean; why: string | undefined }) {
   const say = useSay();
   const { count, duration } = useFormat();
-  const { topic, channel, code, subject } = anomaly;
+  const { topic, code, subject } = anomaly;
   const key = `anomaly_${code}`;
-  const about = topic != null ? format("topics", { topic, channel: channel ?? "" }) : OF_CLUSTER.includes(code) ? null : format("brokers", { broker: subject });
+  const about = placeOf(anomaly);
   // Without a last resort, "no consumer" has a cause that only its sentence explains.
   const waits = OF_WAITING.includes(code) && !(code === "no_consumer" && anomaly.last_resort == null);
   const owner = useSnapshot().topics.find((each) => each.name === topic);
@@ -59,6 +59,13 @@ function Found({ anomaly, brief, why }: { anomaly: Anomaly; brief: boolean; why:
       <Advice anomaly={anomaly} why={why} />
     </li>
   );
+}
+
+function placeOf({ code, topic, channel, subject }: Anomaly): string | null {
+  // Its subject is only the first of the home's Topics.
+  if (code === "home_unavailable") return format("topics", { only: "closed" });
+  if (topic != null) return format("topics", { topic, channel: channel ?? "" });
+  return OF_CLUSTER.includes(code) ? null : format("brokers", { broker: subject });
 }
 
 function Detail({ anomaly: { code, detail, detail_zh, quote } }: { anomaly: Anomaly }) {

@@ -1,8 +1,8 @@
 // The one way to show a figure of which a Broker's part is missing: "at least 6", or "unknown" instead of 0.
 import type { Missing } from "../data/snapshot";
-import { total, type Counted } from "../lib/lastKnown";
+import { unfinished } from "../lib/lastKnown";
 import { useFormat } from "../lib/useFormat";
-import { useSay } from "../text/text";
+import { useSay, type Key } from "../text/text";
 import { Time } from "./Time";
 
 type Write = (value: number) => string;
@@ -12,28 +12,29 @@ export function useFigure(complete: boolean) {
   return (value: number, write: Write) => (complete ? write(value) : value === 0 ? say("state_unknown") : say("atLeast", { value: write(value) }));
 }
 
-/** The same with what silent Brokers reported last. */
-export function useSum(complete: boolean) {
+/** The same inside a text such as "{count} stored". Null if the figure is unknown, because "unknown stored" says nothing. */
+export function usePhrase(complete: boolean) {
+  const say = useSay();
+  const { count } = useFormat();
   const figure = useFigure(complete);
-  return <Key extends string>(of: Counted<NoInfer<Key>>, key: Key, write: Write) => figure(total<Key>(of, key), write);
+  return (text: Key, value: number, write: Write = count) => (complete || value > 0 ? say(text, { count: figure(value, write) }) : null);
 }
 
 /** The same for a table's cell. */
-export function Count({ value, missing, of }: { value: number; missing: Missing | null; of: "waiting" | "in_flight" | "deferred" | "stored_messages" | "unfinished" }) {
-  const say = useSay();
+export function Count({ value, of, write }: { value: number | null; of: { missing: Missing | null }; write?: Write }) {
   const { count } = useFormat();
-  const figure = useFigure(missing === null);
-  const more = missing === null || of === "in_flight" ? 0 : of === "unfinished" ? missing.waiting + missing.in_flight + missing.deferred : missing[of];
-  if (more === 0) return <>{figure(value, count)}</>;
-  return <span title={say("lastKnown", { count: count(more) })}>{figure(value + more, count)}</span>;
+  const figure = useFigure(of.missing === null);
+  return value === null ? "–" : figure(value, write ?? count);
 }
 
+/** What silent Brokers had at their last count, and when that was. No other figure includes it. */
 export function Unseen({ missing }: { missing: Missing | null }) {
   const say = useSay();
-  if (missing?.last_seen_at_ms == null) return null;
+  const { count } = useFormat();
+  if (missing?.counted_at_ms == null) return null;
   return (
     <small className="unseen">
-      {say("lastSeen", { names: missing.owners.join(", ") })} <Time at={missing.last_seen_at_ms} />
+      {say("lastKnown", { names: missing.owners.join(", "), count: count(unfinished(missing)) })} <Time at={missing.counted_at_ms} withAge />
     </small>
   );
 }

@@ -13,8 +13,10 @@ export interface Column<Row> {
   title: Key;
   tip?: Key;
   number?: boolean;
+  /** The first click puts the largest number first, unless this is set. */
+  smallestFirst?: boolean;
   /** Narrower windows leave the column out. */
-  from?: "medium" | "wide" | "widest";
+  from?: "medium" | "laptop" | "wide" | "widest";
   /** What the column sorts by. One without has buttons instead of values, and no visible heading. */
   by?: (row: Row) => Value;
   cell: (row: Row) => ReactNode;
@@ -65,7 +67,7 @@ export function Table<Row>({ title, columns, rows, id, sort: usual, empty, quest
   const pages = Math.max(1, Math.ceil(all.length / SIZE));
   const page = Math.min(pages, Math.max(1, Math.trunc(Number(query.page ?? 1)) || 1));
   const order = (column: Column<Row>) => {
-    const down = column.key === sort.key ? !sort.down : (column.number ?? false);
+    const down = column.key === sort.key ? !sort.down : column.number === true && column.smallestFirst !== true;
     replace({ sort: formatSort({ key: column.key, down }), page: "" });
   };
   return (

@@ -3,7 +3,7 @@ import { moment } from "../lib/format";
 import { usePreferences } from "../lib/preferences";
 
 /** A moment as the person wants to read it, with the whole of it in UTC on pointing. */
-export function Time({ at }: { at: number | string | null | undefined }) {
+export function Time({ at, withAge = false }: { at: number | string | null | undefined; withAge?: boolean }) {
   const { language, times } = usePreferences();
   const { now } = useCluster();
   const ms = typeof at === "string" ? Date.parse(at) : (at ?? NaN);
@@ -12,6 +12,7 @@ export function Time({ at }: { at: number | string | null | undefined }) {
   return (
     <time dateTime={iso} title={iso}>
       {moment(language, times, ms, now)}
+      {withAge && times !== "relative" && ` (${moment(language, "relative", ms, now)})`}
     </time>
   );
 }

@@ -6,7 +6,7 @@ import { useAddress } from "../lib/useAddress";
 import { LINE } from "../parts/announce";
 import { Brokers } from "../pages/Brokers";
 import { Configuration } from "../pages/Configuration";
-import { Find } from "../pages/Find";
+import { Find } from "../pages/find/Find";
 import { Operations } from "../pages/Operations";
 import { Overview } from "../pages/Overview";
 import { Storage } from "../pages/Storage";

@@ -29,7 +29,8 @@ test.each<[string, Key]>([
   ["consumers_hung", "why_timing_out"],
   ["consumers_hung", "why_unanswered"],
   ["consumers_hung", "why_leases_expire"],
-  ["consumers_hung", "why_leases_held"],
+  ["consumers_hung", "why_worker_hung"],
+  ["consumers_die", "why_workers_crash"],
   ["consumers_requeue", "why_requeuing"],
 ])("the advice for %s does not repeat %s", (code, why) => {
   expect(repeated(code, (language) => say(language, why))).toEqual([]);

@@ -73,6 +73,7 @@ export const manage = {
   closedUntil: "The name is closed until",
 
   refused: "The Console refused this.",
+  noResponse: "The Console does not respond.",
   error_E_ACTION_TOKEN_EXPIRED: "This took too long. Look at the figures again and confirm once more.",
   error_E_ALREADY_EXISTS: "That name is taken.",
   error_E_CHANNEL_OPERATION_IN_PROGRESS: "One of its Channels is being changed. Wait until that is over.",

@@ -74,6 +74,7 @@ export const manage: Record<keyof typeof en, string> = {
   closedUntil: "该名称停用至",
 
   refused: "Console 拒绝了此操作。",
+  noResponse: "Console 没有响应。",
   error_E_ACTION_TOKEN_EXPIRED: "等待时间过长。请重新查看数据并再次确认。",
   error_E_ALREADY_EXISTS: "该名称已被使用。",
   error_E_CHANNEL_OPERATION_IN_PROGRESS: "它的一个 Channel 正在更改，请等待其结束。",

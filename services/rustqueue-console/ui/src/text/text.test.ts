@@ -18,7 +18,7 @@ test("no text is hidden behind another one of its name", () => {
 });
 
 test("one of something has its singular", () => {
-  expect(["1", "0", "1,000"].map((count) => say("en", "deadLettersOf", { count }))).toEqual(["1 dead letter", "0 dead letters", "1,000 dead letters"]);
+  expect(["1", "0", "1,001", "at least 1"].map((count) => say("en", "deadLettersOf", { count }))).toEqual(["1 dead letter", "0 dead letters", "1,001 dead letters", "at least 1 dead letter"]);
 });
 
 test("values stand where the text wants them", () => {

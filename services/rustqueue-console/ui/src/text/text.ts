@@ -7,9 +7,9 @@ export type Key = keyof typeof en;
 export type Say = (key: Key, values?: Record<string, string | number>) => string;
 const TEXTS: Record<Language, Record<Key, string>> = { en, zh };
 
-/** A text has `{count}` for a value, and `{count?message|messages}` for the words that follow from whether it is 1. */
+/** A text has `{count}` for a value, and `{count?message|messages}` for the words that follow from whether it is 1 or "at least 1". */
 export function say(language: Language, key: Key, values: Record<string, string | number> = {}): string {
-  const text = TEXTS[language][key].replace(/\{(\w+)\?([^|]*)\|([^}]*)\}/g, (_, name: string, one: string, more: string) => (String(values[name]) === "1" ? one : more));
+  const text = TEXTS[language][key].replace(/\{(\w+)\?([^|]*)\|([^}]*)\}/g, (_, name: string, one: string, more: string) => (/(^| )1$/.test(String(values[name])) ? one : more));
   return text.replace(/\{(\w+)\}/g, (all, name: string) => String(values[name] ?? all));
 }
 

@@ -8,14 +8,14 @@ import { usePoller } from "../../data/usePoller";
 import { watch, type Watched } from "../../lib/channelHistory";
 import { beside } from "../../lib/diagnoses";
 import { visible } from "../../lib/format";
-import { stillMissing, total, withoutStrangers } from "../../lib/lastKnown";
+import { stillMissing, withoutStrangers } from "../../lib/lastKnown";
 import { useFormat } from "../../lib/useFormat";
 import { Actions } from "../../manage/Actions";
 import { useDesk } from "../../manage/desk";
 import { PhaseNote, PhaseTag } from "../../manage/Phase";
 import { Strip } from "../../manage/Strip";
 import { Advice, Anomalies } from "../../parts/Anomalies";
-import { Unseen, useFigure, useSum } from "../../parts/Count";
+import { Unseen, useFigure, usePhrase } from "../../parts/Count";
 import { Outlook } from "../../parts/Outlook";
 import { Table, type Column } from "../../parts/Table";
 import { Tile, Tiles } from "../../parts/Tile";
@@ -23,8 +23,11 @@ import { Time } from "../../parts/Time";
 import { Title } from "../../parts/Title";
 import { Address, Reported, Sentence } from "../../parts/Words";
 import { known, useSay } from "../../text/text";
+import { BlockedCount } from "./blocked/BlockedCount";
+import { BlockedKeys } from "./blocked/BlockedKeys";
 import { ChannelTrends } from "./ChannelTrends";
 import { FailedJobs } from "./failed/FailedJobs";
+import { HomeNote, HomeTag } from "./Home";
 import { HttpWorkers } from "./HttpWorkers";
 import { Letters, LettersLink, useLetterCount } from "./Letters";
 import { Limits } from "./Limits";
@@ -36,7 +39,7 @@ export function ChannelPage({ topic, channel, topics }: { topic: Topic; channel:
   const links = useLinks();
   const desk = useDesk();
   const listsFailedJobs = desk.status?.dead_letters === true;
-  const { count, short, duration } = useFormat();
+  const { count, short, duration, jobTime } = useFormat();
   const address = `api/v1/clients?topic=${encodeURIComponent(topic.name)}&channel=${encodeURIComponent(channel.name)}`;
   const latest = useRef(channel);
   useEffect(() => {
@@ -44,11 +47,11 @@ export function ChannelPage({ topic, channel, topics }: { topic: Topic; channel:
   }, [channel]);
   const { data: live, error, refresh } = usePoller<Watched>(
     () => address,
-    (answer, before) => watch(withoutStrangers(answer as Clients, latest.current), before, latest.current.missing),
+    (answer, before) => watch(withoutStrangers(answer as Clients, latest.current), before),
   );
   const counts = live === null ? channel : { ...live, missing: stillMissing(channel.missing, live.owners) };
   const complete = live?.complete !== false && counts.missing === null;
-  const sum = useSum(complete);
+  const phrase = usePhrase(complete);
   const figure = useFigure(complete);
   const workerFigure = useFigure(complete && live?.http.exact === true);
   const [listed, setListed] = useState<FailedPage | null>(null);
@@ -69,7 +72,8 @@ export function ChannelPage({ topic, channel, topics }: { topic: Topic; channel:
     { key: "broker", title: "broker", from: "wide", by: (c) => c.broker, cell: (c) => <Address of={c.broker} /> },
     { key: "since", title: "since", number: true, from: "wide", by: (c) => c.connected_at_ms, cell: (c) => <Time at={c.connected_at_ms} /> },
   ];
-  const hasWorkers = live !== null && live.http.count > 0;
+  const hasWorkers = live !== null && (live.http.count > 0 || live.http.workers.length > 0);
+  const usual = live?.job_ms ?? channel.job_ms;
   const workers: Column<Owner> = { key: "workers", title: "httpWorkers", number: true, from: "medium", by: (o) => o.http_workers, cell: (o) => ofOwner(o, o.http_workers) };
   const owners: Column<Owner>[] = [
     { key: "broker", title: "broker", by: (o) => o.broker, cell: (o) => <Whose owner={o} /> },
@@ -94,11 +98,12 @@ export function ChannelPage({ topic, channel, topics }: { topic: Topic; channel:
         actions={<Actions topic={topic} channel={channel} />}
       >
         {(channel.paused || topic.paused) && <Tag>{say(channel.paused ? "paused" : "topicPaused")}</Tag>}
-        {channel.ephemeral && <Tag>{say("ephemeral")}</Tag>} <PhaseTag of={channel} />
+        {channel.ephemeral && <Tag>{say("ephemeral")}</Tag>} <HomeTag topic={topic} /> <PhaseTag of={channel} />
       </Title>
       <PhaseNote of={channel} />
       {(desk.access !== "absent" || !listsFailedJobs) && <Strip />}
-      <Unseen missing={channel.missing} />
+      <HomeNote topic={topic} />
+      <Unseen missing={counts.missing} />
       {error !== null && (
         <InlineNotification kind="warning" lowContrast hideCloseButton statusIconDescription={say("attention")} title={say("noClients")}>
           <Reported text={error} />
@@ -112,8 +117,8 @@ export function ChannelPage({ topic, channel, topics }: { topic: Topic; channel:
       ))}
       {others.length > 0 && (live !== null || error !== null) && <Anomalies of={others} why={live?.why} brief />}
       <Tiles>
-        <Tile label={say("waiting")} value={sum(counts, "waiting", short)} exact={sum(counts, "waiting", count)} sub={<Outlook of={channel} />} />
-        <Tile label={say("inFlight")} value={sum(counts, "in_flight", short)} exact={sum(counts, "in_flight", count)} sub={(complete || total(counts, "deferred") > 0) && say("deferredSub", { count: sum(counts, "deferred", count) })} />
+        <Tile label={say("waiting")} value={figure(counts.waiting, short)} exact={figure(counts.waiting, count)} sub={complete && <Outlook of={channel} />} />
+        <Tile label={say("inFlight")} value={figure(counts.in_flight, short)} exact={figure(counts.in_flight, count)} sub={<>{phrase("deferredSub", counts.deferred)} {usual !== undefined && <small className="unseen">{say("jobTimeSub", { usual: jobTime(usual) })}</small>}</>} />
         <Tile label={say("oldest")} value={age(live?.waiting === 0 ? null : channel.oldest_waiting_at_ms, live?.collected_at_ms, duration)} sub={complete && say("redeliveredSub", { timeouts: count(channel.timeout_count), requeues: count(channel.requeue_count) })} />
         {hasWorkers ? (
           <Tile label={say("httpWorkers")} value={workerFigure(live.http.count, short)} sub={<>{live.connections > 0 && say("httpWorkersSub", { count: count(live.connections) })} {lettersLink}</>} />
@@ -121,6 +126,8 @@ export function ChannelPage({ topic, channel, topics }: { topic: Topic; channel:
           <Tile label={say("connected")} value={live === null ? "–" : figure(live.connections, short)} sub={lettersLink} />
         )}
       </Tiles>
+      {listsFailedJobs && channel.max_running_per_key !== undefined && <BlockedKeys topic={topic.name} channel={channel.name} onChanged={refresh} />}
+      {desk.letters === "absent" && <BlockedCount topic={topic.name} channel={channel} />}
       {listsFailedJobs && <FailedJobs topic={topic.name} channel={channel.name} failures={failures} onPage={setListed} onChanged={refresh} />}
       {live !== null && (
         <>

@@ -4,12 +4,15 @@ import { Meter } from "../../parts/Meter";
 import { Facts, Panel } from "../../parts/Panel";
 import { Time } from "../../parts/Time";
 import { useSay } from "../../text/text";
+import { HomeName } from "./Home";
+import { LastTick } from "./LastTick";
 import { NextTick } from "./NextTick";
 
 /** The settings that the topics file gives a Topic, the use of its limit, and how far back a rewind can go. */
 export function Declaration({ topic, declared }: { topic: Topic; declared: Declared }) {
   const say = useSay();
   const { count, bytes, duration } = useFormat();
+  const { last_tick_id: tick, skipped_ticks: skipped = 0 } = declared;
   const limited = declared.max_backlog_bytes > 0;
   const percent = limited ? (100 * declared.backlog_bytes) / declared.max_backlog_bytes : 0;
   const used = (
@@ -25,10 +28,13 @@ export function Declaration({ topic, declared }: { topic: Topic; declared: Decla
     <Panel title={say("declaredBy", { entry: declared.entry })}>
       <Facts
         of={[
-          [say("home"), declared.home === undefined ? null : say("homeIs", { id: String(declared.home) })],
+          [say("declaredIn"), declared.sources?.join(", ")],
+          [say("home"), declared.home === undefined ? null : <HomeName key="home" id={declared.home} />],
           [say("schedule"), declared.schedule === undefined ? null : <kbd key="schedule">{declared.schedule}</kbd>],
           [say("timeZone"), declared.schedule === undefined ? null : (declared.time_zone ?? "UTC")],
-          [say("nextTick"), declared.schedule === undefined ? null : <NextTick key="tick" topic={topic.name} declared={declared} />],
+          [say("nextTick"), declared.schedule === undefined ? null : <NextTick key="tick" topic={topic} />],
+          [say("lastTick"), declared.schedule === undefined ? null : tick === undefined ? say("noTickYet") : <LastTick key={`${topic.name} ${tick}`} topic={topic.name} id={tick} at={declared.last_tick_at_ms} />],
+          [say("skippedTicks"), skipped === 0 ? null : <>{say("skippedTicksAre", { count: count(skipped) })} <Time at={declared.last_skipped_at_ms} /></>],
           [say("uniqueIds"), declared.unique_seconds === undefined ? null : taken(declared.unique_seconds)],
           [say("channelRate"), byChannel((c) => c.rate)],
           [say("maxRunning"), byChannel((c) => most(c.max_running))],

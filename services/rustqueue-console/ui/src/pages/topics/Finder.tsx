@@ -7,14 +7,14 @@ import { useFormat } from "../../lib/useFormat";
 import { announce } from "../../parts/announce";
 import { useSay, type Key } from "../../text/text";
 
-const NAMES = { backlog: "chipBacklog", paused: "chipPaused", unread: "chipUnread", failed: "chipFailed", starred: "chipStarred" } satisfies Record<string, Key>;
+const NAMES = { backlog: "chipBacklog", paused: "chipPaused", unread: "chipUnread", closed: "chipClosed", failed: "chipFailed", starred: "chipStarred" } satisfies Record<string, Key>;
 
 /** Words and chips, and how many of all match. `asked` is what `found` answers: "WORDS|CHIPS". */
 export function Finder({ asked, found, all, children }: { asked: string; found: number; all: number; children: ReactNode }) {
   const say = useSay();
   const { count } = useFormat();
   const { query } = useAddress();
-  const { management } = useSnapshot();
+  const { management, homes } = useSnapshot();
   const on = chips(query.only);
   const result = say("matches", { count: count(found), all: count(all) });
   useEffect(() => {
@@ -28,7 +28,7 @@ export function Finder({ asked, found, all, children }: { asked: string; found: 
     <div className="finder">
       <Search size="md" labelText={say("find")} placeholder={say("find")} closeButtonLabelText={say("clear")} value={query.q ?? ""} onChange={(event) => replace({ q: event.target.value, page: "" })} />
       <div className="finder__chips" role="group" aria-label={say("only")}>
-        {CHIPS.filter((chip) => chip !== "failed" || management.enabled).map((chip) => (
+        {CHIPS.filter((chip) => (chip !== "failed" || management.enabled) && (chip !== "closed" || homes.length > 0)).map((chip) => (
           <SelectableTag key={chip} size="md" text={say(NAMES[chip])} selected={on.includes(chip)} onChange={() => replace({ only: toggled(on, chip), page: "" })} />
         ))}
       </div>

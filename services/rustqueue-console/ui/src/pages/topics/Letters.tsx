@@ -21,12 +21,13 @@ interface Props {
 }
 
 /** How many dead letters a Channel has, as text. Null if it has never had any. */
-export function useLetterCount({ channel, topics, listed = null }: Omit<Props, "topic">): { text: string; any: boolean } | null {
+export function useLetterCount({ channel, topics, listed = null }: Omit<Props, "topic">): { text: string; any: boolean; isKnown: boolean } | null {
   const { count } = useFormat();
   const letters = lettersOf(channel, topics);
-  const figure = useFigure(listed === null ? letters?.missing === null : listed.missing_brokers.length === 0);
-  const value = listed?.total ?? (letters === undefined ? 0 : lettersKnown(letters).letters);
-  return letters === undefined && value === 0 ? null : { text: figure(value, count), any: value > 0 };
+  const complete = listed === null ? letters?.missing === null : listed.missing_brokers.length === 0;
+  const figure = useFigure(complete);
+  const value = listed?.total ?? (letters === undefined ? 0 : lettersKnown(letters));
+  return letters === undefined && value === 0 ? null : { text: figure(value, count), any: value > 0, isKnown: complete || value > 0 };
 }
 
 /** The count of a Channel's dead letters, which leads to their list. A Console without that list leads to their Topic. */
@@ -38,7 +39,7 @@ export function LettersLink({ topic, ...of }: Props) {
   if (letters === null) return null;
   return (
     <small>
-      <a href={isListed ? links.failedJobs(topic, of.channel.name) : links.topic(of.channel.dead_letter_topic)}>{say("deadLettersOf", { count: letters.text })}</a>
+      <a href={isListed ? links.failedJobs(topic, of.channel.name) : links.topic(of.channel.dead_letter_topic)}>{letters.isKnown ? say("deadLettersOf", { count: letters.text }) : say("deadLettersUnknown")}</a>
     </small>
   );
 }
@@ -61,7 +62,7 @@ export function LettersOrigin({ letters, topics }: { letters: Topic; topics: Top
 }
 
 /** While the Console does not list failed jobs, this says how to turn that on. */
-function SwitchedOff() {
+export function SwitchedOff() {
   const say = useSay();
   const { cluster } = useSnapshot();
   const { letters, status } = useDesk();

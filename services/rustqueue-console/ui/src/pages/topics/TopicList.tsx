@@ -8,20 +8,21 @@ import { save, topicsCsv } from "../../lib/csv";
 import { chips, connections, matching, worst } from "../../lib/find";
 import { choose, usePreferences } from "../../lib/preferences";
 import { useAddress } from "../../lib/useAddress";
-import { total, unfinished } from "../../lib/lastKnown";
+import { unfinished } from "../../lib/lastKnown";
 import { lettersKnown } from "../../lib/letters";
 import { useFormat } from "../../lib/useFormat";
 import { Actions } from "../../manage/Actions";
 import { acts, useDesk } from "../../manage/desk";
 import { PhaseNote, PhaseTag } from "../../manage/Phase";
 import { Strip } from "../../manage/Strip";
-import { Count, Unseen, useFigure, useSum } from "../../parts/Count";
+import { Count, Unseen, usePhrase } from "../../parts/Count";
 import { inTableOrder, Table, type Column } from "../../parts/Table";
 import { Time } from "../../parts/Time";
 import { Title } from "../../parts/Title";
 import { useSay } from "../../text/text";
 import { Connections } from "./Connections";
 import { Finder } from "./Finder";
+import { HomeTag, TroubledHomes } from "./Home";
 import { LimitTag } from "./Limits";
 import { ChannelLink, useLinks } from "./links";
 import { NextTick } from "./NextTick";
@@ -35,15 +36,15 @@ function worstDepth(topic: Topic) {
 
 const COLUMNS: Column<Topic>[] = [
   { key: "name", title: "topic", by: (t) => t.name, cell: (t) => <Name topic={t} /> },
-  { key: "waiting", title: "waiting", tip: "waitingTip", number: true, by: (t) => (holdsLetters(t) ? null : total(t, "waiting")), cell: (t) => (holdsLetters(t) ? "–" : <Count value={t.waiting} missing={t.missing} of="waiting" />) },
-  { key: "inFlight", title: "inFlight", tip: "inFlightTip", number: true, from: "medium", by: (t) => total(t, "in_flight"), cell: (t) => <Count value={t.in_flight} missing={t.missing} of="in_flight" /> },
-  { key: "deferred", title: "deferred", tip: "deferredTip", number: true, from: "medium", by: (t) => total(t, "deferred"), cell: (t) => <Count value={t.deferred} missing={t.missing} of="deferred" /> },
-  { key: "total", title: "total", tip: "totalTip", number: true, from: "widest", by: (t) => (holdsLetters(t) ? null : unfinished(t)), cell: (t) => (holdsLetters(t) ? "–" : <Count value={t.depth} missing={t.missing} of="unfinished" />) },
-  { key: "worst", title: "worst", tip: "worstTip", from: "wide", number: true, by: worstDepth, cell: (t) => <Worst topic={t} /> },
-  { key: "oldest", title: "oldest", tip: "oldestTip", number: true, from: "medium", by: (t) => t.oldest_waiting_at_ms, cell: (t) => <Time at={t.oldest_waiting_at_ms} /> },
+  { key: "waiting", title: "waiting", tip: "waitingTip", number: true, by: (t) => (holdsLetters(t) ? null : t.waiting), cell: (t) => (holdsLetters(t) ? "–" : <Count value={t.waiting} of={t} />) },
+  { key: "inFlight", title: "inFlight", tip: "inFlightTip", number: true, from: "medium", by: (t) => t.in_flight, cell: (t) => <Count value={t.in_flight} of={t} /> },
+  { key: "deferred", title: "deferred", tip: "deferredTip", number: true, from: "medium", by: (t) => t.deferred, cell: (t) => <Count value={t.deferred} of={t} /> },
+  { key: "total", title: "total", tip: "totalTip", number: true, from: "widest", by: (t) => (holdsLetters(t) ? null : unfinished(t)), cell: (t) => (holdsLetters(t) ? "–" : <Count value={t.depth} of={t} />) },
+  { key: "worst", title: "worst", tip: "worstTip", from: "laptop", number: true, by: worstDepth, cell: (t) => <Worst topic={t} /> },
+  { key: "oldest", title: "oldest", tip: "oldestTip", number: true, smallestFirst: true, from: "medium", by: (t) => t.oldest_waiting_at_ms, cell: (t) => <Time at={t.oldest_waiting_at_ms} /> },
   { key: "published", title: "published", tip: "publishedTip", number: true, from: "medium", by: (t) => t.published_per_second, cell: (t) => <Published topic={t} /> },
   { key: "clients", title: "connected", tip: "topicConnectionsTip", number: true, from: "wide", by: connections, cell: (t) => <Connections of={t} /> },
-  { key: "stored", title: "stored", tip: "storedTip", number: true, from: "wide", by: (t) => total(t, "stored_messages"), cell: (t) => <Count value={t.stored_messages} missing={t.missing} of="stored_messages" /> },
+  { key: "stored", title: "stored", tip: "storedTip", number: true, from: "wide", by: (t) => t.stored_messages, cell: (t) => <Count value={t.stored_messages} of={t} /> },
 ];
 const WITH_ACTIONS: Column<Topic>[] = [...COLUMNS, { key: "actions", title: "actions", number: true, cell: (t) => <Actions topic={t} /> }];
 const nameOf = (topic: Topic) => topic.name;
@@ -63,6 +64,7 @@ export function TopicList({ topics }: { topics: Topic[] }) {
     <>
       <Title title={say("topics")} />
       <Strip create={{ action: "create", topic: "", channel: null, ttl: null }} />
+      <TroubledHomes />
       <Finder asked={asked} found={rows.length} all={topics.length}>
         <Button kind="ghost" size="md" renderIcon={Download} disabled={rows.length === 0} onClick={() => save("topics.csv", topicsCsv(inTableOrder(rows, COLUMNS, nameOf, query.sort, USUAL_ORDER)))}>
           {say("csv")}
@@ -84,8 +86,7 @@ export function TopicList({ topics }: { topics: Topic[] }) {
 
 function Published({ topic }: { topic: Topic }) {
   const { rate } = useFormat();
-  const figure = useFigure(topic.missing === null);
-  return topic.published_per_second === null ? "–" : figure(topic.published_per_second, rate);
+  return <Count value={topic.published_per_second} of={topic} write={rate} />;
 }
 
 function Name({ topic }: { topic: Topic }) {
@@ -108,11 +109,11 @@ function Name({ topic }: { topic: Topic }) {
         {on ? <StarFilled /> : <Star />}
       </button>
       <div>
-        <a href={links.topic(topic.name)}>{topic.name}</a> {topic.paused && <Tag size="sm">{say("paused")}</Tag>} <PhaseTag of={topic} />
+        <a href={links.topic(topic.name)}>{topic.name}</a> {topic.paused && <Tag size="sm">{say("paused")}</Tag>} <HomeTag topic={topic} /> <PhaseTag of={topic} />
         {paused.length > 0 && <small className="unseen">{say("channelsPaused", { names: paused.join(", ") })}</small>}
         {topic.declared?.schedule !== undefined && (
           <small className="unseen">
-            {say("nextTick")} <NextTick topic={topic.name} declared={topic.declared} />
+            {say("nextTick")} <NextTick topic={topic} />
           </small>
         )}
         {holdsLetters(topic) && <LetterCount topic={topic} />}
@@ -125,9 +126,8 @@ function Name({ topic }: { topic: Topic }) {
 
 function LetterCount({ topic }: { topic: Topic }) {
   const say = useSay();
-  const { count } = useFormat();
-  const sum = useSum(topic.missing === null);
-  return <small className="unseen">{say("deadLettersOf", { count: sum(lettersKnown(topic), "letters", count) })}</small>;
+  const phrase = usePhrase(topic.missing === null);
+  return <small className="unseen">{phrase("deadLettersOf", lettersKnown(topic)) ?? say("deadLettersUnknown")}</small>;
 }
 
 function Worst({ topic }: { topic: Topic }) {
@@ -137,7 +137,7 @@ function Worst({ topic }: { topic: Topic }) {
     <>
       <ChannelLink topic={topic.name} channel={channel.name} />{" "}
       <small>
-        <Count value={channel.depth} missing={channel.missing} of="unfinished" />
+        <Count value={channel.depth} of={channel} />
       </small>{" "}
       <LimitTag channel={channel} />
     </>

@@ -7,6 +7,7 @@ import { departures, present } from "../../manage/menu";
 import { Title } from "../../parts/Title";
 import { useSay } from "../../text/text";
 import { ChannelPage } from "./ChannelPage";
+import { TroubledHomes } from "./Home";
 import { TopicList } from "./TopicList";
 import { TopicPage } from "./TopicPage";
 
@@ -39,6 +40,7 @@ function Shown({ topics }: { topics: Topic[] }) {
     <>
       <Title title={query.channel ?? query.topic} path={[[say("topics"), "#topics"]]} />
       <p className="empty">{say(!complete ? "notOnResponding" : topic === undefined ? "noSuchTopic" : "noSuchChannel")}</p>
+      <TroubledHomes />
     </>
   );
 }

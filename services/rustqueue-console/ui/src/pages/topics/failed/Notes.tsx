@@ -8,7 +8,6 @@ import { known, useSay } from "../../../text/text";
 export function Notes({ page }: { page: FailedPage }) {
   const say = useSay();
   const { count } = useFormat();
-  const inKubernetes = useSnapshot().cluster.namespace !== "";
   return (
     <>
       <MissingBrokers of={page.missing_brokers} />
@@ -17,12 +16,18 @@ export function Notes({ page }: { page: FailedPage }) {
           <Sentence text={say("failedStuck", { count: count(page.stuck) })} />
         </p>
       )}
-      {!page.has_errors && page.total > 0 && (
-        <p className="empty">
-          <Sentence text={say(inKubernetes ? "failedErrorsOffInChart" : "failedErrorsOff")} />
-        </p>
-      )}
+      {!page.has_errors && page.total > 0 && <ErrorsOff />}
     </>
+  );
+}
+
+export function ErrorsOff() {
+  const say = useSay();
+  const inKubernetes = useSnapshot().cluster.namespace !== "";
+  return (
+    <p className="empty">
+      <Sentence text={say(inKubernetes ? "failedErrorsOffInChart" : "failedErrorsOff")} />
+    </p>
   );
 }
 

@@ -1,8 +1,8 @@
 import type { FailedJob, FailedPage } from "../../../data/failedJobs";
-import { visible } from "../../../lib/format";
 import { useFormat } from "../../../lib/useFormat";
 import { Time } from "../../../parts/Time";
 import { known, useSay } from "../../../text/text";
+import { ErrorAndKey, Hidden } from "./Quoted";
 
 interface Props {
   page: FailedPage;
@@ -15,9 +15,6 @@ interface Props {
   onChoose: (jobs: readonly FailedJob[], isChosen: boolean) => void;
 }
 
-/** The Broker has escaped the line breaks. It leaves backslashes alone, as in "C:\new", so the tooltip has its exact text. */
-const errorText = (error: string, isCut: boolean) => visible(error).replaceAll(/(?:\\r)?\\n/g, "\n") + (isCut ? "…" : "");
-
 export function Rows({ page, labelledBy, isUnlocked, isCurrent, chosen, onChoose }: Props) {
   const say = useSay();
   const { count } = useFormat();
@@ -25,19 +22,6 @@ export function Rows({ page, labelledBy, isUnlocked, isCurrent, chosen, onChoose
   const cause = (job: FailedJob) => {
     const key = `searchCause_${job.cause ?? ""}`;
     return known(key) ? say(key) : (job.cause ?? "–");
-  };
-  const error = (job: FailedJob) => {
-    if (!isUnlocked || !page.with_errors) return <span className="empty">{say(chosen === null ? "failedErrorHidden" : "failedErrorLocked")}</span>;
-    return (
-      <>
-        {job.error === null ? <span className="empty">{say("failedErrorNone")}</span> : <samp title={visible(job.error)}>{errorText(job.error, job.error_is_cut === true)}</samp>}
-        {job.key !== undefined && (
-          <small>
-            {say("failedKey")} <samp className="failed__key">{visible(job.key)}</samp>
-          </small>
-        )}
-      </>
-    );
   };
   return (
     <table className="table" aria-labelledby={labelledBy} aria-busy={!isCurrent}>
@@ -77,7 +61,7 @@ export function Rows({ page, labelledBy, isUnlocked, isCurrent, chosen, onChoose
               <kbd>{job.original_id ?? job.id}</kbd>
               {job.original_id === null && <small>{say("failedOwnId")}</small>}
             </th>
-            {page.has_errors && <td className="failed__error">{error(job)}</td>}
+            {page.has_errors && <td className="failed__error">{isUnlocked && page.with_errors ? <ErrorAndKey of={job} /> : <Hidden />}</td>}
             <td data-label={say("failedCause")}>{cause(job)}</td>
             <td data-label={say("failedAttempts")} className="number">
               {job.deliveries === null ? "–" : count(job.deliveries)}

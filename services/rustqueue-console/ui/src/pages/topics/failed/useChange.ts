@@ -1,7 +1,7 @@
 import { useEffect, useState } from "react";
 import type { FailedChange } from "../../../data/failedJobs";
 import { get, later } from "../../../data/http";
-import { progressAddress, type Target } from "../../../lib/failedJobs";
+import { isOfBlockedKey, progressAddress, type Target } from "../../../lib/failedJobs";
 
 const POLL_MS = 400;
 
@@ -13,7 +13,7 @@ export interface Followed extends FailedChange {
 }
 
 /** Follows the change that this page starts, or the one that is running when it opens, as after a reload. */
-export function useChange(target: Target) {
+export function useChange(target: Target, of: "failed" | "blocked") {
   const [change, setChange] = useState<Followed | null>(null);
   const [ended, setEnded] = useState(0);
   const id = change?.running === true ? change.id : "";
@@ -26,7 +26,7 @@ export function useChange(target: Target) {
     };
     const take = (answer: unknown) => {
       const now = (answer as { change: FailedChange | null }).change;
-      if (mine.signal.aborted || (id === "" && now === null)) return;
+      if (mine.signal.aborted || (id === "" && (now === null || isOfBlockedKey(now) !== (of === "blocked")))) return;
       setChange((before) => (now === null ? before && { ...before, running: false, isLost: true } : { ...now, isMine: before?.id === now.id && before.isMine, isLost: false }));
       if (now?.running === true) again();
       else setEnded((count) => count + 1);
@@ -39,6 +39,6 @@ export function useChange(target: Target) {
       mine.abort();
       cancel?.();
     };
-  }, [address, id]);
+  }, [address, id, of]);
   return { change, ended, follow: (started: FailedChange) => setChange({ ...started, isMine: true, isLost: false }) };
 }

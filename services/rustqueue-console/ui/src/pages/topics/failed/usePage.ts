@@ -3,55 +3,74 @@ import { useCluster } from "../../../data/cluster";
 import type { FailedPage } from "../../../data/failedJobs";
 import { get, later, refusal, type Refused } from "../../../data/http";
 import { usePoller } from "../../../data/usePoller";
-import { pageAddress, totalsAddress, type Target, type View } from "../../../lib/failedJobs";
+import { filled, filterOf, isSearch, pageAddress, totalsAddress, type Filter, type Target, type View } from "../../../lib/failedJobs";
 
 const RETRY_MS = 2000;
-const MINUTE_MS = 60_000;
+
+/** What "all" stands for. In a search it is the first page, which has the count, and otherwise the page that is shown. */
+export interface Scope {
+  filter: Filter;
+  page: FailedPage;
+}
 
 interface Loaded {
   view: string;
   page: FailedPage | null;
+  scope: Scope | null;
+  /** The page, or a poll that has arrived since. */
+  totals: FailedPage | null;
   problem: Refused | null;
 }
 
 const totalsOf = (page: FailedPage) => [page.total, page.stuck, ...page.missing_brokers.map(({ broker, reason }) => broker + reason)].join();
 
-/** Loads a page of failed jobs, and again whenever `version` or the totals change. `loadedView` says which view the page is of. */
-export function usePage(target: Target, view: View, version: string) {
+/** Loads a page of failed jobs, and again whenever `version` changes. Unless it is a search, it also follows `failures` and the totals. */
+export function usePage(target: Target, view: View, version: string, failures: number) {
   const { now } = useCluster();
-  const [loaded, setLoaded] = useState<Loaded>({ view: "", page: null, problem: null });
-  const [retries, setRetries] = useState(0);
-  const { data: totals } = usePoller<FailedPage>(
+  const [loaded, setLoaded] = useState<Loaded>({ view: "", page: null, scope: null, totals: null, problem: null });
+  const [reloads, setReloads] = useState(0);
+  const [isLoading, setLoading] = useState(true);
+  const { data: polled } = usePoller<FailedPage>(
     () => totalsAddress(target),
     (answer) => answer as FailedPage,
   );
   // Only a poll that disagrees with the page asks for it again, so each poll does that at most once.
-  const [outdatedBy, setOutdatedBy] = useState<FailedPage | null>(null);
-  const [judged, setJudged] = useState(totals);
-  const [isLoading, setLoading] = useState(true);
-  if (totals !== judged) {
-    setJudged(totals);
-    if (totals !== null && loaded.page !== null && !isLoading && totalsOf(totals) !== totalsOf(loaded.page)) setOutdatedBy(totals);
+  const [judged, setJudged] = useState(polled);
+  if (polled !== judged) {
+    setJudged(polled);
+    if (polled !== null && loaded.page !== null && !isLoading) {
+      if (isSearch(view)) setLoaded({ ...loaded, totals: polled });
+      else if (totalsOf(polled) !== totalsOf(loaded.page)) setReloads(reloads + 1);
+    }
+  }
+  // Starting again at each failure would never let a slow list arrive.
+  const [seenFailures, setSeenFailures] = useState(failures);
+  if (failures !== seenFailures && !isLoading) {
+    setSeenFailures(failures);
+    if (!isSearch(view)) setReloads(reloads + 1);
   }
   const wanted = JSON.stringify(view);
-  const minute = view.period === "all" ? 0 : Math.floor(now / MINUTE_MS);
-  const load = useEffectEvent((signal: AbortSignal) => {
-    const show = (page: FailedPage | null, problem: Refused | null) => {
-      if (signal.aborted) return;
-      setLoaded({ view: wanted, page, problem });
-      setLoading(false);
-    };
+  const load = useEffectEvent(async (signal: AbortSignal) => {
+    const after = view.cursors.at(-1);
+    const kept = isSearch(view) && after !== undefined ? loaded.scope : null;
+    const filter = kept?.filter ?? filterOf(view, now);
+    const ask = (from?: string) => get(pageAddress(target, filter, from, isSearch(view) && from === undefined), signal) as Promise<FailedPage>;
     setLoading(true);
-    get(pageAddress(target, view, now), signal).then(
-      (page) => show(page as FailedPage, null),
-      (reason: unknown) => show(null, refusal(reason)),
-    );
+    const result = await ask(after)
+      .then((first) => (isSearch(view) ? filled(first, ask) : first))
+      .then(
+        (page) => ({ page, scope: kept ?? { filter, page }, totals: page, problem: null }),
+        (reason: unknown) => ({ page: null, scope: kept, totals: null, problem: refusal(reason) }),
+      );
+    if (signal.aborted) return;
+    setLoaded({ view: wanted, ...result });
+    setLoading(false);
   });
   useEffect(() => {
     const mine = new AbortController();
-    queueMicrotask(() => load(mine.signal));
+    queueMicrotask(() => void load(mine.signal));
     return () => mine.abort();
-  }, [wanted, version, minute, outdatedBy, retries]);
-  useEffect(() => (loaded.problem === null ? undefined : later(() => setRetries((before) => before + 1), RETRY_MS)), [loaded]);
-  return { page: loaded.page, problem: loaded.problem, loadedView: loaded.view, isCurrent: loaded.view === wanted, isLoading };
+  }, [wanted, version, reloads]);
+  useEffect(() => (loaded.problem === null ? undefined : later(() => setReloads((before) => before + 1), RETRY_MS)), [loaded]);
+  return { ...loaded, loadedView: loaded.view, isCurrent: loaded.view === wanted };
 }
