@@ -90,7 +90,7 @@ HttpRoute route_of(std::string_view method, std::string_view path) {
   if (is_failed_path(path)) return HttpRoute::failed_change;
   if (path == "/v1/peek" || path.starts_with("/v1/dead-letters") || path.starts_with("/v1/blocked-keys") ||
       path == "/v1/topics/policy" || path == "/v1/channels/rewind" || path == "/v1/manage/dead-letters" ||
-      pull::verb_of(path) == pull::Verb::watch)
+      path == "/v1/manage/blocked-keys" || pull::verb_of(path) == pull::Verb::watch)
     return HttpRoute::only_broker;
   if (method == "GET" && path == "/v1/find") return HttpRoute::find;
   if (method == "GET" && is_overview(path)) return HttpRoute::overview;

@@ -142,7 +142,7 @@ def test_a_listed_page_publishes_on_every_port(unsecured):
 
 
 @pytest.mark.parametrize("port", ["broker", "broker_tls", "broker_https", "proxy"])
-@pytest.mark.parametrize("path", ["/v1/peek", "/v1/dead-letters", "/v1/manage/dead-letters"])
+@pytest.mark.parametrize("path", ["/v1/peek", "/v1/dead-letters", "/v1/manage/dead-letters", "/v1/manage/blocked-keys"])
 def test_bodies_and_errors_are_not_shown_under_a_foreign_host(unsecured, port, path):
     def status(host, **more):
         return unsecured.ask(port, "GET", path, {"Host": host, **more})[0]

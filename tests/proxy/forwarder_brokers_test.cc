@@ -180,8 +180,8 @@ TEST_F(ForwardingToBrokers, ABrokerThatDiscoveryMissesCountsAsAnother) {
        {"/v1/drain", "/v1/manage/topics/delete", "/v1/topics/policy", "/v1/channels/rewind", "/v1/dead-letters/redrive",
         "/v1/dead-letters/purge", "/v1/dead-letters/move", "/v1/blocked-keys/retry"})
     EXPECT_EQ(administer(target).status, 409) << target;
-  for (const char* target :
-       {"/v1/peek?topic=t", "/v1/dead-letters?topic=t&channel=c", "/v1/manage/dead-letters?topic=t&channel=c"}) {
+  for (const char* target : {"/v1/peek?topic=t", "/v1/dead-letters?topic=t&channel=c",
+                             "/v1/manage/dead-letters?topic=t&channel=c", "/v1/manage/blocked-keys?topic=t&channel=c"}) {
     EXPECT_EQ(ask(sim::http_request("GET", target, "", {})).body,
               "E_BROKER_REQUIRED this request concerns one of 2 brokers (1 not listed by discovery); send it to that broker "
               "directly, for example broker-0:4151");
