@@ -1,5 +1,5 @@
 """Support staff search and group failed jobs by their error, and "all" means what the list showed."""
-import re, time
+import json, re, time
 
 import pytest
 
@@ -125,7 +125,7 @@ def test_on_a_phone_a_link_arrives_at_the_row_and_long_names_fit(browser, world)
     letters = until("it has failed", lambda: [topic["name"] for topic in world.snapshot()["topics"] if re.match("W.*DLQ$", topic["name"])])[0]
     with opened(browser, world.start_console().url, "#find?id=" + job, 390, quiet=False) as page:
         page.get_by_role("link", name="How to retry it").click()
-        page.get_by_text("rustqueuectl dead-letters redrive emails sender").wait_for()
+        page.locator("code", has_text="rustqueuectl dead-letters redrive emails sender").wait_for()
         for address, there in (("#overview", ".anomaly"), (f"#topics?q={LONG}/sender", "tbody tr"), ("#topics?topic=" + letters, ".advice a"),
                                ("#topics?topic=" + LONG, "tbody tr"), (f"#topics?topic={LONG}&channel=sender", ".why")):
             page.goto(page.url.split("#")[0] + address)
@@ -137,7 +137,8 @@ def test_on_a_phone_a_link_arrives_at_the_row_and_long_names_fit(browser, world)
 def test_a_hundred_thousand_are_searched(browser, workspace, capsys):
     def reject_all(broker):
         with broker.connect() as client:
-            client.identify(reject=True, heartbeat_interval=60_000)
+            client.body("IDENTIFY", json.dumps({"feature_negotiation": True, "reject": True, "msg_timeout": 600_000}).encode())
+            assert client.frame()
             client.subscribe("emails", "sender", 1000)
             for _ in range(broker.channel("emails", "sender")["depth"]):
                 job = client.message()

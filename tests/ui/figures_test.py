@@ -85,8 +85,8 @@ def test_jobs_that_were_finished_before_a_broker_died_are_no_backlog(browser, wo
     world.brokers[0].publish("emails", ["finish"] * 500)
     world.cluster.create("orders", "billing")
     world.brokers[1].publish("orders", ["x"] * 7)
-    # This Console counts once, and not again before the Broker dies.
-    slow = world.start_console(refresh_seconds=3600)
+    # This Console still has the first count when the Broker dies.
+    slow = world.start_console(refresh_seconds=300)
     with opened(browser, slow.url, "#overview", quiet=False) as page:
         until("the backlog is counted", lambda: page.locator(".deepest strong").all_text_contents() == ["500", "7"])
         world.start_worker(concurrency=50)
@@ -115,10 +115,10 @@ def test_nothing_is_forecast_or_deleted_from_a_part(browser, workspace, pictures
 
         page.goto(world.url + "#overview")
         finding = page.locator(".anomaly", has_text="orders/billing")
-        finding.get_by_text("at least 400 messages").wait_for()
+        finding.get_by_text("at least 400 waiting messages").wait_for()
         known, old = (page.locator(".deepest").nth(nth).locator("li", has_text="orders / billing").inner_text() for nth in (0, 1))
         assert "at least 400" in known and re.search(r"200\s+Last counted .*\(.*\)", old), (known, old)
-        assert not re.search("channel delete|empty in about|600", finding.inner_text() + known)
+        assert not re.search(r"channel delete|empty in about|\b600\b", finding.inner_text() + known)
         looks_right(page, pictures, "broker-down")
 
         world.brokers[2].start()

@@ -25,6 +25,7 @@ def handle(job):
 rustqueue.Client(url).worker(topic, "sender", handle, concurrency=int(concurrency)).run()
 """
 ADDRESS = "#topics?topic=emails&channel=sender"
+ORDERED = '[[topics]]\nname = "emails"\nhome = 1\nchannels = [{ name = "sender", max_running_per_key = 1 }]\n'
 LEASE_SECONDS = 15
 
 
@@ -65,6 +66,13 @@ class World:
             jobs.append(self.publish("reject " + error, number % 3))
             until("the job has failed", lambda: self.failed("&id=" + jobs[-1])["jobs"])
         return jobs
+
+    def block(self, key, error, behind):
+        """Returns the ID of the job that fails, and then asks to wait for ten minutes."""
+        job = self.publish("later " + error, key=key)
+        for number in range(behind):
+            self.publish(f"finish {key[:4]} {number}", key=key)
+        return job
 
     def fix(self):
         self.workspace.file("fixed", "")

@@ -3,19 +3,10 @@ import re
 
 from tests.support.waiting import until
 from tests.ui.failed import confirm, panel_of, shown_ids, unlock
-from tests.ui.fleet import ADDRESS, World
+from tests.ui.fleet import ADDRESS, ORDERED, World
 from tests.ui.page import fact, looks_right, opened, press_on
 
-TOPICS = '[[topics]]\nname = "emails"\nhome = 1\nchannels = [{ name = "sender", max_running_per_key = 1 }]\n'
 ODD_KEY = '<b>Zoë & "Söhne"</b> ' + "W" * 60
-
-
-def block(world, key, error, behind):
-    """Returns the ID of the job that fails, and then asks to wait for ten minutes."""
-    job = world.publish("later " + error, key=key)
-    for number in range(behind):
-        world.publish(f"finish {key[:4]} {number}", key=key)
-    return job
 
 
 def cells(panel):
@@ -23,8 +14,8 @@ def cells(panel):
 
 
 def test_two_blocked_keys_are_listed_and_released(browser, workspace, pictures):
-    world = World(workspace, TOPICS)
-    acme, odd = block(world, "acme", "HTTP 500 from acme.example", 4), block(world, ODD_KEY, "mailbox <i>full</i>", 1)
+    world = World(workspace, ORDERED)
+    acme, odd = world.block("acme", "HTTP 500 from acme.example", 4), world.block(ODD_KEY, "mailbox <i>full</i>", 1)
     world.start_worker(concurrency=4)
     with opened(browser, world.url, "#topics?topic=emails") as page:
         page.get_by_text("2 blocked keys").wait_for()
@@ -64,12 +55,12 @@ def test_two_blocked_keys_are_listed_and_released(browser, workspace, pictures):
 
 
 def test_without_errors_a_key_stays_unnamed_and_without_the_switch_it_is_counted(browser, workspace):
-    world = World(workspace, TOPICS, errors=False)
-    job = block(world, "acme", "acme is down", 2)
+    world = World(workspace, ORDERED, errors=False)
+    job = world.block("acme", "acme is down", 2)
     world.start_worker()
     with opened(browser, world.start_console().url, ADDRESS, quiet=False) as page:
         panel = page.get_by_role("region", name="Blocked keys")
-        panel.get_by_text("rustqueuectl keys blocked emails sender").wait_for()
+        panel.locator("code", has_text="rustqueuectl keys blocked emails sender").wait_for()
         assert "1 blocked key" in panel.inner_text() and "--dead-letters" in panel.inner_text()
     with opened(browser, world.url, ADDRESS) as page:
         seen = []
@@ -83,9 +74,9 @@ def test_without_errors_a_key_stays_unnamed_and_without_the_switch_it_is_counted
 
 
 def test_a_healthy_import_blocks_nothing(browser, workspace):
-    world = World(workspace, TOPICS)
+    world = World(workspace, ORDERED)
     world.brokers[0].post("/mpub?topic=emails&key=acme", b"sleep 0.05\n" * 5000)
     world.start_worker(concurrency=4)
     with opened(browser, world.url, ADDRESS) as page:
         page.locator(".why", has_text="earlier ones with the same key").wait_for()
-        assert not re.search("blocked|raise|hang", page.inner_text("main"), re.I)
+        assert not re.search(r"blocked|raise|\bhang", page.inner_text("main"), re.I)

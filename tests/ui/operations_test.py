@@ -60,6 +60,8 @@ def test_the_operator_s_conditions_and_events_are_listed(browser, w, pictures):
     with opened(browser, w.url, "#operations") as page:
         until("its conditions are listed", lambda: sorted([row[0], row[2]] for row in rows(page, "Conditions")) == conditions() != [])
         until("its Events are listed", lambda: {row[0] for row in rows(page, "Events")} == reasons() != set())
+        assert [page.locator("tr", has_text=name).first.locator(".cds--tag--" + colour).text_content()
+                for name, colour in (("Degraded", "green"), ("CRDsCurrent", "green"), ("Upgradeable", "red"))] == ["no", "yes", "no"]
         looks_right(page, pictures, "operations")
         page.get_by_role("button", name="Only changes made here").click()
         until("they are filtered out", lambda: rows(page, "Events") == [])

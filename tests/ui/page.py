@@ -84,8 +84,8 @@ def looks_right(page, pictures, name):
             pathlib.Path(pictures).mkdir(parents=True, exist_ok=True)
             page.screenshot(path=f"{pictures}/{name}-{width}-{language}.png", full_page=True, animations="disabled")
         until("the charts have followed the window", lambda: page.evaluate(WIDE) <= 0)
-        assert findings(page) == []
-        assert language == "en" or english(page, "code, kbd, samp, pre, [lang=en]") == []
+        assert not (wrong := findings(page)), wrong
+        assert language == "en" or not (wrong := english(page, "code, kbd, samp, pre, [lang=en], #announcements")), wrong
         page.locator("header button", has_text=other).dispatch_event("click")
     page.set_viewport_size(before)
 

@@ -10,7 +10,7 @@ from tests.support import ROOT
 from tests.support.consumer import finish
 from tests.support.waiting import until
 from tests.support.workspace import Workspace
-from tests.ui import diagnoses, failed, managed, person
+from tests.ui import diagnoses, failed, fleet, managed, person
 from tests.ui.page import launch, opened
 
 WIDTH = 1200
@@ -62,11 +62,26 @@ def of_failed_jobs(browser, programs, into):
             failed.unlock(page)
             panel = failed.panel_of(page)
             panel.locator("samp").first.wait_for()
+            panel.get_by_role("button", name="Group by error").click()
+            panel.locator(".failed__groups").wait_for()
             for row in (2, 3):
                 panel.get_by_role("checkbox").nth(row).check()
             page.get_by_text("5 messages are dead letters").wait_for()
             page.mouse.move(0, 0)
-            take(page, into, "console-failed-jobs", 800)
+            take(page, into, "console-failed-jobs", 1040)
+
+
+def of_blocked_keys(browser, programs, into):
+    with Workspace(programs) as workspace:
+        world = fleet.World(workspace, fleet.ORDERED)
+        world.block("acme", "HTTP 502 from mail.acme.example", 14)
+        world.block("globex", "mailbox is full", 3)
+        world.start_worker(concurrency=4)
+        with opened(browser, world.url, fleet.ADDRESS, WIDTH, **PLACE) as page:
+            failed.unlock(page)
+            page.get_by_text("mailbox is full").wait_for()
+            page.get_by_role("region", name="Blocked keys").screenshot(path=into / "console-blocked-keys.png", animations="disabled")
+            print(into / "console-blocked-keys.png", flush=True)
 
 
 def of_a_change(browser, programs, into):
@@ -90,6 +105,7 @@ def main():
         browser = launch(playwright)
         of_backlogs(browser, args.programs, args.into)
         of_failed_jobs(browser, args.programs, args.into)
+        of_blocked_keys(browser, args.programs, args.into)
         of_a_change(browser, args.programs, args.into)
         browser.close()
 

@@ -41,9 +41,18 @@ export function WithoutKubernetes({ title }: { title: string }) {
   );
 }
 
+const BAD_IF_TRUE = ["Degraded", "Stalled"];
+const NEITHER = ["Progressing", "Maintenance", "ReconciliationPaused", "OrphanedPVCs", "NewInstallation"];
+
+/** For most conditions, `True` is the good news. */
+function colourOf({ type, status }: Condition) {
+  if (NEITHER.includes(type) || status === "Unknown") return "gray";
+  return (status === "True") === BAD_IF_TRUE.includes(type) ? "red" : "green";
+}
+
 const CONDITIONS: Column<Condition>[] = [
   { key: "type", title: "type", by: (c) => c.type, cell: (c) => <Verbatim text={c.type} /> },
-  { key: "status", title: "status", by: (c) => c.status, cell: (c) => <State word={c.status} /> },
+  { key: "status", title: "status", by: (c) => c.status, cell: (c) => <State word={c.status} colour={colourOf(c)} /> },
   { key: "reason", title: "reason", from: "medium", by: (c) => c.reason ?? null, cell: (c) => <Verbatim text={c.reason} /> },
   { key: "message", title: "message", from: "wide", by: (c) => c.message ?? null, cell: (c) => <Verbatim text={c.message} /> },
   { key: "since", title: "changed", number: true, by: (c) => c.lastTransitionTime ?? null, cell: (c) => <Time at={c.lastTransitionTime} /> },

@@ -34,7 +34,7 @@ export function Unseen({ missing }: { missing: Missing | null }) {
   if (missing?.counted_at_ms == null) return null;
   return (
     <small className="unseen">
-      {say("lastKnown", { names: missing.owners.join(", "), count: count(unfinished(missing)) })} <Time at={missing.counted_at_ms} withAge />
+      {say(unfinished(missing) === 0 ? "lastKnownNone" : "lastKnown", { names: missing.owners.join(", "), count: count(unfinished(missing)) })} <Time at={missing.counted_at_ms} withAge />
     </small>
   );
 }

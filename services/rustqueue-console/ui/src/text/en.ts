@@ -48,6 +48,7 @@ export const en = {
   atLeast: "at least {value}",
   atLeastName: "{name}, at least",
   lastKnown: "Not included: {count} unfinished on {names}, last counted",
+  lastKnownNone: "Nothing was unfinished on {names}, last counted",
   lastKnownBacklogs: "Last known on Brokers that are not responding",
   lastCounted: "Last counted",
   deadLettersUnknown: "Dead letters: unknown",

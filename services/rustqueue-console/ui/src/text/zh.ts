@@ -49,6 +49,7 @@ export const zh: Record<keyof typeof en, string> = {
   atLeast: "至少 {value}",
   atLeastName: "{name}（至少）",
   lastKnown: "未计入 {names} 上的 {count} 条未完成消息，最后统计于",
+  lastKnownNone: "{names} 上没有未完成的消息，最后统计于",
   lastKnownBacklogs: "未应答的 Broker 上最后已知的积压",
   lastCounted: "最后统计于",
   deadLettersUnknown: "死信数量未知",

@@ -97,7 +97,7 @@ function Result({ title, search, topic }: Sought) {
           {say("searchedAt")} <Time at={answer.at} />
         </p>
       </Panel>
-      {status?.dead_letters === true && ordered.map((each) => <BlockedKeys key={`${each.only} ${each.channel}`} {...each} onChanged={changed} />)}
+      <div aria-live="off">{status?.dead_letters === true && ordered.map((each) => <BlockedKeys key={`${each.only} ${each.channel}`} {...each} onChanged={changed} />)}</div>
     </>
   );
 }

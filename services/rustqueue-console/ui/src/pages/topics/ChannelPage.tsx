@@ -57,7 +57,8 @@ export function ChannelPage({ topic, channel, topics }: { topic: Topic; channel:
   const [listed, setListed] = useState<FailedPage | null>(null);
   const letters = useLetterCount({ channel, topics, listed });
   const ofOwner = (owner: Owner, value: number) => (owner.error === null ? count(value) : say("state_unknown"));
-  const anomalies = useSnapshot().anomalies.filter((a) => a.topic === topic.name && (a.channel ?? channel.name) === channel.name && a.code !== "dead_letters");
+  const shownBelow = listsFailedJobs ? ["dead_letters", "key_blocked"] : ["dead_letters"];
+  const anomalies = useSnapshot().anomalies.filter((a) => a.topic === topic.name && (a.channel ?? channel.name) === channel.name && !shownBelow.includes(a.code));
   const { advised, others } = beside(live?.why ?? null, anomalies);
   const clients: Column<Client>[] = [
     { key: "client", title: "client", by: (c) => c.client_id, cell: (c) => visible(c.client_id || c.hostname) || <Address of={c.remote_address} /> },

@@ -54,7 +54,7 @@ export function Rows({ jobs, named, labelledBy, isBusy, onOrder }: Props) {
                 <kbd>{job.id}</kbd>
               </th>
               {named !== null && <td data-label={say("blockedKey")} className="blocked__key">{secret?.key === undefined ? absent : <KeyText of={secret.key} />}</td>}
-              {named !== null && <td data-label={say("failedError")}>{secret === undefined ? absent : <ErrorText of={secret} />}</td>}
+              {named !== null && <td data-label={say("failedError")} className="blocked__error">{secret === undefined ? absent : <ErrorText of={secret} />}</td>}
               <td data-label={say("failedAttempts")} className="number">
                 {count(job.attempts)}
               </td>
