@@ -54,7 +54,7 @@ TEST_F(BlockedCustomers, AreNotNamedOnALockedPageOrWhereErrorsAreHidden) {
     EXPECT_FALSE(reply.body.contains("acme")) << reply.body;
   };
   expect_nameless(get(kKeys, {{"Host", "console:4180"}}));
-  brokers[0]->process().request_stop();
+  brokers[0]->request_stop();
   world->run_for(60 * kSecond);
   brokers[0]->config.security.console_errors = false;
   brokers[0]->process().start();

@@ -56,16 +56,12 @@ TEST(HttpWorkersOfAnOlderBroker, AreNotJudgedByFiguresThatItLacks) {
   const std::string stats = R"({"topics":[{"topic_name":"t","channels":[{"channel_name":"c","in_flight_count":2,"client_count":2,
       "http_clients":2,"oldest_lease_seconds":400,"last_finish_seconds":400,"clients":[
       {"client_id":"http-workers","version":"HTTP","lists_all_workers":true},
-      {"client_id":"http-7","version":"HTTP","remote_address":"192.0.2.7:1","user_agent":"rustqueue-python/0.17.0 (a)",
-       "in_flight_count":2,"connect_ts":1800000000}]
-}]
-}]
-})";
-  const kube::Json page =
-      boost::json::parse(clients_json("t", "c", 0, 60, {{"b1", Slice::copy_of(bytes_of(stats)), {}}}).json);
-EXPECT_EQ(page.at("http").at("workers").at(0).at("state"), "working");
-EXPECT_EQ(page.at("why"), "first_jobs");
-EXPECT_TRUE(page.at("job_ms").is_null());
+      {"client_id":"http-7","version":"HTTP","remote_address":"192.0.2.7:1","user_agent":"rustqueue-python/0.17.0",
+       "in_flight_count":2,"connect_ts":1800000000}]}]}]})";
+  const kube::Json page = boost::json::parse(clients_json("t", "c", 0, 60, {{"b1", Slice::copy_of(bytes_of(stats)), {}}}).json);
+  EXPECT_EQ(page.at("http").at("workers").at(0).at("state"), "working");
+  EXPECT_EQ(page.at("why"), "first_jobs");
+  EXPECT_TRUE(page.at("job_ms").is_null());
 }
 
 }  // namespace
