@@ -166,12 +166,14 @@ def test_a_hundred_thousand_are_searched(browser, workspace, capsys):
         panel.get_by_text("256 selected, which is the most for one change.").wait_for()
 
         for text, found in (("is MISSING", "10 jobs match."), ("not found", "74,990 jobs match."), ("no such error", "No failed job matches.")):
-            with page.expect_request_finished(lambda request: "count=true" in request.url) as counted:
-                started = time.monotonic()
-                search(page, text)
-                panel.get_by_text(found).wait_for()
+            started = time.monotonic()
+            search(page, text)
+            panel.get_by_text(found).wait_for()
+            shown = time.monotonic()
+            page.request.get(f"{world.url}api/v1/management/dead-letters", params={"topic": "emails", "channel": "sender", "error": text, "count": "true"},
+                             fail_on_status_code=True)
             with capsys.disabled():
-                print(f"\n{text!r}: {counted.value.timing['responseEnd']:.0f} ms for the response, {time.monotonic() - started:.2f} s on the page")
+                print(f"\n{text!r}: {shown - started:.2f} s on the page, {time.monotonic() - shown:.2f} s for the request alone")
         panel.get_by_role("searchbox").fill("")
         panel.get_by_role("button", name="Group by error").click()
         until("they are grouped", lambda: groups(page)[:2] == [(74_990, "user * not found"), (25_000, "HTTP 502")])

@@ -92,4 +92,6 @@ class World:
         return get(self.console.address, "/api/v1/snapshot")
 
     def doctor(self):
-        return self.cluster.ctl("doctor", "--grace-seconds", "3", status=None).stdout.decode()
+        done = self.cluster.ctl("doctor", "--grace", "3s", "--console-token-file", self.token, status=None)
+        assert done.stdout, done.stderr
+        return done.stdout.decode()

@@ -189,7 +189,7 @@ def test_of_a_blocked_key(browser, workspace, pictures):
         panel = page.get_by_role("region", name="Declared by the entry accounts")
         assert re.search(r"per key\s+billing: 1\s+Waiting for their key\s+billing: 7", panel.inner_text()), panel.inner_text()
         page.get_by_role("link", name="billing", exact=True).click()
-        page.locator(".why", has_text="earlier ones with the same key").wait_for()
+        page.locator(".why", has_text="See the blocked keys").wait_for()
         assert re.search(r"Waiting for their key\s+7", page.get_by_role("region", name="Limits for all workers together").inner_text())
         assert not re.search("add (workers|consumers)|tenant", page.locator("main").inner_text(), re.I)
     assert "tenant" not in str(world.snapshot())

@@ -13,6 +13,12 @@ def cells(panel):
     return [row.locator("th, td").all_text_contents()[:5] for row in panel.locator("tbody tr").all()]
 
 
+def record(route, seen):
+    response = route.fetch()
+    seen.append(response.text())
+    route.fulfill(response=response)
+
+
 def test_two_blocked_keys_are_listed_and_released(browser, workspace, pictures):
     world = World(workspace, ORDERED)
     acme, odd = world.block("acme", "HTTP 500 from acme.example", 4), world.block(ODD_KEY, "mailbox <i>full</i>", 1)
@@ -64,13 +70,14 @@ def test_without_errors_a_key_stays_unnamed_and_without_the_switch_it_is_counted
         assert "1 blocked key" in panel.inner_text() and "--dead-letters" in panel.inner_text()
     with opened(browser, world.url, ADDRESS) as page:
         seen = []
-        page.on("requestfinished", lambda request: "/api/" in request.url and seen.append(request))
+        page.route("**/api/**", lambda route: record(route, seen))
         unlock(page)
         page.get_by_role("button", name="Skip: job " + job).click()
         confirm(page, "Skip the job")
         until("the others have run", lambda: len(world.finished()) == 2)
         until("it is a failed job", lambda: shown_ids(panel_of(page)) == [job])
-        assert "acme" not in page.content() + "".join(request.response().text() for request in list(seen))
+        page.unroute_all(behavior="wait")
+        assert job in "".join(seen) and "acme" not in page.content() + "".join(seen)
 
 
 def test_a_healthy_import_blocks_nothing(browser, workspace):

@@ -23,7 +23,7 @@ export function beside<A extends Pick<Anomaly, "code">>(why: string | null, anom
 }
 
 /** The text above an anomaly's command. It only says what the command shows if the detail or the live reason has given the advice. */
-export function adviceOf({ code, detail }: Pick<Anomaly, "code" | "detail">, why?: string): Key | null {
+export function adviceOf({ code, detail, last_resort }: Pick<Anomaly, "code" | "detail" | "last_resort">, why?: string): Key | null {
   if (code === "backlog_growing" && (why === "key_blocked" || why?.startsWith("limited_by_") === true)) return "showsWaiting";
   if (code === "backlog_growing" && (why === "workers_idle" || why === "worker_slow" || why === "worker_hung" || why === "workers_crash" || why === "worker_silent")) return "next_backlog_stalled";
   if (code === "backlog_growing" && detail.includes("hold no job")) return "checkWorkers";
@@ -32,6 +32,7 @@ export function adviceOf({ code, detail }: Pick<Anomaly, "code" | "detail">, why
   if (code === "backlog_growing" && (why === "clients_busy" || why === "rate_limited")) return "showsWaiting";
   if (code === "backlog_growing" && detail.includes("--rate")) return "raiseRate";
   if (code === "no_consumer" && detail.includes("also serve this Topic")) return "next_consumers_die";
+  if (code === "no_consumer" && last_resort === null && why === undefined) return "showsMessages";
   if (code.startsWith("disk_") && detail.includes("enlarge the volume")) return "showsSpace";
   const next = `next_${code}`;
   return known(next) ? next : null;

@@ -178,6 +178,7 @@ export const en = {
   lastResort: "Only if nobody needs these messages, because it discards them:",
   showsSpace: "This shows what takes the space:",
   showsWaiting: "This shows where the messages wait:",
+  showsMessages: "This shows its messages:",
   next_disk_pressure: "Let the consumers catch up, or enlarge the volume. This shows what takes the space:",
   next_disk_filling: "Let the consumers catch up, or enlarge the volume. This shows what takes the space:",
   next_no_consumer: "Start the program that reads this Channel, or read its log if it is running. This shows its messages:",

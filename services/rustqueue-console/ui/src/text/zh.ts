@@ -179,6 +179,7 @@ export const zh: Record<keyof typeof en, string> = {
   lastResort: "以下命令会丢弃这些消息，仅在无人需要它们时使用：",
   showsSpace: "以下命令显示空间的占用情况：",
   showsWaiting: "以下命令显示消息积压的位置：",
+  showsMessages: "以下命令显示其中的消息：",
   next_disk_pressure: "请让消费者赶上进度，或扩大存储卷。以下命令显示空间的占用情况：",
   next_disk_filling: "请让消费者赶上进度，或扩大存储卷。以下命令显示空间的占用情况：",
   next_no_consumer: "请启动读取该 Channel 的程序；若已在运行，请查看其日志。以下命令显示其中的消息：",
