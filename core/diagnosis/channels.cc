@@ -110,10 +110,10 @@ std::vector<Share> Diagnoser::shares_of(const Topic& topic, const Channel& chann
 }
 
 void Diagnoser::judge_delivery(const Topic& topic, const Channel& channel) {
-  const auto has_lost = [](const wire::ChannelCounts* share) {
-    return share->lost_consumers > 0 || !share->lost_workers.empty();
-  };
-  if (channel.depth == 0 && std::ranges::none_of(channel.shares, has_lost)) return;
+  const auto has_lost = [](const wire::ChannelCounts* share) { return share->lost_consumers > 0; };
+  const auto has_lost_workers = [](const wire::ChannelCounts* share) { return !share->lost_workers.empty(); };
+  const bool is_calm = channel.depth == 0 && std::ranges::none_of(channel.shares, has_lost);
+  if (is_calm && std::ranges::none_of(channel.shares, has_lost_workers)) return;
   const std::vector<Share> shares = shares_of(topic, channel);
   const Symptoms is = symptoms_of(shares);
   const std::string names = fmt::format("{} {}", topic.name, channel.name);
@@ -129,6 +129,7 @@ void Diagnoser::judge_delivery(const Topic& topic, const Channel& channel) {
   }
   const auto owned = Flow::of(shares, grace);
   const Flow& flow = *owned;
+  if (is_calm && flow.verdict().fault != Flow::Fault::crashing) return;
   const bool owners_left_out = judge_readers(topic, channel, shares, flow);
   const bool key_blocked = judge_keys(topic, channel, shares);
   if (judge_consumers(topic, channel, flow)) return;

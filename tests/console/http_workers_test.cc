@@ -31,7 +31,7 @@ TEST_F(HttpWorkerRows, ReceivesAreGroupedByAddressAndUserAgent) {
   EXPECT_EQ(http.at("finish_count"), 1);
   EXPECT_EQ(shown.at("connections"), 0);
   EXPECT_TRUE(shown.at("clients").as_array().empty());
-  EXPECT_EQ(column(http, "workers", "state"), (Texts{"working", "idle"}));
+  EXPECT_EQ(column(http, "workers", "state"), (Texts{"slow", "idle"}));
 
   world->run_for(30 * kSecond);
   receive(0, "192.0.2.7:1005", "mailer/2");
@@ -41,14 +41,17 @@ TEST_F(HttpWorkerRows, ReceivesAreGroupedByAddressAndUserAgent) {
 TEST_F(HttpWorkerRows, AWorkerThatNeedNotRenewIsDeadOnlyOnceItsLeaseHasExpiredAndUntilItIsBack) {
   begin_with_channel(1);
   const auto shown = [&] { return json(get("/api/v1/clients?topic=t&channel=c")).at("http"); };
+  const auto receive = [&] {
+    return ask("b1:4151", "POST", "/v1/receive?topic=t&channel=c", "", {{"X-RustQueue-Worker", "192.0.2.7:1"}});
+  };
   publish(0, "t", 1);
-  ASSERT_EQ(at(0, "/v1/receive?topic=t&channel=c&lease=60000").status, 200);
+  ASSERT_EQ(receive().status, 200);
   world->run_for(58 * kSecond);
   EXPECT_EQ(column(shown(), "workers", "state"), Texts{"working"});
   world->run_for(60 * kSecond);
   EXPECT_EQ(column(shown(), "workers", "state"), Texts{"dead"});
   EXPECT_EQ(shown().at("count"), 0);
-  ASSERT_EQ(at(0, "/v1/receive?topic=t&channel=c").status, 200);
+  ASSERT_EQ(receive().status, 200);
   EXPECT_EQ(column(shown(), "workers", "state"), Texts{"working"});
 }
 

@@ -11,6 +11,8 @@ namespace {
 
 std::uint64_t unix_ms_of(WallTime time) { return static_cast<std::uint64_t>(std::max<std::int64_t>(0, time.ms())); }
 
+WorkerRecord::Name name_in(const wire::LostWorker& lost) { return {lost.host, lost.user_agent}; }
+
 }  // namespace
 
 WorkerRecord::Signs* WorkerRecord::note(Name worker, Now now) {
@@ -45,14 +47,25 @@ void WorkerRecord::add_job(std::int64_t duration_ns, Instant now) {
 }
 
 void WorkerRecord::add_expiry(Name worker, const Expiry& expiry, Now now) {
+  // A worker that restarts under its name loses jobs on several Brokers in turn. To count its deaths, the times must be exact.
+  constexpr std::int64_t kLossesPerRenewal = 8;
+  const std::uint64_t joins_since_ms =
+      expiry.missed_at ? unix_ms_of({expiry.missed_at->ns - (expiry.missed_at->ns - expiry.renewed_at.ns) / kLossesPerRenewal})
+                       : 0;
   for (Loss& loss : losses_ | std::views::reverse) {  // I2
-    if (Name(loss.worker.host, loss.worker.user_agent) != worker) continue;
-    if (unix_ms_of(expiry.received_at) > loss.worker.missed_at_ms) break;
+    if (name_in(loss.worker) != worker) continue;
+    if (unix_ms_of(expiry.received_at) > loss.worker.missed_at_ms || loss.worker.missed_at_ms < joins_since_ms) break;
     ++loss.worker.jobs;
     loss.expired_at = now.mono;
     return;
   }
-  if (losses_.size() == kLossesMax) losses_.pop_front();
+  if (losses_.size() == kLossesMax) {
+    const auto is_repeated = [this](const Loss& one) {
+      return std::ranges::count(losses_, name_in(one.worker), [](const Loss& each) { return name_in(each.worker); }) > 1;
+    };
+    const auto repeated = std::ranges::find_if(losses_, is_repeated);
+    losses_.erase(repeated != losses_.end() ? repeated : losses_.begin());
+  }
   losses_.push_back({{.host = std::string(worker.first),
                       .user_agent = std::string(worker.second),
                       .jobs = 1,
@@ -79,7 +92,7 @@ void WorkerRecord::add_stats(wire::ChannelCounts& counts, Instant now) const {
   for (const Loss& loss : losses_) {
     if (now - loss.expired_at >= kLossNs) continue;
     wire::LostWorker& row = counts.lost_workers.emplace_back(loss.worker);
-    if (const auto signs = workers_.find(Name(row.host, row.user_agent)); signs != workers_.end()) {
+    if (const auto signs = workers_.find(name_in(row)); signs != workers_.end()) {
       row.first_seen_at_ms = unix_ms_of(signs->second.first_seen_at);
       row.heard_at_ms = std::max(row.heard_at_ms, unix_ms_of(signs->second.heard_at));
     }
