@@ -82,7 +82,6 @@ def test_discard_all_on_a_paused_page_spares_what_it_does_not_show(browser, worl
         unlock(page)
         panel.locator("samp").first.wait_for()
         page.get_by_role("button", name="Pause updates").click()
-        page.wait_for_load_state("networkidle")
         unseen = world.fail(*ERRORS[3:5])
         assert shown_ids(panel) == jobs
         panel.get_by_role("button", name="Discard all").click()
@@ -98,7 +97,7 @@ def test_links_searches_and_a_second_tab_keep_their_place(browser, world):
         panel_of(other).get_by_text("Changes are locked.").wait_for()
         for step, job in ((lambda: page.goto(f"{world.url}{ADDRESS}&id={jobs[1]}"), jobs[1]), (page.go_back, jobs[0])):
             step()
-            until("the box and the list agree", lambda: shown_ids(panel) == [job] == [panel.get_by_role("searchbox").input_value()])
+            until("the box and the list agree", lambda job=job: shown_ids(panel) == [job] == [panel.get_by_role("searchbox").input_value()])
 
         unlock(page)
         unlock(other)
@@ -162,7 +161,7 @@ def test_a_hundred_thousand_are_searched(browser, workspace, capsys):
             first = shown_ids(panel)
             panel.get_by_label("Select all jobs on this page").click()
             panel.get_by_role("button", name="Next page").click()
-            until("the next page is there", lambda: shown_ids(panel) != first)
+            until("the next page is there", lambda first=first: shown_ids(panel) != first)
         panel.get_by_text("256 selected, which is the most for one change.").wait_for()
 
         for text, found in (("is MISSING", "10 jobs match."), ("not found", "74,990 jobs match."), ("no such error", "No failed job matches.")):
