@@ -76,9 +76,9 @@ void check_tables(unsigned seed) {
 
 TEST(Tables, EveryRowIsWrittenAsItWasRead) {
   for (unsigned seed = 0; seed < 50 && !HasFailure(); ++seed)
-    check_tables<ChannelCounts, DeclaredFigures, Rewound, TopicFigures, TopicCounts, Statistics, BacklogTotals, Capabilities,
-                 StoredLevels, ProcessState, BrokerCapabilities, RegistryHead, Claim, Share, RegistryTopic, Registry, Owners,
-                 Holding, DrainState, PubCount, Outcomes>(seed);
+    check_tables<LostWorker, Home, ChannelCounts, DeclaredFigures, Rewound, TopicFigures, TopicCounts, Statistics, BacklogTotals,
+                 Capabilities, StoredLevels, ProcessState, BrokerCapabilities, RegistryHead, Claim, Share, RegistryTopic,
+                 Registry, Owners, Holding, DrainState, PubCount, Outcomes>(seed);
 }
 
 TEST(Tables, AnElementInheritsNothingFromTheOneBefore) {
