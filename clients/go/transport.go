@@ -248,10 +248,11 @@ func refusal(r request, reply *response) *Error {
 	return &Error{Status: status, Code: code, Retryable: retryable, message: message}
 }
 
-// An old Broker takes such a publish for an empty batch, and misses the message ID in any other request.
+// An old server takes such a publish for an empty batch. Elsewhere it refuses unique_id, or misses the ID.
 func predatesUniqueIDs(r request, code, detail string) bool {
 	if r.publishesUniqueIDs() {
 		return code == "BAD_BODY" && detail == ""
 	}
-	return r.query.Has("unique_id") && strings.HasPrefix(detail, "id must name")
+	return r.query.Has("unique_id") &&
+		(strings.Contains(detail, "id must name") || strings.Contains(detail, "the parameter unique_id"))
 }

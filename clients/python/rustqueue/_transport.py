@@ -212,7 +212,7 @@ def _refusal(request: Request, response: Response) -> Error:
 
 
 def _predates_unique_ids(request: Request, code: str, detail: str) -> bool:
-    """An old Broker takes such a publish for an empty batch, and misses the message ID in any other request."""
+    """An old server takes such a publish for an empty batch. Elsewhere it refuses unique_id, or misses the ID."""
     if request.query.get("binary") == "unique":
         return code == "BAD_BODY" and not detail
-    return "unique_id" in request.query and detail.startswith("id must name")
+    return "unique_id" in request.query and ("id must name" in detail or "the parameter unique_id" in detail)

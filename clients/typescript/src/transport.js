@@ -250,7 +250,7 @@ function refusal(request, { status, body }) {
 }
 
 /**
- * An old Broker takes such a publish for an empty batch, and misses the message ID in any other request.
+ * An old server takes such a publish for an empty batch. Elsewhere it refuses unique_id, or misses the ID.
  *
  * @param {Request} request
  * @param {string} code
@@ -258,7 +258,7 @@ function refusal(request, { status, body }) {
  */
 function predatesUniqueIds({ query }, code, detail) {
   if (query.binary === 'unique') return code === 'BAD_BODY' && !detail;
-  return 'unique_id' in query && String(detail).startsWith('id must name');
+  return 'unique_id' in query && /id must name|the parameter unique_id/.test(detail);
 }
 
 /**
