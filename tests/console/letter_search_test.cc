@@ -53,6 +53,17 @@ TEST_F(SearchedJobs, AreFoundAndGroupedOnAllBrokers) {
   EXPECT_EQ(groups.at(0).at("count"), 2);
 }
 
+TEST_F(SearchedJobs, MatchInAnyCaseAndAlphabetButOnlyLiterally) {
+  begin_with_channel(1);
+  fail(0, "CAFÉ (a.b");
+  fail(0, "ОШИБКА axb");
+  EXPECT_EQ(column(list("&error=caf%C3%A9"), "jobs", "error"), Texts{"CAFÉ (a.b"});
+  EXPECT_EQ(column(list("&error=%D0%BE%D1%88"), "jobs", "error"), Texts{"ОШИБКА axb"});
+  EXPECT_EQ(column(list("&error=a.b"), "jobs", "error"), Texts{"CAFÉ (a.b"});
+  EXPECT_EQ(column(list("&error=%28"), "jobs", "error"), Texts{"CAFÉ (a.b"});
+  EXPECT_EQ(column(list("&error=%FF"), "jobs", "error"), Texts{});
+}
+
 TEST_F(SearchedJobs, NeedAnUnlockedPageAndABrokerThatMayShowErrors) {
   begin_with_channel(1);
   fail(0);

@@ -1,5 +1,7 @@
 #include "core/queue/jobs/letter_search.h"
 
+#include <re2/re2.h>
+
 #include <algorithm>
 #include <functional>
 #include <utility>
@@ -29,11 +31,16 @@ std::string error_pattern(std::string_view error) {
   return pattern;
 }
 
-LetterSearch::LetterSearch(const PeekRequest& request)
-    : part_(lower(request.error_part)), group_(request.error_group), shows_errors_(request.errors) {}
+LetterSearch::LetterSearch(const PeekRequest& request) : group_(request.error_group), shows_errors_(request.errors) {
+  re2::RE2::Options options;
+  options.set_literal(true);
+  options.set_case_sensitive(false);
+  options.set_log_errors(false);  // A text that isn't UTF-8 just matches nothing.
+  part_ = std::make_shared<const re2::RE2>(request.error_part, options);
+}
 
 bool LetterSearch::matches(std::string_view error) const {
-  return (part_.empty() || lower(error).contains(part_)) && (!group_ || hash64(error_pattern(error)) == *group_);
+  return re2::RE2::PartialMatch({error.data(), error.size()}, *part_) && (!group_ || hash64(error_pattern(error)) == *group_);
 }
 
 void LetterSearch::count(std::string_view error, std::int64_t timestamp_ns) {

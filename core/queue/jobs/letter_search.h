@@ -5,11 +5,16 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 
 #include "core/queue/api/engine.h"
+
+namespace re2 {
+class RE2;
+}
 
 namespace rq::queue {
 
@@ -27,7 +32,7 @@ class LetterSearch {
   void report(PeekDone& done) const;
 
  private:
-  std::string part_;  // in lower case
+  std::shared_ptr<const re2::RE2> part_;  // It ignores case, in every alphabet.
   std::optional<std::uint64_t> group_;
   bool shows_errors_;
   std::uint64_t matching_ = 0;
