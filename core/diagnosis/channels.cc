@@ -39,6 +39,11 @@ Symptoms symptoms_of(std::span<const Share> shares) {
   return is;
 }
 
+bool has_dead_worker(const wire::ChannelCounts* share) {
+  return std::ranges::any_of(share->lost_workers,
+                             [](const wire::LostWorker& lost) { return lost.heard_at_ms <= lost.missed_at_ms; });
+}
+
 Text waiting_text(const wire::MergedChannel& channel) {
   const Text count = counted(channel.waiting, "waiting message", "条等待的消息");
   return channel.missing.owners.empty() ? count : say("at least {}", "至少 {}", count);
@@ -233,6 +238,11 @@ void Diagnoser::judge_backlog(const Topic& topic, const Channel& channel, std::s
                   say("no consumer, because its subscriptions are refused; see clients_refused",
                       "但没有消费者，因为其订阅被拒绝；请查看 clients_refused"),
                   "peek " + names);
+    if (std::ranges::any_of(channel.shares, has_dead_worker))
+      return tell("no_consumer",
+                  say("no consumer since an HTTP worker has died; read its log, and start it again",
+                      "但自一个 HTTP 消费者退出后就没有消费者了；请查看其日志并重新启动它"),
+                  "clients " + names);
     if (const auto busy = busy_topics_.find(channel.name); busy != busy_topics_.end())
       return tell(
           "no_consumer",

@@ -55,6 +55,16 @@ TEST_F(HttpWorkerRows, AWorkerThatNeedNotRenewIsDeadOnlyOnceItsLeaseHasExpiredAn
   EXPECT_EQ(column(shown(), "workers", "state"), Texts{"working"});
 }
 
+TEST_F(HttpWorkerRows, AChannelWithoutConsumersNamesItsDeadWorker) {
+  begin_with_channel(1);
+  publish(0, "t", 2);
+  ASSERT_EQ(ask("b1:4151", "POST", "/v1/receive?topic=t&channel=c").status, 200);
+  world->run_for(240 * kSecond);
+  const kube::Json now = snapshot();
+  ASSERT_EQ(column(now, "anomalies", "code"), Texts{"no_consumer"});
+  EXPECT_TRUE(boost::json::serialize(now.at("anomalies")).contains("an HTTP worker has died")) << now.at("anomalies");
+}
+
 TEST(HttpWorkersOfAnOlderBroker, AreNotJudgedByFiguresThatItLacks) {
   const std::string stats = R"({"topics":[{"topic_name":"t","channels":[{"channel_name":"c","in_flight_count":2,"client_count":2,
       "http_clients":2,"oldest_lease_seconds":400,"last_finish_seconds":400,"clients":[
