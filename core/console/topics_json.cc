@@ -26,9 +26,9 @@ void put_managed(JsonWriter& json, const manage::Resource* resource) {
   json.key("resource_uid").value(from.uid).key("resource_version").value(from.version);
 }
 
-// At the pace of the last interval; nothing while it does not shrink.
+// At the pace of the last interval; nothing while it does not shrink, or while a key is blocked.
 std::optional<std::uint64_t> seconds_until_empty(const Channel& channel) {
-  if (!channel.rates || channel.rates->depth >= 0) return std::nullopt;
+  if (!channel.rates || channel.rates->depth >= 0 || channel.blocked_keys > 0) return std::nullopt;
   const auto pace = static_cast<std::uint64_t>(-channel.rates->depth);
   return static_cast<std::uint64_t>(static_cast<double>(channel.depth) * 1'000 / static_cast<double>(pace));
 }
@@ -110,7 +110,7 @@ void TopicsJson::put_channel(JsonWriter& json, const Topic& topic, const Channel
   if (channel.max_running > 0) json.key("max_running").value(channel.max_running);
   if (channel.max_running_per_key > 0) json.key("max_running_per_key").value(channel.max_running_per_key);
   if (!channel.rate_per_key.empty()) json.key("rate_per_key").value(channel.rate_per_key);
-  if (channel.limits_keys()) json.key("waiting_for_key").value(channel.waiting_for_key);
+  if (channel.limits_keys() && is_complete(channel.missing)) json.key("waiting_for_key").value(channel.waiting_for_key);
   if (channel.blocked_keys > 0) json.key("blocked_keys").value(channel.blocked_keys);
   if (channel.job_times.known())
     json.key("job_ms").or_null(channel.job_times.usual_ms()).key("longest_job_ms").or_null(channel.job_times.longest_ms());

@@ -63,6 +63,22 @@ TEST_F(BlockedCustomers, AreNotNamedOnALockedPageOrWhereErrorsAreHidden) {
   expect_nameless(ask("b1:4151", "GET", "/v1/manage/blocked-keys?topic=t&channel=c&errors=true"));
 }
 
+TEST_F(BlockedCustomers, GetNoForecastAndNoCountWithoutTheirHome) {
+  const auto channel = [&](const char* list) { return snapshot().at(list).at(0).at("channels").at(0).as_object(); };
+  block("acme", 3);
+  for (int job = 0; job < 60; ++job) ASSERT_EQ(at(0, "/pub?topic=t&key=other", "m").status, 200);
+  for (int job = 0; job < 50; ++job) {
+    ASSERT_EQ(at(0, "/v1/finish?topic=t&channel=c&receipt=" + receive().header("x-rustqueue-receipt")).status, 200);
+    world->run_for(2 * kSecond);
+  }
+  EXPECT_LT(channel("topics").at("depth_change_per_second").to_number<double>(), 0);
+  EXPECT_TRUE(channel("topics").at("empty_in_seconds").is_null());
+
+  brokers[0]->process().kill();
+  world->run_for(6 * kSecond);
+  EXPECT_FALSE(channel("missing_topics").contains("waiting_for_key"));
+}
+
 TEST_F(BlockedCustomers, ARetryRunsTheJobNow) {
   const std::string id = block("acme", 2);
   EXPECT_EQ(receive().status, 204);

@@ -12,7 +12,7 @@ export function outlook(channel: Pick<Channel, "missing" | "depth" | "deferred" 
   const growth = change - Math.max(0, channel.deferred_change_per_second ?? 0);
   if (growth > 0 && channel.depth > channel.deferred) return { kind: "growing", perSecond: growth };
   if (change > 0) return { kind: "unknown" };
-  if (channel.empty_in_seconds === null) return { kind: "still" };
+  if (channel.empty_in_seconds === null) return { kind: change === 0 ? "still" : "unknown" };
   // The pace of the consumers says nothing about messages that are not due.
   const due = Math.max(0, channel.depth - channel.deferred);
   if (due === 0) return { kind: "unknown" };
