@@ -152,6 +152,7 @@ endforeach()
 add_library(rq_core STATIC ${RQ_CORE_OBJECTS})
 target_link_libraries(rq_base PUBLIC ISAL::ISAL OpenSSL::Crypto)
 target_link_libraries(rq_codec PUBLIC Snappy::snappy ZLIB::ZLIB)
+target_link_libraries(rq_queue PUBLIC RE2::RE2)
 target_link_libraries(rq_broker PUBLIC RE2::RE2)
 target_link_libraries(rq_operator PUBLIC RE2::RE2)
 
