@@ -50,6 +50,9 @@ World::World(std::uint64_t seed, WorldOptions options) : impl_(std::make_unique<
   // The allocator then overwrites what is freed, except the small blocks that it caches. A use after free usually crashes at
   // once, instead of reading the old values.
   mallopt(M_PERTURB, 0xa5);
+  // The next world reuses this one's memory. On a virtual machine, new pages can cost several times as much as the simulation.
+  mallopt(M_MMAP_MAX, 0);
+  mallopt(M_TRIM_THRESHOLD, 1 << 30);
 }
 World::~World() = default;
 
