@@ -12,7 +12,7 @@ namespace rq::wire {
 // An owner has one for each Channel that its topics file gives a limit.
 struct Claim {
   std::string channel;
-  std::uint64_t ticket = 0;  // It asks for the permit, and the lowest one goes first. The home has none.
+  std::uint64_t ticket = 0;  // It asks for the permit, and the lowest one goes first. The home's newest jobs need none.
   bool holds = false;        // It has the permit, is about to take it, or still has jobs in flight.
   std::uint64_t beat = 0;    // During a move, this changes every few seconds while it finishes jobs.
   bool operator==(const Claim&) const = default;

@@ -14,7 +14,7 @@ namespace {
 
 constexpr Number kMoveStepMs = 25, kFiveMinutesMs = 300'000;
 
-// Bodies are "KEY NUMBER". Broker 2 becomes the home, and Broker 1 is the old one, if there is any.
+// Bodies are "KEY NUMBER". Broker 2 becomes the home first, and Broker 1 is the old one, if there is any.
 class Move {
  public:
   Move(ProxyScene& scene, bool had_a_home, Number lease_ms = 1'500) : s(scene), had_a_home_(had_a_home) {
@@ -58,13 +58,13 @@ class Move {
   }
 
   // Under a first home, the order begins once every Broker has read the file.
-  void edit_files(Number lag_ms, bool forgets_third = false) {
+  void edit_files(Number lag_ms, bool forgets_third = false, Number home = 2) {
     progress_at_ = s.now();
     std::multimap<Number, ProxyScene::Node*> edits;
     for (ProxyScene::Node& node : s.nodes) edits.emplace(s.now() + s.draw(0, lag_ms), &node);
     for (const auto& [at, node] : edits) {
       work(at - s.now(), had_a_home_);
-      if (!forgets_third || node != &s.nodes[2]) write_file(*node, 2);
+      if (!forgets_third || node != &s.nodes[2]) write_file(*node, home);
     }
     work(2'500, had_a_home_);
     has_the_file_ = true;
@@ -83,7 +83,7 @@ class Move {
   }
   void bring_back(std::size_t broker) {
     s.cure(s.nodes[broker], Ailment::dead);
-    crews_[broker].hire(1, 1, 1);
+    if (!crews_.empty()) crews_[broker].hire(1, 1, 1);
   }
 
   void finish() {
@@ -206,6 +206,30 @@ void a_move_keeps_limits_order_and_ticks(ProxyScene& s) {
   move.work(10'000, true);
   move.finish();
   if (had_a_home) move.check_ticks();
+}
+
+// Without workers, every Broker still has its backlog when it becomes the home again.
+void a_move_back_keeps_the_order(ProxyScene& s) {
+  Move move(s, true);
+  const Number edits = s.draw(2, 4), hires_after = s.draw(0, edits);
+  for (Number edit = 0, home = 1; edit < edits; ++edit) {
+    if (edit == hires_after) move.hire();
+    home = edit == 0 ? 2 : edit == 1 ? 1 : (home + s.draw(0, 1)) % 3 + 1;
+    const bool is_down = s.draw(0, 3) == 0;
+    const auto broker = static_cast<std::size_t>(s.draw(0, 2));
+    if (is_down) move.take_down(broker);
+    move.edit_files(s.one_of({1, 5'000}), false, home);
+    if (is_down) move.bring_back(broker);
+    move.work(s.draw(8'000, 20'000), true);
+  }
+  if (hires_after == edits) move.hire();
+  if (const Number broker = s.draw(-2, 2); broker >= 0) {
+    move.work(s.draw(0, 20'000), true);
+    move.take_down(static_cast<std::size_t>(broker));
+    move.bring_back(static_cast<std::size_t>(broker));
+  }
+  move.work(10'000, true);
+  move.finish();
 }
 
 void a_move_stops_no_channel_for_long(ProxyScene& s) {

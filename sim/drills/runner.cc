@@ -187,7 +187,8 @@ namespace rq::sim::drills {
   X(BrokerScene, ticks_follow_local_time) \
   X(ProxyScene, a_move_keeps_limits_order_and_ticks) \
   X(ProxyScene, a_move_stops_no_channel_for_long) \
-  X(ProxyScene, busy_workers_are_told_from_dead_ones)
+  X(ProxyScene, busy_workers_are_told_from_dead_ones) \
+  X(ProxyScene, a_move_back_keeps_the_order)
 // clang-format on
 
 #define RQ_DECLARE_DRILL(Stage, name) void name(Stage& s);

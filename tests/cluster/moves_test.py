@@ -27,6 +27,14 @@ class Moving(Cluster):
         self.topics_file.with_suffix(".new").write_text(f'[[topics]]\nname = "accounts"\n{settings}\n')
         os.replace(self.topics_file.with_suffix(".new"), self.topics_file)
 
+    def move_to(self, home):
+        self.edit(LIMITED.format(home))
+        until("all have the file", lambda: all(b'is_home{home="%d"}' % home in each.get("/metrics")[1] for each in self.brokers))
+
+    def publish_job(self, number):
+        path = target("pub", "accounts", key="acme")
+        until("the home takes it", lambda: self.proxy.post(path, b"%d" % number, want=None)[0] == 200)
+
     def handle(self, body):
         with self.lock:
             self.running += 1
@@ -58,13 +66,25 @@ def test_one_job_runs_at_a_time_and_the_old_ones_go_first(workspace, before):
     for number in range(60):
         cluster.proxy.post(target("pub", "accounts", key="acme"), b"%d" % number)
     assert ("home" in before) or min(cluster.depths("accounts", "c")) > 0
-    cluster.edit(LIMITED.format(1))
-    until("all have the file", lambda: all(b'is_home{home="1"}' in broker.get("/metrics")[1] for broker in cluster.brokers))
+    cluster.move_to(1)
     for number in range(60, 70):
-        until("the new home takes it",
-              lambda number=number: cluster.proxy.post(target("pub", "accounts", key="acme"), b"%d" % number, want=None)[0] == 200)
+        cluster.publish_job(number)
     until("doctor explains the wait", lambda: b"waits for the jobs on node ID" in cluster.ctl("doctor", status=None).stdout)
     cluster.work()
     until("all jobs have run", lambda: len(cluster.order) == 70)
     assert cluster.most == 1
     assert cluster.order[60:] == list(range(60, 70)) and ("home" not in before or cluster.order == list(range(70)))
+
+
+def test_a_move_back_keeps_the_order_also_through_a_restart(workspace):
+    cluster = Moving(workspace, LIMITED.format(1))
+    for first, home in [(0, 1), (10, 3), (20, 1)]:
+        cluster.move_to(home)
+        for number in range(first, first + 10):
+            cluster.publish_job(number)
+    assert cluster.brokers[0].channel("accounts", "c")["depth"] == 20
+    cluster.brokers[0].stop()
+    cluster.brokers[0].start().wait_healthy()
+    cluster.work()
+    until("all jobs have run", lambda: len(cluster.order) == 30)
+    assert cluster.order == list(range(30))

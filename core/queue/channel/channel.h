@@ -75,6 +75,7 @@ class Channel {
   // --- reservation. The lease ends at now.mono + lease_ns. Pausing is checked here for the Channel; the Topic checks its own
   // pause. `owner` is the consumer that will get it.
   Reserve reserve(MessageView& view, Now now, ConsumerId owner, std::int64_t lease_ns, Reservation& out);
+  void stop_after(Position last);  // It takes no fresh message behind this position.
   // What as many calls of reserve() would give, for less: fresh messages that follow each other, as far as `out` (at most
   // kBatchMax) and `bytes_max` have room. Returns how many; 0 says only that the next one, if any, is for reserve().
   std::size_t reserve_batch(MessageView& view, Now now, ConsumerId owner, std::int64_t lease_ns, std::uint64_t bytes_max,

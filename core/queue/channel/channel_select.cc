@@ -46,10 +46,12 @@ Reserve Channel::reserve(MessageView& view, Now now, ConsumerId owner, std::int6
   return result;
 }
 
+void Channel::stop_after(Position last) { state_->stop_after = last; }
+
 std::size_t Channel::reserve_batch(MessageView& view, Now now, ConsumerId owner, std::int64_t lease_ns, std::uint64_t bytes_max,
                                    std::span<Reservation> out) {
   State& s = *state_;
-  if (s.paused || out.size() < 2 || s.cursor >= view.deliverable()) return 0;  // one alone is cheaper as an entry
+  if (s.paused || out.size() < 2 || s.cursor >= s.last_fresh(view)) return 0;  // one alone is cheaper as an entry
   if (s.keys && (s.keys_unknown_from || s.keys->startable() > 0)) return 0;
   s.wake(now);
   for (const State::Line line : {State::Line::ready, State::Line::requeued, State::Line::overdue})
@@ -83,7 +85,7 @@ Position Channel::State::plain_end(const MessageView& view, std::size_t most) co
   if (met_before || window_full()) return cursor;
   const std::uint64_t window_left = settings.max_ack_gap - window_used() + 1;
   const std::uint64_t room = limit.room(load(), GapLimit::Place::ahead);
-  const Position end = std::min(cursor + std::min<std::uint64_t>({most, window_left, room}), view.deliverable() + 1);
+  const Position end = std::min(cursor + std::min<std::uint64_t>({most, window_left, room}), last_fresh(view) + 1);
   return std::min(end, acks.next_set(cursor).value_or(end));
 }
 
@@ -202,7 +204,7 @@ Reserve Channel::State::find_ripe(MessageView& view, Now now, MessageMeta& out) 
 Reserve Channel::State::find_fresh(MessageView& view, Now now, MessageMeta& out) {
   plain_ahead = false;
   if (keys && scan_goes_on) return Reserve::none;
-  const Position last = view.deliverable();
+  const Position last = last_fresh(view);
   for (std::size_t steps = 0; cursor <= last; ++steps) {
     if (steps == kScanStepsMax) {
       scan_goes_on = true;
@@ -267,7 +269,7 @@ void Channel::State::skip_absent(const MessageView& view) {
 std::uint64_t Channel::offerable(const MessageView& view, Now now) {
   State& s = *state_;
   s.wake(now);
-  const Position end = view.deliverable() + 1;
+  const Position end = s.last_fresh(view) + 1;
   const std::uint64_t fresh = blocked_by_ack_window(view) || (s.keys && !s.plain_ahead) ? 0 : end - std::min(end, s.cursor);
   const std::uint64_t keyed = s.keys ? s.keys->startable() : 0;
   s.ripe(now);
@@ -280,7 +282,7 @@ bool Channel::blocked_by_ack_window(const MessageView& view) const {
   if (const std::optional<Position> ripe = s.deferred.lowest_ripe(); ripe && s.room_at(*ripe) == 0) return true;
   if (s.keys && s.keys->has_turn()) return s.room_at(s.keys->first_turn().value().position) == 0;
   if (s.lines_are_full) return true;
-  return (s.window_full() || s.room_at(s.cursor) == 0) && view.next_present(s.cursor) <= view.deliverable();
+  return (s.window_full() || s.room_at(s.cursor) == 0) && view.next_present(s.cursor) <= s.last_fresh(view);
 }
 
 }  // namespace rq::queue

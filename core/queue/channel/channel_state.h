@@ -34,6 +34,7 @@ struct Channel::State {
   Position origin = 0;  // base of message_count
   Position floor = 0;
   Position cursor = 1;
+  Position stop_after = ~Position{0};
   storage::PositionSet acks;  // finished above the floor
   storage::Discards discards;
   GapList gaps;
@@ -145,6 +146,7 @@ struct Channel::State {
   }
 
   // Selection.
+  Position last_fresh(const MessageView& view) const { return std::min(view.deliverable(), stop_after); }
   Position frontier() const { return std::max({cursor, acks.highest(), outstanding.highest()}); }
   std::uint64_t window_used() const { return cursor - floor - gaps.positions_below(cursor); }  // with the cursor's own
   bool window_full() const { return settings.max_ack_gap != kNoAckWindow && window_used() > settings.max_ack_gap; }

@@ -21,6 +21,7 @@ void OwnersFile::restore(Now now) {
   if (!saved_) return;
   for (const auto& [name, saved] : *saved_) {
     for (const auto& [channel_name, channel] : saved.channels) restore_channel(name, channel_name, channel, now);
+    if (Topic* topic = topics_.live(name)) topic->permits.restore(saved.moves);
     if (!saved.paused || !shared_.inherits_pauses()) continue;
     shared_.pauses_elsewhere.restore(name, {});
     if (Topic* topic = topics_.live(name)) topic->inheritance.pause_pending = !topic->paused();
@@ -52,8 +53,10 @@ storage::TopicsElsewhere OwnersFile::image() const {
     if (!entry.deleted_at || entry.owner_absent)
       image[entry.topic].channels[entry.channel].deleted = entry.deleted_at.has_value();
   }
-  for (const auto& [name, topic] : topics_)
+  for (const auto& [name, topic] : topics_) {
     for (const auto& [channel, entry] : topic->provisional.entries()) image[name].channels[channel] = {.start = entry.start};
+    if (const storage::Moves& moves = topic->permits.moves(); moves != storage::Moves{}) image[name].moves = moves;
+  }
   for (const auto& [name, channels] : shared_.pauses_elsewhere.names()) {
     Topic* topic = topics_.live(name);
     for (const std::string& channel : channels) {

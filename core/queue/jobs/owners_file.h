@@ -1,5 +1,5 @@
-// Saves what the Broker knows about the other owners, so that a restart costs no Channel its jobs and lifts no pause, even if
-// those owners or discovery are away.
+// Saves what the Broker knows about the other owners, so that a restart costs no Channel its jobs or their order, and lifts no
+// pause, even if those owners or discovery are away.
 //
 //  I1 The file has no Channel that is ordinary here, except for a pause that it has yet to inherit. So in a cluster whose Brokers
 //     all have the same Channels, there is nothing to write.

@@ -151,6 +151,7 @@ std::uint64_t Dispatcher::fair_share(ChannelLane& lane, Now now) {
 }
 
 void Dispatcher::dispatch(ChannelLane& lane, Now now) {
+  topic_.permits.confine(lane);
   const Code access = shared_.access.check(topic_.name(), lane.channel().name(), now.wall);
   const bool settled = !topic_.removes_prefix() && !topic_.expiry.due(now);  // otherwise its end comes back here
   if (!settled && !topic_.removes_prefix()) topic_.expiry.want();

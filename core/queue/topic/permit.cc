@@ -25,6 +25,14 @@ void Permit::grant() {
   obstacle_ = {};
 }
 
+void Permit::begin_part(bool is_last) {
+  is_in_last_part_ = is_last;
+  step_ = Step::waiting;
+  has_asked_ = has_given_up_ = false;
+  ask_at_ = {};
+  claim_.ticket = 0;
+}
+
 void Permit::review(const Work& work, const OtherShares& shares, Now now) {
   if (!at_home()) ask(work, now);
   const Others others = look_at(shares.of(topic_), now.mono);

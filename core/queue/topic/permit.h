@@ -11,6 +11,7 @@
 //  I4 If workers have waited for OtherShares::kPatienceNs and no job was finished, the waiting Brokers deliver without the permit
 //     until another one finishes a job. A holder that has finished nothing for so long stops asking, and delivers without it.
 //  I5 A home that has never had to wait needs no new poll, so a Topic that isn't moving depends on discovery only at a start.
+//  I6 Each part of a backlog (backlog_parts.h) needs the permit anew. For all but the last, the home asks like any other Broker.
 #pragma once
 
 #include <cstdint>
@@ -41,7 +42,7 @@ class Permit {
     bool has_workers = false;  // and no pause
     bool paced = false;        // Its jobs wait only for a rate, and none is failing.
     std::optional<Instant> finished_at{};
-    WallTime last_publish{};
+    WallTime last_publish{};  // of the current part
   };
   struct Obstacle {
     std::string_view what{};  // as in wire/shares.h; empty if there is none
@@ -51,11 +52,14 @@ class Permit {
   explicit Permit(const Subject& subject);
 
   void review(const Work& work, const OtherShares& shares, Now now);
-  void grant();  // Nobody can be asked.
+  void grant();                   // Nobody can be asked.
+  void begin_part(bool is_last);  // I6
 
   bool may_start() const { return step_ == Step::running || has_lost_patience_ || has_given_up_; }
   bool is_settled() const { return at_home() && step_ == Step::running; }  // Only an answer of discovery can change that.
   bool has_waited() const { return has_waited_; }
+  bool has_given_up() const { return has_given_up_; }
+  bool is_in_last_part() const { return is_in_last_part_; }
   const wire::Claim& claim() const { return claim_; }
   const Obstacle& obstacle() const { return obstacle_; }
 
@@ -67,7 +71,7 @@ class Permit {
     bool asks = false, has_finished_a_job = false;
   };
 
-  bool at_home() const { return node_id_ == home_; }
+  bool at_home() const { return node_id_ == home_ && is_in_last_part_; }
   Others look_at(std::span<const wire::Share> shares, Instant now);
   void ask(const Work& work, Now now);
   void advance(const Others& others, const OtherShares& shares, Instant now);
@@ -81,7 +85,7 @@ class Permit {
   wire::Claim claim_;
   Obstacle obstacle_;
   Step step_ = Step::waiting;
-  bool has_waited_ = false, has_asked_ = false;
+  bool has_waited_ = false, has_asked_ = false, is_in_last_part_ = true;
   bool has_lost_patience_ = false, has_given_up_ = false;  // I4
   Instant entered_at_{}, ask_at_{}, disagreed_since_ = Instant::never();
 

@@ -2,8 +2,10 @@
 
 #include <fmt/format.h>
 
+#include <ranges>
 #include <utility>
 
+#include "core/base/probe.h"
 #include "core/queue/topic/topic.h"
 
 namespace rq::queue {
@@ -15,6 +17,7 @@ void Permits::adopt() {
   if (home == 0 && home_ == 0) return;
   const Instant now = shared_.host.clock.now();
   auto before = std::exchange(permits_, {});
+  if (home == shared_.options.node_id && home_ != 0 && home_ != home) end_part();
   if (std::exchange(home_, home) != home) before.clear();
   shared_.review_permits_at = now;
   topic_.dispatcher.mark_all();
@@ -30,6 +33,39 @@ void Permits::adopt() {
     const Permit::Subject subject{topic_.name(), channel.name, shared_.options.node_id, home, has_moved};
     permits_.emplace(channel.name, subject);
   }
+}
+
+void Permits::restore(const storage::Moves& saved) {
+  if (topic_.disk() == nullptr) return;
+  for (const storage::PartEnd& end : saved.part_ends)  // A power cut may have shortened the log.
+    parts_.end_at({std::min(end.position, topic_.log()->written()), end.timestamp_ns});
+  if (saved.home_is_elsewhere && home_ == shared_.options.node_id) end_part();
+  note_moves();
+}
+
+void Permits::end_part() {
+  if (topic_.live() && topic_.disk() != nullptr) parts_.end_at({topic_.log()->written(), topic_.disk()->last_timestamp_ns()});
+}
+
+void Permits::note_moves() {
+  parts_.forget_passed_by(permits_ | std::views::keys);
+  const bool has_backlog = topic_.live() && topic_.disk() != nullptr && topic_.log()->stored_messages() > 0;
+  storage::Moves moves{!permits_.empty() && home_ != shared_.options.node_id && has_backlog, parts_.ends()};
+  if (moves == moves_) return;
+  moves_ = std::move(moves);
+  ++shared_.owners_changes;
+}
+
+std::optional<storage::PartEnd> Permits::part_end(std::string_view channel) const {
+  if (parts_.ends().empty() || !permits_.contains(channel) || !shared_.takes_part_in_moves()) return std::nullopt;
+  return parts_.end_for(channel);
+}
+
+void Permits::confine(ChannelLane& lane) const {
+  // The parts aren't restored yet, and a job that is lined up for its key can't be held back any more.
+  if (shared_.state == EngineState::opening && permits_.contains(lane.channel().name())) return lane.channel().stop_after(0);
+  const std::optional<storage::PartEnd> end = part_end(lane.channel().name());
+  lane.channel().stop_after(end ? end->position : ~Position{0});
 }
 
 bool Permits::allow(std::string_view channel) const {
@@ -53,11 +89,13 @@ bool Permits::review(Now now) {
     is_settled = is_settled && permit.is_settled();
   }
   report(arriving);
+  note_moves();
   return takes_part && !is_settled;
 }
 
 void Permits::review(const std::string& channel, Permit& permit, Now now) {
   const bool could_start = permit.may_start(), takes_part = shared_.takes_part_in_moves();
+  pass_finished_parts(channel, permit, now);
   takes_part ? permit.review(work_of(channel, now), shared_.shares, now) : permit.grant();
   ChannelLane* lane = topic_.lane(channel);
   if (permit.may_start() == could_start || lane == nullptr) return;
@@ -69,27 +107,45 @@ void Permits::review(const std::string& channel, Permit& permit, Now now) {
                        fmt::format("topic={} channel={} delivers={}", topic_.name(), channel, permit.may_start()));
 }
 
+// A part that is stuck is passed too, or it would stop the Channel for good.
+void Permits::pass_finished_parts(const std::string& channel, Permit& permit, Now now) {
+  if (permit.is_in_last_part() == part_end(channel).has_value()) permit.begin_part(!part_end(channel));
+  while (part_end(channel)) {
+    if (const Permit::Work work = work_of(channel, now); (work.has_jobs || work.in_flight) && !permit.has_given_up()) return;
+    RQ_SOMETIMES(permit.may_start(), "move: a Broker has run an earlier part of its backlog");
+    parts_.pass(channel);
+    permit.begin_part(!part_end(channel));
+    topic_.dispatcher.mark_all();
+  }
+}
+
 Permit::Work Permits::work_of(std::string_view name, Now now) {
   constexpr std::int64_t kAsksAgainNs = 30 * kSecond;  // An HTTP worker that is still there has by then.
   ChannelLane* lane = topic_.lane(name);
   if (lane == nullptr || topic_.disk() == nullptr) return {.has_jobs = topic_.log() != nullptr && topic_.unrouted_depth() > 0};
+  confine(*lane);
   Channel& channel = lane->channel();
   const storage::MessageLog& log = *topic_.log();
   const bool is_storing = topic_.publisher.queued() > 0 || log.deliverable() < log.written();
+  const std::optional<storage::PartEnd> earlier = part_end(name);
+  const storage::PartEnd end = earlier.value_or(storage::PartEnd{log.written(), topic_.disk()->last_timestamp_ns()});
   const auto has_waiting_jobs = [&] {
-    return channel.cursor() <= log.written() || channel.offerable(log, now) > 0 || channel.blocked_by_ack_window(log) ||
+    return channel.cursor() <= end.position || channel.offerable(log, now) > 0 || channel.blocked_by_ack_window(log) ||
            channel.key_counts().waiting > 0 || (channel.key_limits().keeps_order() && channel.requeued_future_count(now) > 0);
   };
   const bool has_workers = !lane->consumers.empty() || lane->pulls.watched || now.mono - lane->pulls.asked_at < kAsksAgainNs ||
                            channel.in_flight_count() > 0;
   const bool is_paced = (lane->start_limit && lane->start_limit->next_deadline(now.mono) != Instant::never()) ||
                         (lane->only_keys_wait && lane->keys_waited_for_rate);
-  return {.has_jobs = home_ != shared_.options.node_id && (is_storing || (channel.depth(log) > 0 && has_waiting_jobs())),
+  const bool has_jobs = earlier
+                            ? channel.ack_floor() < end.position && has_waiting_jobs()
+                            : home_ != shared_.options.node_id && (is_storing || (channel.depth(log) > 0 && has_waiting_jobs()));
+  return {.has_jobs = has_jobs,
           .in_flight = channel.in_flight_count() > 0 || lane->commands_durable() < lane->commands_given(),
           .has_workers = has_workers && !topic_.paused() && !channel.paused(),
           .paced = is_paced && lane->requeues_since_finish.count + lane->timeouts_since_finish == 0,
           .finished_at = lane->finished_at,
-          .last_publish = {topic_.disk()->last_timestamp_ns()}};
+          .last_publish = {end.timestamp_ns}};
 }
 
 void Permits::report(bool arriving) {

@@ -14,9 +14,25 @@ static void add_members(JsonObject& object, ChannelElsewhere& channel) {
   object.add("paused", channel.paused, JsonObject::Need::optional);
 }
 
+static void add_members(JsonObject& object, PartEnd& end) {
+  object.add("position", end.position);
+  object.add("timestamp_ns", end.timestamp_ns);
+}
+
 static void add_members(JsonObject& object, TopicElsewhere& topic) {
   object.add("channels", topic.channels);
   object.add("paused", topic.paused, JsonObject::Need::optional);
+  object.add("home_is_elsewhere", topic.moves.home_is_elsewhere, JsonObject::Need::optional);
+  object.add("part_ends", topic.moves.part_ends, JsonObject::Need::optional);
+}
+
+static void put_moves(JsonWriter& json, const Moves& moves) {
+  if (moves.home_is_elsewhere) json.key("home_is_elsewhere").value(true);
+  if (moves.part_ends.empty()) return;
+  json.key("part_ends").begin_array();
+  for (const PartEnd& end : moves.part_ends)
+    json.begin_object().key("position").value(end.position).key("timestamp_ns").value(end.timestamp_ns).end_object();
+  json.end_array();
 }
 
 std::string encode_owners(const TopicsElsewhere& topics) {
@@ -34,6 +50,7 @@ std::string encode_owners(const TopicsElsewhere& topics) {
     }
     json.end_object();
     if (topic.paused) json.key("paused").value(true);
+    put_moves(json, topic.moves);
     json.end_object();
   }
   json.end_object().end_object();

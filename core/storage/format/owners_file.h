@@ -1,9 +1,11 @@
-// The file in which a Broker remembers the Channels and pauses that only other Brokers have.
+// The file in which a Broker remembers the Channels and pauses that only other Brokers have, and where their jobs belong among
+// its own.
 #pragma once
 
 #include <map>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "core/storage/format/format_files.h"
 #include "core/storage/format/types.h"
@@ -17,9 +19,23 @@ struct ChannelElsewhere {
   bool operator==(const ChannelElsewhere&) const = default;
 };
 
+// The last message before another Broker was the Topic's home.
+struct PartEnd {
+  Position position = 0;
+  std::int64_t timestamp_ns = 0;
+  bool operator==(const PartEnd&) const = default;
+};
+
+struct Moves {
+  bool home_is_elsewhere = false;
+  std::vector<PartEnd> part_ends{};
+  bool operator==(const Moves&) const = default;
+};
+
 struct TopicElsewhere {
   std::map<std::string, ChannelElsewhere> channels{};
   bool paused = false;
+  Moves moves{};
   bool operator==(const TopicElsewhere&) const = default;
 };
 
