@@ -52,11 +52,13 @@ class Permit {
   explicit Permit(const Subject& subject);
 
   void review(const Work& work, const OtherShares& shares, Now now);
-  void grant();                   // Nobody can be asked.
-  void begin_part(bool is_last);  // I6
+  void grant();                              // Nobody can be asked.
+  void begin_part(bool is_last);             // I6
+  void resume_move() { has_moved_ = true; }  // A restart has interrupted one, so I5 doesn't apply.
 
   bool may_start() const { return step_ == Step::running || has_lost_patience_ || has_given_up_; }
   bool is_settled() const { return at_home() && step_ == Step::running; }  // Only an answer of discovery can change that.
+  bool is_in_a_move() const { return !is_settled() && (has_waited_ || has_moved_); }
   bool has_waited() const { return has_waited_; }
   bool has_given_up() const { return has_given_up_; }
   bool is_in_last_part() const { return is_in_last_part_; }

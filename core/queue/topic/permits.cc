@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <ranges>
 #include <utility>
 
@@ -40,6 +41,8 @@ void Permits::restore(const storage::Moves& saved) {
   for (const storage::PartEnd& end : saved.part_ends)  // A power cut may have shortened the log.
     parts_.end_at({std::min(end.position, topic_.log()->written()), end.timestamp_ns});
   if (saved.home_is_elsewhere && home_ == shared_.options.node_id) end_part();
+  if (saved.home_is_elsewhere || saved.home_waits)
+    for (Permit& permit : permits_ | std::views::values) permit.resume_move();
   note_moves();
 }
 
@@ -50,7 +53,10 @@ void Permits::end_part() {
 void Permits::note_moves() {
   parts_.forget_passed_by(permits_ | std::views::keys);
   const bool has_backlog = topic_.live() && topic_.disk() != nullptr && topic_.log()->stored_messages() > 0;
-  storage::Moves moves{!permits_.empty() && home_ != shared_.options.node_id && has_backlog, parts_.ends()};
+  const bool is_home = home_ == shared_.options.node_id;
+  storage::Moves moves{.home_is_elsewhere = !is_home && !permits_.empty() && has_backlog,
+                       .home_waits = is_home && std::ranges::any_of(permits_ | std::views::values, &Permit::is_in_a_move),
+                       .part_ends = parts_.ends()};
   if (moves == moves_) return;
   moves_ = std::move(moves);
   ++shared_.owners_changes;

@@ -23,11 +23,13 @@ static void add_members(JsonObject& object, TopicElsewhere& topic) {
   object.add("channels", topic.channels);
   object.add("paused", topic.paused, JsonObject::Need::optional);
   object.add("home_is_elsewhere", topic.moves.home_is_elsewhere, JsonObject::Need::optional);
+  object.add("home_waits", topic.moves.home_waits, JsonObject::Need::optional);
   object.add("part_ends", topic.moves.part_ends, JsonObject::Need::optional);
 }
 
 static void put_moves(JsonWriter& json, const Moves& moves) {
   if (moves.home_is_elsewhere) json.key("home_is_elsewhere").value(true);
+  if (moves.home_waits) json.key("home_waits").value(true);
   if (moves.part_ends.empty()) return;
   json.key("part_ends").begin_array();
   for (const PartEnd& end : moves.part_ends)

@@ -28,6 +28,7 @@ struct PartEnd {
 
 struct Moves {
   bool home_is_elsewhere = false;
+  bool home_waits = false;  // This Broker is the home, and another one may be delivering.
   std::vector<PartEnd> part_ends{};
   bool operator==(const Moves&) const = default;
 };
