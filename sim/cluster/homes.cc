@@ -14,6 +14,7 @@ namespace {
 constexpr const char* kHomesFile = "topics.toml";
 constexpr std::int64_t kHomesStepNs = 500 * kMillisecond;
 constexpr std::int64_t kReloadNs = 5 * kSecond;       // for a Broker without a fault
+constexpr std::int64_t kOldNewsNs = 10 * kSecond;     // A new home trusts an answer of discovery for so long.
 constexpr std::uint64_t kEditLagMs = 4'000;           // until an edit reaches a Broker's disk, at most
 constexpr std::int64_t kExclusiveNs = 220 * kSecond;  // A Broker may have been absent for a while before the move.
 }  // namespace
@@ -25,7 +26,7 @@ Homes::Homes(Stage& stage, Members& members) : stage_(stage), members_(members),
     stage.account.add_home(topic_name(topic), homes_.back());
     stage.availability.set_home(topic_name(topic), homes_.back());
   }
-  first_home_ = homes_.front();
+  first_home_ = former_home_ = homes_.front();
   if (draws_.below(2) == 0) {
     max_running_ = stage.plan.net_us <= 200 && stage.plan.disk_us <= 300 ? 2 : 8;
     reader_.emplace(stage.world, stage.world.make_disk("homes"), "homes");
@@ -57,14 +58,19 @@ void Homes::write_file(std::uint64_t broker) {
 
 void Homes::move() {
   const std::uint64_t count = members_.brokers().size();
-  homes_.front() = (first_home_ + 1 + draws_.below(count - 1)) % count;
+  exclusive_until_ = stage_.world.now() + kExclusiveNs;
+  move_to((first_home_ + 1 + draws_.below(count - 1)) % count);
+}
+
+void Homes::move_to(std::uint64_t home) {
+  former_home_ = std::exchange(homes_.front(), home);
+  moved_at_ = stage_.world.now();
   stage_.account.add_home(topic_name(0), homes_.front());
   stage_.availability.set_home(topic_name(0), homes_.front());
   if (max_running_ > 0) stage_.moving_channel = true;
-  exclusive_until_ = stage_.world.now() + kExclusiveNs;
   count_deliverers();
   stage_.availability.faults.add(Availability::kTopicsFiles, stage_.world.now());
-  for (std::uint64_t broker = 0; broker < count; ++broker) {
+  for (std::uint64_t broker = 0; broker < members_.brokers().size(); ++broker) {
     outdated_.insert(broker);
     stage_.world.at(static_cast<std::int64_t>(draws_.below(kEditLagMs)) * kMillisecond, [this, broker] {
       write_file(broker);
@@ -83,16 +89,38 @@ void Homes::await_reload(std::uint64_t broker, Instant edited_at) {
     stage_.world.at(kHomesStepNs, [this, broker, edited_at] { await_reload(broker, edited_at); });
     return;
   }
-  if (broker == first_home_) stage_.account.remove_home(topic_name(0), broker);
+  if (broker == former_home_) stage_.account.remove_home(topic_name(0), broker);
   outdated_.erase(broker);
-  if (outdated_.empty()) stage_.availability.faults.end(Availability::kTopicsFiles, now);
+  if (!outdated_.empty()) return;
+  may_hear_old_news() ? stage_.world.at(kOldNewsNs, [this] { end_move(); }) : end_move();
+}
+
+// The new home sends publishes to the former one until discovery says that it has stopped taking them.
+bool Homes::may_hear_old_news() const {
+  const auto was_troubled = [this](const std::string& part) {
+    const Availability& record = stage_.availability;
+    return record.faults.troubled(part, moved_at_, stage_.world.now()) ||
+           record.absences.troubled(part, moved_at_, stage_.world.now());
+  };
+  const std::string former = broker_name(former_home_), home = broker_name(homes_.front());
+  for (std::uint64_t number = 0; std::cmp_less(number, stage_.plan.discoveries); ++number) {
+    const std::string discovery = discovery_name(number);
+    if (was_troubled(discovery) || was_troubled(Excuses::way(discovery, former)) || was_troubled(Excuses::way(discovery, home)))
+      return true;
+  }
+  return was_troubled(former);
+}
+
+void Homes::end_move() {
+  stage_.availability.faults.end(Availability::kTopicsFiles, stage_.world.now());
+  if (stage_.plan.moves_back > 0 && homes_.front() != first_home_ && !stage_.calm) move_to(first_home_);
 }
 
 void Homes::look() {
   for (std::uint64_t broker = 0; broker < members_.brokers().size(); ++broker) {
     const Members::Broker& member = members_.brokers()[broker];
     for (std::uint64_t topic = 0; topic < homes_.size() && member.process->serving(); ++topic) {
-      const bool was_home = broker == homes_[topic] || (topic == 0 && broker == first_home_);
+      const bool was_home = broker == homes_[topic] || (topic == 0 && broker == former_home_);
       if (!was_home && member.process->broker().engine().has_topic(topic_name(topic)))
         stage_.fail(fmt::format("H1: {} has {}, and has never been its home", member.name, topic_name(topic)));
     }

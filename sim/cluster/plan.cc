@@ -27,6 +27,7 @@ constexpr Plan::Key kPlanKeys[] = {
     {"consumers", &Plan::consumers},
     {"homes", &Plan::homes},
     {"rehome_ms", &Plan::rehome_ms},
+    {"moves_back", &Plan::moves_back},
     {"workers", &Plan::workers},
     {"job_ms", &Plan::job_ms},
     {"pull_max", &Plan::pull_max},
@@ -142,6 +143,7 @@ Plan Plan::draw(const Random& random) {
   plan.crowd = draws.maybe("crowd", 3, Crowd::kWatchesMax - 1, Crowd::kWatchesMax + 1);
   plan.homes = draws.maybe("homes", 3, 1, 3);
   plan.rehome_ms = draws.maybe("rehome_ms", 4, 1'000, 20'000);
+  plan.moves_back = draws.maybe("moves_back", 4, 1, 1);
   const auto held = [&](const char* key, std::uint64_t eighths, Held first, Held last) {
     if (plan.held == 0) plan.held = draws.maybe(key, eighths, static_cast<std::int64_t>(first), static_cast<std::int64_t>(last));
   };

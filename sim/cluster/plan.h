@@ -25,6 +25,7 @@ struct Plan : WrittenPlan<Plan> {
   std::int64_t topics = 2, channels = 1, consumers = 1;  // Channels a Topic, consumers a Channel; each knows every discovery
   std::int64_t homes = 0;                                // Topics that have one
   std::int64_t rehome_ms = 0;                            // when the first of them moves; 0: never
+  std::int64_t moves_back = 0;                           // 1: It does so once every Broker has the file.
   std::int64_t workers = 0;                              // that pull from a further Channel of the first Topic
   std::int64_t job_ms = 0;                               // their longest job
   std::int64_t pull_max = 0;                             // their largest `max`; 0: they use only the forms for single jobs

@@ -100,6 +100,7 @@ class ClusterRun {
     // Kodo has no homes, and these trials need every Broker to take the first Topic.
     plan.homes = plan.kodo + plan.held + plan.slow_worker + plan.crowd > 0 ? 0 : std::min(plan.homes, plan.topics);
     if (plan.homes == 0) plan.rehome_ms = 0;
+    if (plan.rehome_ms == 0) plan.moves_back = 0;
     if (plan.kodo > 0 || plan.kube > 0) plan.newcomer = 0;  // Only a discovery with a list of Brokers invites them to follow.
     // A Gateway never waits for a Broker, a held fault stays to the end, and the newcomer would not go down with the others.
     if (plan.kodo + plan.held + plan.newcomer > 0) plan.quitters = 0;
