@@ -62,7 +62,8 @@ def test_doctor_names_a_job_that_blocks_its_key_and_nothing_names_the_key(keyed)
         [job] = calls.receive(proxy, max=10)
         assert sent_as([job]) == line[:1] and calls.report_one(proxy, "requeue", job, defer=delay_ms) == 200
     publish(proxy, other := Sent(b"passes", "another"))
-    assert sent_as(calls.receive(proxy, max=10)) == [other]
+    [passing] = calls.receive(proxy, max=10)
+    assert sent_as([passing]) == [other] and calls.report_one(proxy, "finish", passing) == 200
 
     wanted = {"max_running_per_key": 1, "limited_by": "max_running_per_key", "waiting_for_key": 3,
               "key_blocker_id": job.id, "key_blocker_attempts": 3, "key_blocker_waiting": 3}
