@@ -44,7 +44,7 @@ TEST(Seeds, LargePlansCarryThousandsOfMessages) {
   std::uint64_t acknowledged = 0;
   each_is_clean(1, 11, "busy=1", [&](const RunResult& result) { acknowledged += result.acknowledgements; });
   EXPECT_GT(acknowledged, 10'000u);
-  each_is_clean(1, 3, "life=1", [&](const RunResult& result) {
+  each_is_clean(4, 6, "life=1", [&](const RunResult& result) {
     EXPECT_GT(result.acknowledgements, 1'000u);
     EXPECT_GT(result.virtual_ns, 3'600 * kSecond);
   });
