@@ -7,6 +7,12 @@
 
 namespace rq::sim::cluster {
 
+void Account::add_home(const std::string& topic, std::uint64_t broker) {
+  homes_[topic].insert(broker);
+  for (auto& [body, message] : messages_)  // A proxy may still hold these.
+    if (message.topic == topic && message.acknowledged_at == Instant::never()) message.homes.insert(broker);
+}
+
 void Account::sent(const std::string& topic, const std::string& body, bool delayed) {
   ++sends_;
   load_.sent(body);

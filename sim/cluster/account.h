@@ -26,7 +26,7 @@ class Account {
 
   void add_channel(const std::string& topic, const std::string& channel) { channels_[topic].insert(channel); }
   // While a Topic moves it has two homes. Brokers are counted from 0.
-  void add_home(const std::string& topic, std::uint64_t broker) { homes_[topic].insert(broker); }
+  void add_home(const std::string& topic, std::uint64_t broker);
   void remove_home(const std::string& topic, std::uint64_t broker) { homes_[topic].erase(broker); }
 
   // Bodies are unique.
@@ -59,7 +59,7 @@ class Account {
     std::set<std::string, std::less<>> ids;    // of its copies
     std::set<std::string> channels;            // that got it
     std::set<std::string> cancelled, excused;  // Channels that must not get it, and that need not; "" stands for all
-    std::set<std::uint64_t> homes;             // of its Topic, when it was sent
+    std::set<std::uint64_t> homes;             // of its Topic, from when it was sent until it was acknowledged
     bool is_owed_to(const std::string& channel) const {
       return !channels.contains(channel) && !excused.contains(channel) && !excused.contains("");
     }
