@@ -36,8 +36,11 @@ LetterSearch::LetterSearch(const PeekRequest& request) : group_(request.error_gr
   options.set_literal(true);
   options.set_case_sensitive(false);
   options.set_log_errors(false);  // A text that isn't UTF-8 just matches nothing.
-  part_ = std::make_shared<const re2::RE2>(request.error_part, options);
+  part_ = std::make_unique<const re2::RE2>(request.error_part, options);
 }
+
+LetterSearch::LetterSearch(LetterSearch&&) noexcept = default;
+LetterSearch::~LetterSearch() = default;
 
 bool LetterSearch::matches(std::string_view error) const {
   return re2::RE2::PartialMatch({error.data(), error.size()}, *part_) && (!group_ || hash64(error_pattern(error)) == *group_);

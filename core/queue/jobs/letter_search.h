@@ -26,13 +26,15 @@ class LetterSearch {
   static constexpr std::size_t kGroupsMax = 4'096, kGroupsReportedMax = 100;
 
   explicit LetterSearch(const PeekRequest& request);
+  LetterSearch(LetterSearch&&) noexcept;
+  ~LetterSearch();
 
   bool matches(std::string_view error) const;
   void count(std::string_view error, std::int64_t timestamp_ns);
   void report(PeekDone& done) const;
 
  private:
-  std::shared_ptr<const re2::RE2> part_;  // It ignores case, in every alphabet.
+  std::unique_ptr<const re2::RE2> part_;  // It ignores case, in every alphabet.
   std::optional<std::uint64_t> group_;
   bool shows_errors_;
   std::uint64_t matching_ = 0;
