@@ -110,8 +110,6 @@ SUITE = (
     Stage("alerts", Load.WAITS, ("scripts/alerts",), prepare="build dev alert_faults", after=("k8s-tools",), needs="go prometheus"),
     Stage("image", Load.WAITS, (f"python3 -m tests.image.verify --program {DEV}/rustqueued", *pytest("tests/image")),
           prepare="build dev", needs="images"),
-    # The program that scripts/run builds. The others, and their warnings at -O2, are left to the gate's stage `release`.
-    Stage("run", Load.COMPUTES, ("python3 -m tests.lint.hardening build/release",), prepare="build release rustqueued"),
     Stage("built", Load.COMPUTES, ("scripts/check --built",), needs="llvm go"),
     Stage("plants", Load.COMPUTES, (PROVE + " --sample $(commit_seed)",), prepare="build dev rustqueue-sim"),
     Stage("sim", Load.COMPUTES, ("scripts/sim",)),
@@ -121,7 +119,7 @@ SUITE = (
 
 # The budget of each stage: its seconds of CPU in one .ci/run of a fresh clone with empty caches, on two cores.
 CPU_SECONDS = {
-    "build": 1424, "built": 573, "run": 488, "unit": 278, "ui": 222, "libraries": 179, "cluster": 165, "compat": 143, "sim": 135,
+    "build": 1424, "built": 573, "unit": 278, "ui": 222, "libraries": 179, "cluster": 165, "compat": 143, "sim": 135,
     "fresh": 128, "python-library": 108, "plants": 88, "check": 84, "chart": 84, "corpus": 76, "pull": 74, "oncall": 69,
     "volume": 67, "kill": 62, "docs": 61, "https": 60, "k8s-tools": 60, "fixtures": 35, "runner": 28, "alerts": 27, "recipes": 18,
     "image": 17, "roundtrip": 15, "search": 15, "scaling": 14, "client": 12, "observe": 11, "schedules": 10, "disks": 9,
