@@ -119,11 +119,11 @@ SUITE = (
 
 # The budget of each stage: its seconds of CPU in one .ci/run of a fresh clone with empty caches, on two cores.
 CPU_SECONDS = {
-    "build": 1424, "built": 573, "unit": 278, "ui": 222, "libraries": 179, "cluster": 165, "compat": 143, "sim": 135,
-    "fresh": 128, "python-library": 108, "plants": 88, "check": 84, "chart": 84, "corpus": 76, "pull": 74, "oncall": 69,
-    "volume": 67, "kill": 62, "docs": 61, "https": 60, "k8s-tools": 60, "fixtures": 35, "runner": 28, "alerts": 27, "recipes": 18,
-    "image": 17, "roundtrip": 15, "search": 15, "scaling": 14, "client": 12, "observe": 11, "schedules": 10, "disks": 9,
-    "migration": 7, "verify": 5, "openapi": 5, "gaps": 4, "site": 80,
+    "build": 1424, "built": 573, "unit": 440, "sim": 380, "ui": 370, "libraries": 320, "python-library": 220, "cluster": 190,
+    "fresh": 185, "compat": 143, "plants": 135, "https": 130, "search": 85, "check": 84, "chart": 84, "site": 80, "corpus": 76,
+    "pull": 74, "oncall": 69, "volume": 67, "kill": 62, "docs": 61, "k8s-tools": 60, "image": 50, "schedules": 40, "fixtures": 35,
+    "runner": 28, "alerts": 27, "recipes": 18, "roundtrip": 15, "scaling": 14, "client": 12, "observe": 11, "disks": 9,
+    "migration": 7, "verify": 5, "openapi": 5, "gaps": 4,
 }
 
 # What plain scripts/test runs. These stages need no more than scripts/setup gives an ordinary user on any Linux.
