@@ -4,6 +4,9 @@
 
 namespace rq::sim {
 
+// A stop writes this file last, and a start removes it. A crash in between ends no lease.
+static bool has_saved_leases(SimDisk& disk) { return disk.exists("data/http-workers.leases"); }
+
 BrokerLife::BrokerLife(Stage& stage, SimDisk& disk)
     : stage_(stage),
       disk_(disk),
@@ -51,7 +54,7 @@ void BrokerLife::gone() {
 void BrokerLife::on_end(const io::End& end) {
   const bool clean = end.status == 0, served = process_.served();
   gone();
-  if (served && !clean) ++stage_.broker_crashes;
+  if (served && !clean && !has_saved_leases(disk_)) ++stage_.broker_crashes;
   ++(clean ? ends_.clean_exits : ends_.failed_exits);
   stage_.ledger.broker_stopped(clean && served ? ledger::Stop::clean : ledger::Stop::crash, stage_.now(), served);
   stage_.world.note(end.reason);
@@ -81,7 +84,8 @@ void BrokerLife::crash(bool power, std::uint64_t within_ms) {
 
 void BrokerLife::kill(bool power) {
   const bool served = process_.served();
-  ++(served ? stage_.broker_crashes : ends_.while_opening);
+  if (!served) ++ends_.while_opening;
+  if (served && !has_saved_leases(disk_)) ++stage_.broker_crashes;
   process_.kill();
   gone();
   stopping_ = false;
