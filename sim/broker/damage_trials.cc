@@ -110,7 +110,7 @@ class DamageTrial {
       if (first != drained.end() && !expected.contains(channel)) first->second.insert(bodies.begin(), bodies.end());
     }
     for (const auto& [channel, bodies] : expected)
-      if (const std::string finding = compare(channel.first, bodies, drained.at(channel)); !finding.empty())
+      if (const std::string finding = compare(channel.first, bodies, drained.at(channel), drained); !finding.empty())
         return fmt::format("{}/{}: {}", channel.first, channel.second, finding);
     return "";
   }
@@ -184,7 +184,17 @@ class DamageTrial {
     return topic.ends_with(".DLQ") && std::ranges::any_of(files_, moves);
   }
 
-  std::string compare(const std::string& topic, const std::set<std::string>& expected, const std::set<std::string>& got) const {
+  // A Channel that has lost its attempts delivers a job again that was about to become a dead letter.
+  bool has_new_attempts(const std::string& topic, const std::string& body, const DamageSite::Drained& drained) const {
+    return std::ranges::any_of(drained, [&](const auto& source) {
+      const auto& [name, channel] = source.first;
+      return topic == fmt::format("{}.{}.DLQ", name, channel) && source.second.contains(body) &&
+             damage_.path.starts_with(fmt::format("topics/{}/channels/{}.", to_hex(name), to_hex(channel)));
+    });
+  }
+
+  std::string compare(const std::string& topic, const std::set<std::string>& expected, const std::set<std::string>& got,
+                      const DamageSite::Drained& drained) const {
     for (const std::string& body : got) {
       if (expected.contains(body) || body == DamageSite::kFreshBody) continue;
       if (!was_stored(topic, body)) return "BD3 a body was delivered that was never stored";
@@ -193,7 +203,7 @@ class DamageTrial {
     }
     if (damage_.changes_plain_json()) return "";
     for (const std::string& body : expected) {
-      if (got.contains(body) || was_moving(topic, body)) continue;
+      if (got.contains(body) || was_moving(topic, body) || has_new_attempts(topic, body, drained)) continue;
       if (body == DamageSite::kFreshBody) return "BD6 a message that was published afterwards is not delivered";
       if (journal_excuses(std::ranges::any_of(runs_, [&](const auto& run) { return has_text(run.second.bytes, body); })))
         continue;
