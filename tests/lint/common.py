@@ -7,7 +7,7 @@ CODE = ("core", "io", "services", "sim", "ledger", "bench", "fuzz", "tests")
 CPP = {".h", ".cc", ".cpp"}
 
 
-def tracked():
+def tracked() -> list[str]:
     """Files git knows or would add; everything in the tree when this is no checkout."""
     try:
         out = subprocess.run(["git", "ls-files", "-co", "--exclude-standard", "-z"], cwd=ROOT, check=True, capture_output=True).stdout
@@ -17,16 +17,16 @@ def tracked():
     return sorted(n for n in set(names) if (ROOT / n).is_file())
 
 
-def cpp(*tops):
+def cpp(*tops: str) -> list[str]:
     tops = tops or CODE
     return [n for n in tracked() if n.split("/")[0] in tops and pathlib.Path(n).suffix in CPP]
 
 
-def text(name):
+def text(name: str) -> str:
     return (ROOT / name).read_text(errors="replace")
 
 
-def findings(command, folder=ROOT):
+def findings(command: list[str], folder: pathlib.Path = ROOT) -> list[str]:
     """What a linter prints when it objects."""
     if shutil.which(command[0]) is None:
         return ["no %s: `scripts/setup all` installs it" % command[0]]
@@ -34,9 +34,9 @@ def findings(command, folder=ROOT):
     return [] if done.returncode == 0 else done.stdout.strip().splitlines() or ["exit status %d" % done.returncode]
 
 
-def without_comments(source):
+def without_comments(source: str) -> str:
     """The source with comments and the insides of string literals blanked out; line numbers stay."""
-    def blank(m):
+    def blank(m: re.Match[str]) -> str:
         s = m.group(0)
         if s.startswith("/"):
             return re.sub(r"[^\n]", " ", s)
