@@ -87,6 +87,7 @@ if len(sys.argv) == 1:
         report.check("mypy: %d new Python files" % len(typed), [f for run in runs.values() for f in findings([*mypy, *run])])
         report.check("mypy: the harness", findings([*mypy,
                                                     "--package", "tests.support",
+                                                    "--module", "tests.lint.diagnostics",
                                                     "--module", "tests.compat.applications.generator",
                                                     "--module", "tests.compat.applications.comparison"]))
 else:

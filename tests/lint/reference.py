@@ -1,4 +1,4 @@
-"""Checks the reference pages against the tables in the code: settings, routes, error codes, metrics and alerts.
+"""Checks the reference pages against the tables in the code: settings, routes, error codes and metrics.
 
     scripts/check --fix    first regenerates the tables of docs/reference/configuration.md from rustqueued.example.toml and
                            core/declared/settings.cc, and that of docs/reference/nsqd.md from core/flags/table.cc
@@ -13,14 +13,13 @@ from tests.support import ROOT
 from tests.support.report import Report
 
 EXAMPLE, CONFIGURATION = "rustqueued.example.toml", "docs/reference/configuration.md"
-HTTP_API, METRICS, ALERTS = "docs/reference/http-api.md", "docs/reference/metrics.md", "docs/reference/alerts.md"
+HTTP_API, METRICS = "docs/reference/http-api.md", "docs/reference/metrics.md"
 CHART_KEYS = "helm/rustqueue/broker-keys.txt"
 INTERNAL_API = "docs/contributing/internal-api.md"
 GENERATED = "<!-- The rest is generated from rustqueued.example.toml by `scripts/check --fix`. -->\n"
 FLAGS = "docs/reference/nsqd.md"
 FLAGS_GENERATED = "<!-- The rest is generated from core/flags/table.cc by `scripts/check --fix`. -->\n"
 NOT_METRICS = {"rustqueue_console_session"}  # a cookie
-NOT_FINDINGS = {"last_resort", "timed_out", "msg_timeout"}  # a field of a finding, a proxy's reason to avoid a Broker, and a setting
 LIVE_FEED_CODES = {"E_AUTH_FAILED", "E_WS_CAPACITY"}  # described with the live feed
 
 def differences(page, documented, actual):
@@ -135,18 +134,6 @@ def metrics_in_pages(exported):
             if name not in exported | NOT_METRICS and re.sub(r"_(bucket|sum|count)$", "", name) not in exported:
                 yield "%s names %s, which no program exports" % (page, name)
 
-def cured(page, heading):
-    """The names in the first column of a section's table."""
-    section = text(page).partition("\n## %s\n" % heading)[2].partition("\n## ")[0]
-    return re.findall(r"`(\w+)`", " ".join(re.findall(r"^\| (.*?) \|", section, re.M)))
-
-def findings_and_alerts():
-    """A code is a string in snake case in the sources of the diagnosis. Only `paused` is a single word."""
-    sources = "".join(text(name) for name in cpp("core") if name.startswith(("core/diagnosis/", "core/ctl/inspect/doctor")))
-    codes = set(re.findall(r'"(paused|[a-z]+(?:_[a-z]+)+)"', sources)) - NOT_FINDINGS
-    alerts = re.findall(r"^- alert: (\w+)", text("helm/rustqueue/templates/_alerts.tpl"), re.M)
-    return differences(ALERTS, cured(ALERTS, "Findings and alerts") + cured("docs/operations/kodo.md", "Alerts"), [*codes, *alerts])
-
 if "--fix" in sys.argv[1:]:
     (ROOT / CONFIGURATION).write_text(configuration_page())
     (ROOT / CHART_KEYS).write_text(chart_keys())
@@ -158,5 +145,4 @@ report.check("the HTTP reference lists every route", routes())
 report.check("the HTTP reference lists every error code", error_codes())
 report.check("the metrics reference lists every metric", differences(METRICS, re.findall(r"^\| `(rustqueue_\w+)` \|", text(METRICS), re.M), exported))
 report.check("every metric that a page names exists", metrics_in_pages(exported))
-report.check("the manual has a fix for every finding and alert", findings_and_alerts())
 report.end()
