@@ -34,10 +34,11 @@ LOADS = {"single-broker": Load(False, 0, 64, 60_000), "single-proxy": Load(True,
 
 
 @contextlib.contextmanager
-def one_broker(server: Path, keyed: bool = False) -> Iterator[Cluster]:
+def one_broker(server: Path, topics: str = "") -> Iterator[Cluster]:
+    """`topics` is the text of its topics file."""
     with Site() as site:
         cluster = Cluster(site.workspace.enter_context(Workspace(server.parent)), brokers=0)
-        declared = {"topics_file": site.workspace.file("topics.toml", KEYED_TOPIC)} if keyed else {}
+        declared = {"topics_file": site.workspace.file("topics.toml", topics)} if topics else {}
         cluster.brokers = [site.broker(server, {"queue": {"http_consumers": True, **declared}})]
         cluster.broker_list = cluster.brokers[0].address
         cluster.create("t", "c")
@@ -94,7 +95,7 @@ def drain(servers: dict[str, Server], load: Load, jobs: int) -> Figures:
 
 def measure(server: Path, load: Load, scale: float, perf: Path | None = None) -> Figures:
     jobs = round(load.jobs * scale)
-    with one_broker(server, load.keys > 0) as cluster:
+    with one_broker(server, KEYED_TOPIC if load.keys else "") as cluster:
         broker = cluster.brokers[0]
         servers: dict[str, Server] = {"Broker": broker}
         if load.proxied:
