@@ -51,11 +51,11 @@ def test_batches_are_compared_with_the_best_rate_of_river(tmp_path: Path) -> Non
 
 
 def test_the_readme_quotes_the_table_of_the_libraries() -> None:
-    measured = {(language, name): libraries_pages.Result(2004, 1.5) for language in libraries_pages.LANGUAGES for name in libraries_pages.TITLES}
+    measured = {(language, name): libraries_pages.Result(2004, 1.5, 1.4, 1.6) for language in libraries_pages.LANGUAGES for name in libraries_pages.TITLES}
     del measured["go", "publish-asyncio"]
     pages = libraries_pages.filled(measured, "The machine.")
-    row = "| Publish, 64 callers | 2,000 (1.50) | 2,000 (1.50) | 2,000 (1.50) |"
-    assert all(row in text for text in pages.values()) and "| 2,000 (1.50) |  |" in pages["docs/performance.md"]
+    cell = "| 2,000 (**1.50**, 1.40 to 1.60) "
+    assert all(f"| Publish, 64 callers {cell * 3}|" in text for text in pages.values()) and cell + "|  |" in pages["docs/performance.md"]
     assert list(libraries_pages.TITLES) == list(libraries.CASES) and "The machine." not in pages["README.md"]
 
 

@@ -23,9 +23,9 @@ def build() -> None:
 
 
 @contextlib.contextmanager
-def database() -> Iterator[str]:
-    """Gives the URL of a throwaway Postgres on the local disk."""
-    with Site() as site, postgres.server(site.workspace.folder, SETTINGS) as sockets:
+def database(site: Site | None = None) -> Iterator[str]:
+    """Gives the URL of a throwaway Postgres, with its data on that site or else on the local disk."""
+    with contextlib.nullcontext(site) if site else Site() as place, postgres.server(place.directory("postgres").parent, SETTINGS) as sockets:
         yield f"host={sockets} user={postgres.USER} dbname=postgres pool_max_conns=20"
 
 

@@ -1,9 +1,17 @@
-"""Publishes or handles jobs through a Python library's ordinary calls, and prints the jobs per second. ../libraries.py runs it."""
-import asyncio, itertools, json, sys, threading, time, types
+"""Runs one load through a Python library's ordinary calls, and prints the jobs per second. Case in ../libraries.py describes it."""
+import asyncio, dataclasses, itertools, json, logging, sys, threading, time, types
+
+import rustqueue
 
 load = types.SimpleNamespace(**json.loads(sys.argv[1]))
 VALUE = {"number": 1, "text": "x" * (load.bytes - 22)}
 numbers = itertools.count(1)
+
+
+@dataclasses.dataclass
+class Payload:
+    number: int
+    text: str
 
 
 class Stopwatch:
@@ -24,14 +32,20 @@ class Stopwatch:
         assert value["text"] == VALUE["text"]
         self.count()
 
+    def handle_typed(self, data: Payload) -> None:
+        assert data.text == VALUE["text"]
+        self.count()
+
 
 stopwatch = Stopwatch()
 
 
 def options(number):
+    if load.replace:
+        return {"unique_id": f"job-{number % load.distinct}", "replace": True, "delay": load.delay}
     if load.unique:
         return {"unique_id": f"job-{number}"}
-    return {"key": f"customer-{number % 1000}"} if load.keys else {}
+    return {"key": f"customer-{number % load.distinct}"} if load.keys else {}
 
 
 def publish_from_threads(publish):
@@ -47,18 +61,62 @@ def publish_from_threads(publish):
 
 
 def ours():
-    import rustqueue
     queue = rustqueue.Client(load.address)
+    typed, payload, body = queue.topic(load.topic, Payload) if load.typed else None, Payload(**VALUE), json.dumps(VALUE)
+    if load.work == "publish" and typed:
+        return publish_from_threads(lambda number: typed.publish(payload, **options(number)))
     if load.work == "publish":
         return publish_from_threads(lambda number: queue.publish_json(load.topic, VALUE, **options(number)))
-    queue.publish_many(load.topic, [json.dumps(VALUE)] * load.jobs)
-    worker = queue.worker(load.topic, "workers", lambda job: stopwatch.handle(job.json()), concurrency=load.concurrency)
+    queue.publish_many(load.topic, [rustqueue.Message(body, **options(number)) for number in range(load.jobs)])
+    if load.work != "handle":
+        fail_all(queue)
+        return time_passes(queue)
+    if typed:
+        worker = typed.worker("workers", lambda job: stopwatch.handle_typed(job.data), concurrency=load.concurrency)
+    else:
+        worker = queue.worker(load.topic, "workers", lambda job: stopwatch.handle(job.json()), concurrency=load.concurrency)
     threading.Thread(target=lambda: (stopwatch.done.wait(), worker.stop()), daemon=True).start()
     worker.run()
 
 
+def fail_all(queue: rustqueue.Client) -> None:
+    def fail(_: rustqueue.Job) -> None:
+        raise rustqueue.Permanent("planned")
+
+    def stop_when_all_failed() -> None:
+        try:
+            while queue.failed(load.topic, "workers", limit=1).total < load.jobs:
+                time.sleep(0.02)
+        finally:
+            worker.stop()
+
+    logging.disable()
+    worker = queue.worker(load.topic, "workers", fail, concurrency=load.concurrency)
+    threading.Thread(target=stop_when_all_failed, daemon=True).start()
+    worker.run()
+
+
+def pass_failed(queue: rustqueue.Client) -> int:
+    seen, after = 0, None
+    while True:
+        page = queue.failed(load.topic, "workers", after=after, limit=load.page)
+        if load.work == "retry":
+            seen += queue.retry(load.topic, "workers", page.jobs)
+        else:
+            seen += sum(json.loads(job.body) == VALUE for job in page.jobs)
+        if not (after := page.next):
+            return seen
+
+
+def time_passes(queue: rustqueue.Client) -> None:
+    began = time.perf_counter()
+    for _ in range(load.passes):
+        seen = pass_failed(queue)
+        assert seen == load.jobs, f"a pass saw {seen} of {load.jobs} failed jobs"
+    print(load.passes * load.jobs / (time.perf_counter() - began))
+
+
 async def ours_with_asyncio():
-    import rustqueue
     queue = rustqueue.AsyncClient(load.address)
 
     async def call():

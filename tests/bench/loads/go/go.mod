@@ -10,7 +10,6 @@ require (
 	github.com/jackc/puddle/v2 v2.2.4 // indirect
 	github.com/riverqueue/river/riverdriver v0.53.0 // indirect
 	github.com/riverqueue/river/rivershared v0.53.0 // indirect
-	github.com/riverqueue/river/rivertype v0.53.0 // indirect
 	github.com/robfig/cron/v3 v3.0.1 // indirect
 	github.com/spf13/cast v1.10.0 // indirect
 	github.com/tidwall/gjson v1.20.0 // indirect
@@ -31,6 +30,7 @@ require (
 	github.com/redis/go-redis/v9 v9.24.1
 	github.com/riverqueue/river v0.53.0
 	github.com/riverqueue/river/riverdriver/riverpgxv5 v0.53.0
+	github.com/riverqueue/river/rivertype v0.53.0
 	rustqueue.example/client v0.0.0
 )
 

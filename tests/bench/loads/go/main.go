@@ -1,25 +1,17 @@
-// Publishes or handles jobs through a Go library's ordinary calls, and prints the jobs per second. ../../libraries.py runs it.
+// Runs one load through a Go library's ordinary calls, and prints the jobs per second. Case in ../../libraries.py describes it.
 package main
 
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"log"
 	"os"
-	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
-
-	"github.com/hibiken/asynq"
-	"github.com/jackc/pgx/v5/pgxpool"
-	"github.com/redis/go-redis/v9"
-	"github.com/riverqueue/river"
-	"github.com/riverqueue/river/riverdriver/riverpgxv5"
-	"github.com/riverqueue/river/rivermigrate"
-	rustqueue "rustqueue.example/client"
 )
 
 type payload struct {
@@ -31,10 +23,12 @@ func (payload) Kind() string { return "job" }
 
 var (
 	load struct {
-		System, Address, Work, Topic string
-		Concurrency, Bytes, Jobs     int
-		Keys, Unique                 bool
+		System, Address, Work, Topic  string
+		Concurrency, Bytes, Jobs      int
+		Distinct, Passes, Page, Delay int
+		Keys, Unique, Replace, Typed  bool
 	}
+	errPlanned   = errors.New("planned")
 	value        payload
 	counted      atomic.Int64
 	began        atomic.Pointer[time.Time]
@@ -60,18 +54,21 @@ func count() {
 	}
 }
 
-func handle(got payload) error {
+func check(got payload) {
 	if got.Text != value.Text {
 		log.Fatal("a job has changed")
 	}
-	count()
-	return nil
 }
 
-func handleJSON(body []byte) error {
-	var got payload
+func decode(body []byte) (got payload) {
 	must(0, json.Unmarshal(body, &got))
-	return handle(got)
+	return got
+}
+
+func handle(got payload) error {
+	check(got)
+	count()
+	return nil
 }
 
 func inParallel(callers int, call func(number int)) {
@@ -87,68 +84,29 @@ func inParallel(callers int, call func(number int)) {
 	all.Wait()
 }
 
-func withRustQueue() {
-	queue := must(rustqueue.New(rustqueue.Config{URL: load.Address}))
-	if load.Work == "publish" {
-		inParallel(load.Concurrency, func(number int) {
-			must(queue.PublishJSON(ctx, load.Topic, value, options(number)...))
-			count()
-		})
-		return
-	}
-	must(queue.PublishMany(ctx, load.Topic, slices.Repeat([][]byte{must(json.Marshal(value))}, load.Jobs)))
-	config := rustqueue.WorkConfig{Topics: []string{load.Topic}, Channel: "workers", Concurrency: load.Concurrency}
-	must(0, queue.Work(until, config, func(_ context.Context, job *rustqueue.Job) error { return handleJSON(job.Body) }))
+func timePublishes(publish func(number int)) {
+	inParallel(load.Concurrency, func(number int) {
+		publish(number)
+		count()
+	})
 }
 
-func withAsynq() {
-	pool := redis.NewClient(&redis.Options{Addr: load.Address, PoolSize: max(load.Concurrency, 64) + 8})
-	must(pool.FlushAll(ctx).Result())
-	client := asynq.NewClientFromRedisClient(pool)
-	publish := func(int) { must(client.Enqueue(asynq.NewTask("job", must(json.Marshal(value))))) }
-	if load.Work == "publish" {
-		inParallel(load.Concurrency, func(number int) {
-			publish(number)
-			count()
-		})
-		return
+// awaitFailures waits until a worker has failed every job.
+func awaitFailures(failed func() int) {
+	for failed() < load.Jobs {
+		time.Sleep(20 * time.Millisecond)
 	}
-	inParallel(64, publish)
-	server := asynq.NewServerFromRedisClient(pool, asynq.Config{Concurrency: load.Concurrency, LogLevel: asynq.ErrorLevel})
-	must(0, server.Start(asynq.HandlerFunc(func(_ context.Context, task *asynq.Task) error { return handleJSON(task.Payload()) })))
-	<-until.Done()
 }
 
-func withRiver() {
-	pool := must(pgxpool.New(ctx, load.Address))
-	driver := riverpgxv5.New(pool)
-	must(must(rivermigrate.New(driver, nil)).Migrate(ctx, rivermigrate.DirectionUp, nil))
-	must(pool.Exec(ctx, "TRUNCATE river_job"))
-	workers := river.NewWorkers()
-	river.AddWorker(workers, river.WorkFunc(func(_ context.Context, job *river.Job[payload]) error { return handle(job.Args) }))
-	client := must(river.NewClient(driver, &river.Config{
-		FetchCooldown:     time.Millisecond, // the minimum; the default of 100 ms limits the rate
-		FetchPollInterval: 5 * time.Millisecond,
-		Queues:            map[string]river.QueueConfig{river.QueueDefault: {MaxWorkers: load.Concurrency}},
-		Workers:           workers,
-	}))
-	unique := &river.InsertOpts{UniqueOpts: river.UniqueOpts{ByArgs: true}} // Only the tagged field counts.
-	if load.Work == "publish" {
-		inParallel(load.Concurrency, func(number int) {
-			if !load.Unique {
-				must(client.Insert(ctx, value, nil))
-			} else if must(client.Insert(ctx, payload{number, value.Text}, unique)).UniqueSkippedAsDuplicate {
-				log.Fatal("a new job counts as a duplicate")
-			}
-			count()
-		})
-		return
+// timePasses times a function that goes through all failed jobs, and returns how many it saw.
+func timePasses(pass func() int) {
+	start := time.Now()
+	for range load.Passes {
+		if seen := pass(); seen != load.Jobs {
+			log.Fatalf("a pass saw %d of %d failed jobs", seen, load.Jobs)
+		}
 	}
-	must(client.InsertManyFast(ctx, slices.Repeat([]river.InsertManyParams{{Args: value}}, load.Jobs)))
-	must(pool.Exec(ctx, "VACUUM ANALYZE river_job"))
-	must(0, client.Start(ctx))
-	<-until.Done()
-	must(0, client.Stop(ctx))
+	fmt.Println(float64(load.Passes*load.Jobs) / time.Since(start).Seconds())
 }
 
 func main() {
