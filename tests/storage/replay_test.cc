@@ -69,6 +69,17 @@ TEST(Replay, ARequeueOfLevelOneCountsUnlessTargetAndAttemptsAreAlreadyThere) {
   EXPECT_EQ(image.requeue_count, 2u);
 }
 
+TEST(Replay, OnlyThePositionsFirstRequeueOfAWalCanRepeatTheCheckpoint) {
+  ChannelImage image;
+  apply(image, requeue(2, 5000, 1));
+  WalReplay wal(image);
+  wal.apply(requeue(2, 5000, 1));
+  EXPECT_EQ(image.requeue_count, 1u);
+  wal.apply(requeue(2, 5000, 1));
+  EXPECT_EQ(image.requeue_count, 2u);
+  EXPECT_EQ(image.attempts.at(2), 1);
+}
+
 TEST(Replay, CumulativeCountsNeverGoBack) {
   ChannelImage image;
   apply(image, requeue_counted(2, 5000, 1, 9));

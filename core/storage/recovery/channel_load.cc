@@ -92,6 +92,7 @@ bool ChannelLoad::replay() {
   }
   ConstBuf rest = bytes_of(file_.content());
   ChannelImage& image = found_.image;
+  WalReplay wal(image);
   for (;;) {
     WalCommand command;
     std::uint32_t consumed = 0;
@@ -107,7 +108,7 @@ bool ChannelLoad::replay() {
     }
     if (read != WalRead::command) return fail({wal_path_, image.wal_bytes, wal_text(read)});
     if (image.wal_commands == kWalCommandsMax) return fail({wal_path_, image.wal_bytes, "more than 16384 commands"});
-    apply(image, command);
+    wal.apply(command);
     ++image.wal_commands;
     image.wal_bytes += consumed;
     rest = rest.subspan(consumed);

@@ -92,4 +92,10 @@ void apply(ChannelImage& image, const WalCommand& command) {
   }
 }
 
+void WalReplay::apply(const WalCommand& command) {
+  if (command.kind == WalCommand::Kind::requeue && !requeued_.insert(command.position).second)
+    image_.attempts.erase(command.position);
+  storage::apply(image_, command);
+}
+
 }  // namespace rq::storage
