@@ -117,6 +117,18 @@ TEST_F(AppTopics, SpecTopicsIsOneMoreSourceWhoseMistakeHoldsUpNoOther) {
   EXPECT_TRUE(settles()) << story();
 }
 
+TEST_F(AppTopics, AMistakeInSpecTopicsGetsNoSourcePastAMissingSecret) {
+  install();
+  put("shop", orders("channels = ['mail']"));
+  ASSERT_TRUE(declares("orders", "mail "));
+  change(R"({"registrySecretName":"missing","topics":[{"name":"jobs","keepFinishedSeconds":"a while"}]})");
+  ASSERT_TRUE(reports("Invalid"));
+  put("shop", orders("channels = ['sms']"));
+  EXPECT_FALSE(declares("orders", "sms "));
+  change(R"({"registrySecretName":null})");
+  EXPECT_TRUE(declares("orders", "sms "));
+}
+
 TEST_F(AppTopics, AnImpossibleHomeOrAnOldCopyOfKustomizeRefusesOnlyItsSource) {
   install();
   put("far", "[[topics]]\nname = 'far'\nhome = 3");

@@ -186,8 +186,10 @@ Plan Pass::fail(const std::string& why, std::string_view stall) {
   add(end_drained_starts(seen_, leaver_.kept_drained()));
   close_external();
   repair_budget();
-  if (!topics_->defect().empty() && dropped_.empty()) add_topics();  // A mistake in spec.topics holds up no other source.
-  for (Step& step : plan_.steps) step.best_effort = true;            // The status is to name the first failure.
+  // A mistake in spec.topics holds up no other source, but it doesn't get them past what would stop a valid one either.
+  if (!topics_->defect().empty() && dropped_.empty() && users_.defect().empty() && look_at_secrets(seen_, blueprint_.spec))
+    add_topics();
+  for (Step& step : plan_.steps) step.best_effort = true;  // The status is to name the first failure.
   report_.phase = Phase::reconcile_error;
   report_.message = why;
   if (was_ == nullptr || kube::number_at(*was_, {"observedGeneration"}).value_or(-1) < 0) {
