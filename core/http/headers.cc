@@ -42,11 +42,14 @@ std::optional<std::string_view> bearer_token(std::string_view authorization) {
 }
 
 void write_header(std::string& out, std::string_view name, std::string_view value) {
-  out.append(name).append(": ");
-  const std::size_t from = out.size();
-  out += value;
-  if (has_line_end(value)) std::replace_if(out.begin() + static_cast<std::ptrdiff_t>(from), out.end(), ends_line, ' ');
-  out += "\r\n";
+  const std::size_t before = out.size(), after = before + name.size() + value.size() + 4;
+  out.resize_and_overwrite(after, [&](char* text, std::size_t) {
+    char* at = std::ranges::copy(name, text + before).out;
+    at = std::ranges::copy(std::string_view(": "), at).out;
+    at = has_line_end(value) ? std::ranges::replace_copy_if(value, at, ends_line, ' ').out : std::ranges::copy(value, at).out;
+    std::ranges::copy(std::string_view("\r\n"), at);
+    return after;
+  });
 }
 
 void Headers::add(std::string_view name, std::string_view value) {

@@ -10,10 +10,10 @@ namespace rq::http {
 namespace {
 
 bool is_listed(std::string_view key, std::string_view keys) {
-  while (!keys.empty()) {
-    const std::size_t end = std::min(keys.find(','), keys.size());
-    if (trimmed(keys.substr(0, end), " ") == key) return true;
-    keys.remove_prefix(std::min(end + 1, keys.size()));
+  if (key.empty() || key.contains(',') || key.contains(' ')) return false;
+  for (std::size_t at = keys.find(key); at != std::string_view::npos; at = keys.find(key, at + 1)) {
+    const std::size_t end = at + key.size();
+    if ((at == 0 || keys[at - 1] == ' ') && (end == keys.size() || keys[end] == ',')) return true;
   }
   return false;
 }

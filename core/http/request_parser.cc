@@ -173,6 +173,8 @@ std::size_t RequestParser::feed_head(ConstBuf input) {
     }
     folded_ = folded_ || (ending_ == 2 && (c == ' ' || c == '\t'));
     ending_ = c == '\n' ? ending_ + 1 : c != '\r' ? 0 : ending_ == 2 ? 3 : 1;
+    if (ending_ == 0)  // Nothing changes within a line, and one with receipts has kilobytes.
+      while (at < text.size() && text[at] != '\r' && text[at] != '\n') ++at;
     if (head_.size() + (at - begin) > head_bytes_max_) {
       fail(431);
       return text.size();

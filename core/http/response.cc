@@ -174,6 +174,8 @@ std::string_view reason_phrase(int status) {
 }
 
 void write_response(std::string& out, const Response& response, const ResponseFraming& framing) {
+  constexpr std::size_t kUsualHeadBytes = 512;
+  out.reserve(out.size() + kUsualHeadBytes + response.body.size());
   const std::string status = std::to_string(response.status);
   out += framing.version >= 11 ? "HTTP/1.1 " : "HTTP/1.0 ";
   out += status;

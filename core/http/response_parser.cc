@@ -80,6 +80,8 @@ void ResponseParser::end_of_input() {
 // It takes one line at a time. A line may end in a bare LF (RFC 9112 section 2.2), and is kept with CR LF.
 std::size_t ResponseParser::feed_head(std::string_view input) {
   input = input.substr(0, head_bytes_max_ + 1 - text_.size());
+  constexpr std::size_t kUsualHeadBytes = 512;
+  text_.reserve(kUsualHeadBytes);
   const std::size_t end = input.find('\n');
   text_ += input.substr(0, end);
   if (end != std::string_view::npos) text_ += text_.ends_with('\r') ? "\n" : "\r\n";
