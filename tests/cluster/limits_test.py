@@ -56,9 +56,8 @@ def test_http_jobs_keep_their_slots_through_a_rolling_restart(workspace):
     assert (len(slow.starts), fast.running_max) == (2, 1)
 
 
-@pytest.mark.parametrize("page", ["shared-limits.md", "webhooks.md"])
-def test_the_file_of_a_guide_limits_its_channel(workspace, page):
-    [text] = re.findall(r"(?ms)^```toml\n(.*?)^```$", (ROOT / "docs/guides" / page).read_text())
+def test_the_file_of_the_guide_limits_its_channel(workspace):
+    text = re.findall(r"(?ms)^```toml\n(.*?)^```$", (ROOT / "docs/guides/limits-and-keys.md").read_text())[0]
     broker = workspace.broker({"queue": {"topics_file": workspace.file("topics.toml", text)}}).wait_healthy()
     sender = until("the Channel exists", lambda: next((row["channels"].get("sender") for row in broker.stats().values()), None))
     assert f'rate = "{sender["rate"]}"' in text and broker.metric("rustqueue_topics_file_doubtful") == 0

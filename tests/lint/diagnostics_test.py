@@ -6,7 +6,7 @@ import pytest
 from tests.lint import diagnostics
 from tests.lint.diagnostics import ALERTS_PAGE, EVENTS, FINDINGS, LOGS_PAGE, RULES, Files
 
-CHANNELS, PROXY = "core/diagnosis/channels.cc", "core/proxy/planted.cc"
+CHANNELS, PROXY = "core/diagnosis/channels.cc", "core/proxy/proxy.cc"
 
 
 @pytest.fixture(scope="module")
@@ -30,7 +30,7 @@ def test_a_finding_or_alert_without_a_text_fails(tree: Files, name: str, additio
 
 
 @pytest.mark.parametrize(("name", "addition", "program", "event"), [
-    ("core/queue/planted.cc", 'host.log.log(io::Level::warn, "ipv6_off", "");', "broker", "ipv6_off"),
+    ("core/queue/engine_pull.cc", 'host.log.log(io::Level::warn, "ipv6_off", "");', "broker", "ipv6_off"),
     (PROXY, 'log_.log(\n level_of(a, b), good ? "serving" : "planted", fields);', "discovery_and_proxy", "planted"),
     (PROXY, 'log_.log(io::Level::info, "leading", "");', "discovery_and_proxy", "leading"),  # Only the operator's has a text.
 ])
