@@ -30,7 +30,7 @@ type waitingCall struct {
 //
 // With quick handlers, a worker that asks only for its free slots spends its time on round trips. So while the Broker has
 // a backlog and permits it, the worker also asks for the jobs that it expects to start within the horizon, and asks again
-// when half of them have started. They go back if one has waited for the patience, because another worker may be idle.
+// when a quarter of them have started. They go back if one has waited for the patience, because another worker may be idle.
 //
 // It reads no clock. Only begin and end may be called by other goroutines.
 type ahead struct {
@@ -74,7 +74,7 @@ func (a *ahead) count(free int, now time.Time) int {
 	}
 	calls := int(min(time.Duration(a.moving)*horizon/max(a.pace, time.Microsecond), time.Duration(a.most/a.size)))
 	spare := a.spare(free)
-	if count := min(spare+calls*a.size, batchLimit); count > spare && len(a.waiting) <= calls/2 {
+	if count := min(spare+calls*a.size, batchLimit); count > spare && len(a.waiting) <= calls*3/4 {
 		return count
 	}
 	return 0

@@ -2,9 +2,9 @@
 
 With quick handlers, a worker that asks only for its free slots spends its time on round trips. So while the Broker has
 a backlog and permits it, the worker also asks for the jobs that it expects to start within HORIZON, and asks again when
-half of them have started. They go back if one has waited for PATIENCE, because another worker may be idle.
+a quarter of them have started. They go back if one has waited for PATIENCE, because another worker may be idle.
 
-It reads no clock. Only `begin` and `end` may be called by other threads, one at a time.
+It reads no clock. Handlers' threads use it too, so calls begin, end and are taken only under the lock of Slots.
 """
 
 import math
@@ -51,7 +51,10 @@ class Ahead:
 
     @property
     def due(self) -> float:
-        return self._waiting[0][1] if self._waiting else math.inf
+        try:
+            return self._waiting[0][1]
+        except IndexError:  # A handler's thread can take the last call at any moment.
+            return math.inf
 
     def begin(self, call: object, now: float) -> None:
         self._began[call] = now
@@ -67,7 +70,7 @@ class Ahead:
         calls = min(int(self._moving * HORIZON / max(self._pace, 1e-6)), self._most // self._size)
         spare = self._spare(free)
         count = min(spare + calls * self._size, BATCH_LIMIT)
-        return count if count > spare and self.waiting <= calls // 2 else 0
+        return count if count > spare and self.waiting <= calls * 3 // 4 else 0
 
     def admit(self, arrival: Arrival, free: int) -> tuple[Sequence[Held], Sequence[Held]]:
         """Returns the jobs to keep, and those to give back at once."""

@@ -70,6 +70,11 @@ class Leases:
         self._unreported = 0
         self._unconfirmed: set[Lease] = set()  # The retried jobs among the unreported.
 
+    @property
+    def has_unconfirmed(self) -> bool:
+        """Whether `confirm_retried` would have to wait."""
+        return bool(self._unconfirmed)
+
     def hold(self, delivery: Delivery, ahead: bool) -> Lease:
         """Starts renewing a job's lease."""
         key = (delivery.topic, delivery.id[:4])  # An ID starts with the number of its Broker.

@@ -1,7 +1,6 @@
 """One run of a worker: moves jobs from the receiver to free slots, and shuts down in order."""
 
 import asyncio
-import math
 import threading
 import time
 from collections.abc import Callable, Sequence
@@ -119,7 +118,12 @@ class Run:
                 self._keep(self._receive(self._intake.count(free), free, ahead=False))
         else:
             timeout = min(TICK, self._ahead.due - now)
-            self._slots.wait_until(lambda: self._arrival or ((waiting or may_ask) and self._slots.free), timeout)
+            self._slots.wait_until(lambda: self._has_work(may_ask, bool(waiting)), timeout)
+
+    def _has_work(self, may_ask: bool, had_waiting: bool) -> bool:
+        if self._arrival or ((had_waiting or may_ask) and self._slots.free) or (had_waiting and self.stop_requested):
+            return True
+        return may_ask and self._ahead.count(0, time.monotonic()) > 0 and self._wait_for_room(0)
 
     def _wait_for_room(self, timeout: float) -> bool:
         backlog = OUTCOME_BACKLOG + self._settings.concurrency * self._settings.jobs_per_call
@@ -151,11 +155,7 @@ class Run:
     def _start_waiting(self) -> None:
         if free := min(self._slots.free, self._ahead.waiting):
             self._leases.confirm_retried(self._ahead.due - time.monotonic())
-        self._give_back(self._ahead.take_overdue(time.monotonic()))
-        for _ in range(min(free, self._ahead.waiting)):
-            self._slots.start(self._ahead.take())
-        if self.stop_requested:
-            self._give_back(self._ahead.take_overdue(math.inf))
+        self._give_back(self._slots.start_waiting(free, stopping=self.stop_requested))
 
     def _give_back(self, held: Sequence[Held]) -> None:
         for _, lease in held:

@@ -5,6 +5,7 @@ The threads are daemons, so a hung handler can't keep the process alive.
 
 import contextvars
 import inspect
+import math
 import queue
 import threading
 import time
@@ -76,6 +77,14 @@ class Slots:
     def wake(self) -> None:
         with self._changed:
             self._changed.notify_all()
+
+    def start_waiting(self, most: int, *, stopping: bool) -> list[Held]:
+        """Starts up to `most` of the calls that wait for a slot, and returns the jobs that must go back."""
+        with self._changed:
+            overdue = self._ahead.take_overdue(time.monotonic())
+            for _ in range(min(most, self.free, self._ahead.waiting)):
+                self.start(self._ahead.take())
+            return overdue + self._ahead.take_overdue(math.inf) if stopping else overdue
 
     def start(self, held: Sequence[Held], *, alone: bool = False) -> None:
         """Calls the handler in a free slot. For a job that runs alone, it also waits for the end.
@@ -193,9 +202,15 @@ class Slots:
             if call in self._running:
                 self._settle(call, outcomes)
                 self._free_slot(call)
+                self._start_next()
             self._stuck.discard(call)
             self.unfinished -= 1
             self._changed.notify_all()
+
+    def _start_next(self) -> None:
+        """Starts a job that was received ahead, because the slot would stand idle until the receiving thread wakes."""
+        if time.monotonic() <= self._ahead.due < math.inf and not self._leases.has_unconfirmed:
+            self.start(self._ahead.take())
 
     def _judge(self, call: Call, result: object, error: BaseException | None) -> list[Outcome]:
         backoff = self._settings.backoff

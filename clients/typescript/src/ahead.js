@@ -2,7 +2,7 @@
 //
 // With quick handlers, a worker that asks only for its free slots spends its time on round trips. So while the Broker has
 // a backlog and permits it, the worker also asks for the jobs that it expects to start within HORIZON_MS, and asks again
-// when half of them have started. They go back if one has waited for PATIENCE_MS, because another worker may be idle.
+// when a quarter of them have started. They go back if one has waited for PATIENCE_MS, because another worker may be idle.
 //
 // It reads no clock.
 'use strict';
@@ -84,7 +84,7 @@ class Ahead {
     const calls = Math.floor(Math.min(expected, this.#most / this.#size));
     const spare = this.#spare(free);
     const count = Math.min(spare + calls * this.#size, BATCH_LIMIT);
-    return count > spare && this.waiting <= calls / 2 ? count : 0;
+    return count > spare && this.waiting <= calls * 0.75 ? count : 0;
   }
 
   /**
