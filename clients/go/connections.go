@@ -20,6 +20,8 @@ const (
 	handshakeTimeout = time.Minute
 	// A connection whose other end has vanished fails after this time, while a server that is only slow keeps its own.
 	deadConnectionTimeout = 10 * time.Second
+	// A shared request usually fits, so it takes one write. The default of 4 KiB would wake the server several times.
+	writeBufferBytes = 80 << 10
 )
 
 // Only a probe finds a server that has vanished after it acknowledged a request, and Go's own come every 15 s.
@@ -39,6 +41,7 @@ func poolFor(caFile string) (*http.Transport, error) {
 		MaxIdleConnsPerHost: crowdedRequests,
 		IdleConnTimeout:     time.Minute,
 		DisableCompression:  true,
+		WriteBufferSize:     writeBufferBytes,
 	})
 	return pool.(*http.Transport), nil
 }

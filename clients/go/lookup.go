@@ -2,7 +2,6 @@ package rustqueue
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -172,7 +171,7 @@ func (c *Client) ask(ctx context.Context, r request, body any) error {
 	if err := c.sender.send(ctx, call); err != nil {
 		return err
 	}
-	if err := json.Unmarshal(call.reply.body, body); err != nil {
+	if err := call.reply.decode(body); err != nil {
 		return c.transport.unexpected(err)
 	}
 	return nil

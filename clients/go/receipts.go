@@ -2,7 +2,6 @@ package rustqueue
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -76,7 +75,7 @@ func (r *receipts) send(ctx context.Context, a action, receipts []string, timeou
 			r.topic, query.Get("defer"), shortenedMs, delayAdvice)
 	}
 	var body struct{ Results []result }
-	if err := json.Unmarshal(reply.body, &body); err != nil {
+	if err := reply.decode(&body); err != nil {
 		return nil, r.transport.unexpected(err)
 	}
 	if len(body.Results) != len(receipts) {

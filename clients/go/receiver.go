@@ -2,10 +2,10 @@ package rustqueue
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -15,6 +15,7 @@ import (
 const (
 	shortestSilence = 10 * time.Second
 	longestSilence  = time.Minute
+	largeAtOnce     = 3 // A large job arrives alone, so this many receives run at once while more of them wait.
 )
 
 type delivery struct {
@@ -34,6 +35,7 @@ type answer struct {
 	topic      string
 	deliveries []delivery
 	supply     supply
+	isLarge    bool
 	err        error
 }
 
@@ -46,6 +48,7 @@ type receiver struct {
 	backoff       backoff
 	silence       time.Duration
 	workingTopics map[string]bool
+	largeBacklog  int // that of the most urgent Topic, if its last job was large
 }
 
 func newReceiver(client *Client, topics []string, channel string) *receiver {
@@ -71,11 +74,16 @@ func (r *receiver) receive(ctx, stopping context.Context, count, free int, ahead
 	} else {
 		topics, wait = r.rotation.next(min(count, free))
 	}
-	answers := r.askAll(ctx, topics, wait, count/len(topics))
+	asked := topics
+	if width := min(count, free, r.largeBacklog, largeAtOnce); width > 1 && slices.Equal(topics, r.rotation.topics[:1]) {
+		asked, wait = slices.Repeat(topics, width), 0
+	}
+	r.largeBacklog = 0
+	answers := r.askAll(ctx, asked, wait, count/len(asked))
 	if ctx.Err() != nil {
 		return nil, supply{}, nil
 	}
-	var empty []string
+	empty := slices.Clone(topics)
 	var failed []answer
 	for _, one := range answers {
 		if one.err != nil {
@@ -84,10 +92,12 @@ func (r *receiver) receive(ctx, stopping context.Context, count, free int, ahead
 			r.workingTopics[one.topic] = true
 		}
 		if one.topic == r.rotation.topics[0] {
-			left = one.supply
+			if left = one.supply; one.isLarge {
+				r.largeBacklog = left.backlog
+			}
 		}
-		if deliveries = append(deliveries, one.deliveries...); len(one.deliveries) == 0 {
-			empty = append(empty, one.topic)
+		if deliveries = append(deliveries, one.deliveries...); len(one.deliveries) > 0 {
+			empty = slices.DeleteFunc(empty, func(topic string) bool { return topic == one.topic })
 		}
 	}
 	if len(deliveries) > 0 || len(failed) == 0 {
@@ -148,7 +158,7 @@ func (r *receiver) ask(ctx context.Context, topic string, wait time.Duration, co
 	if err != nil {
 		return answer{topic: topic, err: r.transport.unexpected(err)}
 	}
-	return answer{topic: topic, deliveries: deliveries, supply: decodeSupply(reply)}
+	return answer{topic: topic, deliveries: deliveries, supply: decodeSupply(reply), isLarge: len(deliveries) > 0 && !isBatch(reply)}
 }
 
 func decodeSupply(reply *response) supply {
@@ -159,18 +169,22 @@ func decodeSupply(reply *response) supply {
 	return supply{backlog: backlog}
 }
 
+func isBatch(reply *response) bool {
+	return strings.HasPrefix(reply.header.Get("Content-Type"), "application/json")
+}
+
 func decodeDeliveries(topic string, reply *response) ([]delivery, error) {
 	switch {
 	case reply.status == http.StatusNoContent:
 		return nil, nil
-	case strings.HasPrefix(reply.header.Get("Content-Type"), "application/json"):
-		return decodeBatch(topic, reply.body)
+	case isBatch(reply):
+		return decodeBatch(topic, reply)
 	default:
 		return decodeSingle(topic, reply)
 	}
 }
 
-func decodeBatch(topic string, body []byte) ([]delivery, error) {
+func decodeBatch(topic string, reply *response) ([]delivery, error) {
 	var batch struct {
 		Messages []struct {
 			ID          string `json:"id"`
@@ -186,7 +200,7 @@ func decodeBatch(topic string, body []byte) ([]delivery, error) {
 			Bytes       []byte `json:"body_base64"`
 		} `json:"messages"`
 	}
-	if err := json.Unmarshal(body, &batch); err != nil {
+	if err := reply.decode(&batch); err != nil {
 		return nil, err
 	}
 	if batch.Messages == nil {

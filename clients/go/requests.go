@@ -6,7 +6,7 @@ import (
 	"bytes"
 	"crypto/rand"
 	"encoding/binary"
-	"encoding/json"
+	"encoding/hex"
 	"fmt"
 	"net/url"
 	"slices"
@@ -114,7 +114,7 @@ func readStored(r request, reply *response) (stored storedJobs, err error) {
 		}
 		return stored, nil
 	}
-	if err = json.Unmarshal(reply.body, &stored); err == nil && len(stored.IDs) != r.jobs {
+	if err = reply.decode(&stored); err == nil && len(stored.IDs) != r.jobs {
 		err = fmt.Errorf("it has %d IDs for %d jobs", len(stored.IDs), r.jobs)
 	}
 	return stored, err
@@ -122,7 +122,9 @@ func readStored(r request, reply *response) (stored storedJobs, err error) {
 
 func (s *storedJobs) job(index int) storedJob {
 	if s.IDs == nil {
-		return storedJob{id: fmt.Sprintf("%016x", s.first+uint64(index))}
+		var id [8]byte
+		binary.BigEndian.PutUint64(id[:], s.first+uint64(index))
+		return storedJob{id: hex.EncodeToString(id[:])}
 	}
 	_, isDuplicate := slices.BinarySearch(s.Duplicates, index)
 	return storedJob{s.IDs[index], isDuplicate}

@@ -4,7 +4,8 @@ import (
 	"bytes"
 	"context"
 	"crypto/x509"
-	"encoding/json"
+	"encoding/json/jsontext"
+	"encoding/json/v2"
 	"errors"
 	"fmt"
 	"io"
@@ -70,6 +71,11 @@ type response struct {
 	header http.Header
 	body   []byte
 	stored storedJobs // after a publish
+}
+
+// decode reads the body in one pass. The calls of encoding/json would first check all of it, which a page of jobs makes slow.
+func (r *response) decode(into any) error {
+	return json.Unmarshal(r.body, into, json.MatchCaseInsensitiveNames(true), jsontext.AllowInvalidUTF8(true))
 }
 
 func newTransport(address, token, caFile, name string) (*transport, error) {
@@ -221,7 +227,7 @@ func (r request) failed() string {
 
 func refusal(r request, reply *response) *Error {
 	var body struct{ Message, Detail string }
-	if json.Unmarshal(reply.body, &body) != nil { // A load balancer's error page isn't JSON.
+	if reply.decode(&body) != nil { // A load balancer's error page isn't JSON.
 		body.Detail = strings.Join(strings.Fields(string(reply.body[:min(len(reply.body), 200)])), " ")
 	}
 	status, code := reply.status, body.Message

@@ -8,7 +8,8 @@ import os
 import struct
 import uuid
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from typing import Any, NamedTuple
+from dataclasses import dataclass
+from typing import Any
 
 from ._errors import Error, checked_delay
 from ._job import DuplicateId, JobId, Key, Message, Traceparent, UniqueId
@@ -70,19 +71,13 @@ class JobState(enum.StrEnum):
     """It was never meant for this Channel, which started later."""
 
 
-class Encoded(NamedTuple):
+@dataclass(slots=True)
+class Encoded:
     body: bytes
     attributes: bytes  # The key and the trace context, each after its length.
-    unique_id: bytes = b""
-
-    @property
-    def framed_bytes(self) -> int:
-        """This counts the length byte of a unique ID too, because a neighbour in the request may have one."""
-        return 5 + len(self.attributes) + len(self.unique_id) + len(self.body)
-
-    @property
-    def key(self) -> bytes:
-        return self.attributes[1 : 1 + self.attributes[0]]
+    key: bytes
+    unique_id: bytes
+    framed_bytes: int  # It counts the length byte of a unique ID too, because a neighbour in the request may have one.
 
 
 def encode(body: bytes | str, key: Key, traceparent: Traceparent, unique_id: UniqueId = None) -> Encoded:
@@ -90,10 +85,13 @@ def encode(body: bytes | str, key: Key, traceparent: Traceparent, unique_id: Uni
         body = body.encode()
     elif not isinstance(body, bytes | bytearray | memoryview):
         raise TypeError(f"a body must be bytes or str, not {type(body).__name__}. Use publish_json for other values")
+    body = bytes(body)
+    raw_key = b"" if key is None else _name("key", key)
+    raw_id = b"" if unique_id is None else _name("unique_id", unique_id)
     attributes = NO_ATTRIBUTES
-    if key is not None or traceparent is not None:
-        attributes = _with_length(b"" if key is None else _name("key", key)) + _traceparent(traceparent)
-    return Encoded(bytes(body), attributes, b"" if unique_id is None else _name("unique_id", unique_id))
+    if raw_key or traceparent is not None:
+        attributes = _with_length(raw_key) + _traceparent(traceparent)
+    return Encoded(body, attributes, raw_key, raw_id, 5 + len(attributes) + len(raw_id) + len(body))
 
 
 def encode_json(value: object) -> str:
@@ -172,9 +170,9 @@ def publish(topic: str, jobs: Sequence[Encoded], defer_ms: int = 0, replace: boo
     query["binary"], parts = "unique" if has_unique_ids else "attributes", [struct.pack(">II", 0, len(jobs))]
     if replace:
         query["replace"] = "true"
-    for body, attributes, unique_id in jobs:
-        head = attributes + _with_length(unique_id) if has_unique_ids else attributes
-        parts += (len(head) + len(body)).to_bytes(4, "big"), head, body
+    for job in jobs:
+        head = job.attributes + _with_length(job.unique_id) if has_unique_ids else job.attributes
+        parts += (len(head) + len(job.body)).to_bytes(4, "big"), head, job.body
     return Request("/mpub", query, b"".join(parts), id=request_id)
 
 

@@ -37,7 +37,7 @@ OWN_REQUESTS = 2
 UNROUTED_SECONDS = 5.0
 
 
-@dataclass(eq=False)
+@dataclass(eq=False, slots=True)
 class Call[T]:
     """One caller's wait for a response. With a `job`, it's a publish that may share its request."""
 
@@ -84,6 +84,7 @@ class Lane:
     flights: list[Flight] = field(default_factory=list)  # The oldest comes first.
     claimed: set[bytes] = field(default_factory=set)  # The keys that are on their way.
     standby: threading.Condition | None = None  # A thread waits on this to send the next request.
+    is_called: bool = False  # That thread is about to look. Many callers can arrive before it gets the GIL.
     error: Error | None = None  # That of the latest try.
 
     def pause(self, first: Call[Any] | None = None) -> float:
@@ -123,9 +124,10 @@ class Lane:
         self.all_flights.add(flight)
         for call in calls:
             call.flight, call.has_flown = flight, True
-            self.claimed |= call.keys
-            if not call.keeps_keys:
-                flight.keys |= call.keys
+            if call.keys:
+                self.claimed |= call.keys
+                if not call.keeps_keys:
+                    flight.keys |= call.keys
         return flight
 
 
@@ -217,18 +219,20 @@ class Sender:
 
     def _tend(self, lane: Lane) -> None:
         if lane.standby:
-            if not lane.waiting or lane.pause() <= 0:
+            if not lane.is_called and (not lane.waiting or lane.pause() <= 0):
+                lane.is_called = True
                 lane.standby.notify()
         elif lane.waiting:
             standby = threading.Condition(self._lock)
             spawn(self._stand_by, lane, standby)
-            lane.standby = standby
+            lane.standby, lane.is_called = standby, True
         elif not lane.flights and not lane.claimed:
             del self._lanes[lane.key]
 
     def _stand_by(self, lane: Lane, standby: threading.Condition) -> None:
         with standby:
             while lane.waiting and (pause := lane.pause()) > 0:
+                lane.is_called = False
                 standby.wait(min(pause, OPEN_SECONDS))
             lane.standby = None
             flight = lane.open(lane.take()) if lane.waiting else None

@@ -171,14 +171,25 @@ function frame(jobs, withUniqueIds) {
   for (const { body, key, traceparent, uniqueId } of jobs) {
     const start = offset;
     offset += 4;
-    for (const text of withUniqueIds ? [key, traceparent, uniqueId] : [key, traceparent]) {
-      const bytes = text ? out.write(text, offset + 1) : 0;
-      offset = out.writeUInt8(bytes, offset) + bytes;
-    }
+    offset = writeAttribute(out, traceparent, writeAttribute(out, key, offset));
+    if (withUniqueIds) offset = writeAttribute(out, uniqueId, offset);
     offset += typeof body === 'string' ? out.write(body, offset) : body.copy(out, offset);
     out.writeUInt32BE(offset - start - 4, start);
   }
   return out.subarray(0, offset);
+}
+
+/**
+ * Writes the text after its length, and returns the next offset.
+ *
+ * @param {Buffer} out
+ * @param {string} text
+ * @param {number} offset
+ */
+function writeAttribute(out, text, offset) {
+  const bytes = text ? out.write(text, offset + 1) : 0;
+  out[offset] = bytes;
+  return offset + 1 + bytes;
 }
 
 /**
