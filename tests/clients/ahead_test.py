@@ -1,5 +1,5 @@
 """A worker with quick handlers receives more jobs than it can start, and that harms nobody."""
-import json, os, signal, subprocess, sys, threading
+import json, os, signal, subprocess, sys, threading, time
 
 import pytest
 
@@ -172,3 +172,17 @@ def test_rule_6_a_held_job_never_starts_on_a_lease_that_may_be_gone(start):
     rig.put("afterwards")
     worker.wait_for("done", name="afterwards")
     assert started(worker) == ["frozen", "afterwards"]
+
+
+@pytest.mark.parametrize("concurrency, most", [(1, 1), (8, 3)])
+def test_rule_1_large_jobs_arrive_three_at_a_time_but_only_for_free_slots(start, concurrency, most):
+    rig = start()
+    large = numbered("large", 9)
+    rig.put(*(name.ljust((1 << 20) + 1) for name in large))
+    rig.relay.fault = lambda request: time.sleep(0.2) if request.verb == "receive" else None
+    worker = rig.worker(concurrency=concurrency)
+    done = worker.wait_for("done", len(large))
+    assert {event["name"]: event["attempts"] for event in done} == once_each(large)
+    assert concurrency > 1 or [event["name"] for event in done] == large
+    receives = [each for each in rig.relay.requests("receive") if each.status == 200]
+    assert max(sum(other.began <= each.began < other.ended for other in receives) for each in receives) == most

@@ -16,6 +16,7 @@ from ._transport import Request, Response, Transport
 
 SHORTEST_SILENCE = 10.0
 LONGEST_SILENCE = 60.0
+LARGE_AT_ONCE = 3  # A large job arrives alone, so this many receives run at once while more of them wait.
 
 
 class Delivery(NamedTuple):
@@ -54,6 +55,7 @@ class Receiver:
         self._warnings = Warnings()
         self._silence = SHORTEST_SILENCE
         self._working_topics: set[str] = set()
+        self._large_backlog = 0  # That of the most urgent Topic, if its last job was large.
 
     def receive(self, count: int, free: int, ahead: bool) -> Received:
         """Returns up to `count` jobs of at most `free` Topics, or none after a failure and a pause.
@@ -61,18 +63,23 @@ class Receiver:
         If a Topic is refused before it has ever worked, the worker is probably misconfigured, so that raises Error.
         """
         topics, wait_ms = self._rotation.turn_ahead() if ahead else self._rotation.next_turn(min(count, free))
-        answers = self._ask_all(topics, wait_ms, count // len(topics))
-        received = {topic: answer for topic, answer in answers.items() if not isinstance(answer, Exception)}
-        deliveries = [each for of_topic, _ in received.values() for each in of_topic]
-        errors = {topic: answer for topic, answer in answers.items() if isinstance(answer, Exception)}
+        asked, width = topics, min(count, free, self._large_backlog, LARGE_AT_ONCE)
+        if width > 1 and topics == [self._first_topic]:
+            asked, wait_ms = topics * width, 0
+        self._large_backlog = 0
+        answers = self._ask_all(asked, wait_ms, count // len(asked))
+        responses = [(topic, answer) for topic, answer in answers if not isinstance(answer, Exception)]
+        received = dict(responses)
+        deliveries = [each for _, (of_topic, _) in responses for each in of_topic]
+        errors = {topic: answer for topic, answer in answers if isinstance(answer, Exception)}
         self._working_topics.update(received)
         if deliveries or not errors:
             self._silence = SHORTEST_SILENCE
             self._backoff.reset()
         else:
             self._pause_after(errors)
-        empty = [topic for topic in topics if topic in errors or not received[topic][0]]
-        self._rotation.record(empty, bool(deliveries))
+        with_jobs = {topic for topic, (of_topic, _) in responses if of_topic}
+        self._rotation.record([topic for topic in topics if topic not in with_jobs], bool(deliveries))
         supply = received[self._first_topic][1] if self._first_topic in received else Supply()
         return deliveries, supply if self._rotation.first_is_next else supply._replace(backlog=0)
 
@@ -85,7 +92,7 @@ class Receiver:
             self._silence = min(2 * self._silence, LONGEST_SILENCE)
         self._stopping.wait(self._backoff.next_pause())
 
-    def _ask_all(self, topics: Sequence[str], wait_ms: int, count: int) -> dict[str, Answer]:
+    def _ask_all(self, topics: Sequence[str], wait_ms: int, count: int) -> list[tuple[str, Answer]]:
         answers: queue.SimpleQueue[tuple[str, Answer]] = queue.SimpleQueue()
 
         def ask(topic: str) -> None:
@@ -97,7 +104,7 @@ class Receiver:
         for topic in topics[1:]:
             spawn(ask, topic)
         ask(topics[0])
-        return dict(answers.get() for _ in topics)
+        return [answers.get() for _ in topics]
 
     def _ask(self, topic: str, wait_ms: int, count: int) -> Received:
         request = Request("/v1/receive", {"topic": topic, "channel": self._channel, "wait": wait_ms, "max": count})
@@ -109,7 +116,10 @@ class Receiver:
         with self._transport.decoding():
             if response.headers.get_content_type() == "application/json":
                 return _decode_batch(topic, response), _decode_supply(response)
-            return [_decode_single(topic, response)], _decode_supply(response)
+            supply = _decode_supply(response)
+            if topic == self._first_topic:
+                self._large_backlog = supply.backlog
+            return [_decode_single(topic, response)], supply
 
 
 def _decode_supply(response: Response) -> Supply:

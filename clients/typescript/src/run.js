@@ -21,7 +21,7 @@ class Run {
   #courier;
   #intake;
   #ahead;
-  #isReceivingAhead = false;
+  #isReceiving = false; // while jobs start
   /** @type {Arrival | undefined} The result of that receive. */
   #arrival;
   #slots;
@@ -75,7 +75,7 @@ class Run {
   }
 
   async #keepReceiving() {
-    while (!this.#stopping.signal.aborted || this.#isReceivingAhead || this.#ahead.waiting > 0) {
+    while (!this.#stopping.signal.aborted || this.#isReceiving || this.#ahead.waiting > 0) {
       await this.#receiveOrWait();
       await this.#startWaiting();
     }
@@ -85,20 +85,16 @@ class Run {
   async #receiveOrWait() {
     const { signal } = this.#stopping;
     const wasStopping = signal.aborted;
-    const mayAsk = !this.#isReceivingAhead && !wasStopping;
+    const mayAsk = !this.#isReceiving && !wasStopping;
     const waiting = this.#ahead.waiting > 0;
     const count = mayAsk && gate.isOpen ? this.#ahead.count(this.#slots.free, sharedNow()) : 0;
     if (this.#arrival) {
       const arrival = this.#arrival;
       this.#arrival = undefined;
-      this.#isReceivingAhead = false;
+      this.#isReceiving = false;
       await this.#keep(arrival);
     } else if (count > 0) {
-      this.#isReceivingAhead = true;
-      void this.#courier.receive(count, 0, true).then((arrival) => {
-        this.#arrival = arrival;
-        this.#slots.wake();
-      });
+      this.#receiveMeanwhile(count, 0, true);
     } else if (mayAsk && this.#slots.free > 0 && !waiting) {
       await gate.untilOpen(signal);
       const { free } = this.#slots;
@@ -111,14 +107,33 @@ class Run {
     }
   }
 
+  /**
+   * @param {number} count
+   * @param {number} free
+   * @param {boolean} ahead
+   */
+  #receiveMeanwhile(count, free, ahead) {
+    this.#isReceiving = true;
+    void this.#courier.receive(count, free, ahead).then((arrival) => {
+      this.#arrival = arrival;
+      this.#slots.wake();
+    });
+  }
+
   /** @param {Arrival} arrival */
   async #keep(arrival) {
     const { free } = this.#slots;
     const { kept, unwanted } = this.#ahead.admit(arrival, free);
     const { groups, surplus } = this.#intake.split(kept, free);
     this.#giveBack([...unwanted, ...surplus]);
-    if (groups[0]?.[0]?.delivery.runAlone) await this.#runAlone(groups[0][0]);
-    else this.#ahead.add(groups, arrival);
+    if (groups[0]?.[0]?.delivery.runAlone) return await this.#runAlone(groups[0][0]);
+    this.#ahead.add(groups, arrival);
+    // Large jobs arrive a few at a time, and decoding them blocks this thread for as long as the next ones take to arrive.
+    const spare = free - this.#ahead.waiting;
+    const hasMore = !arrival.ahead && surplus.length === 0 && arrival.supply.backlog > 0;
+    if (hasMore && spare > 0 && gate.isOpen && !this.#stopping.signal.aborted) {
+      this.#receiveMeanwhile(this.#intake.count(spare), spare, false);
+    }
   }
 
   async #startWaiting() {

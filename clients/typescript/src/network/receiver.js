@@ -11,6 +11,7 @@ const { Rotation } = require('./rotation.js');
 
 const SHORTEST_SILENCE_MS = 10_000;
 const LONGEST_SILENCE_MS = 60_000;
+const LARGE_AT_ONCE = 3; // A large job arrives alone, so this many receives run at once while more of them wait.
 
 /** @typedef {import('../transport.js').Response} Response */
 
@@ -51,6 +52,7 @@ class Receiver {
   #silenceMs = SHORTEST_SILENCE_MS;
   /** @type {Set<string>} */
   #workingTopics = new Set();
+  #largeBacklog = 0; // that of the most urgent Topic, if its last job was large
 
   /**
    * @param {import('../transport.js').Transport} transport
@@ -78,14 +80,18 @@ class Receiver {
    */
   async receive(count, free, ahead) {
     const { topics, waitMs } = ahead ? this.#rotation.turnAhead() : this.#rotation.nextTurn(Math.min(count, free));
+    const isFirst = topics.length === 1 && topics[0] === this.#firstTopic;
+    const width = isFirst ? Math.min(count, free, this.#largeBacklog, LARGE_AT_ONCE) : 1;
+    const asked = width > 1 ? Array(width).fill(this.#firstTopic) : topics;
+    this.#largeBacklog = 0;
     /** @type {Map<string, unknown>} */
     const errors = new Map();
     const ask = (/** @type {string} */ topic) =>
-      this.#ask(topic, waitMs, Math.floor(count / topics.length)).catch((error) => {
+      this.#ask(topic, width > 1 ? 0 : waitMs, Math.floor(count / asked.length)).catch((error) => {
         errors.set(topic, error);
         return NOTHING;
       });
-    const answers = await Promise.all(topics.map(ask));
+    const answers = await Promise.all(asked.map(ask));
     const deliveries = answers.flatMap((answer) => answer.deliveries);
     if (deliveries.length > 0 || errors.size === 0) {
       this.#silenceMs = SHORTEST_SILENCE_MS;
@@ -93,7 +99,7 @@ class Receiver {
     } else {
       await this.#pauseAfter(errors);
     }
-    const empty = topics.filter((_, index) => answers[index]?.deliveries.length === 0);
+    const empty = topics.filter((topic) => !deliveries.some((delivery) => delivery.topic === topic));
     this.#rotation.record(empty, deliveries.length > 0);
     const { supply } = answers.find((_, index) => topics[index] === this.#firstTopic) ?? NOTHING;
     return { deliveries, supply: this.#rotation.firstIsNext ? supply : { ...supply, backlog: 0 } };
@@ -124,8 +130,16 @@ class Receiver {
     }
     const deliveries = this.#transport.decoding(() => decode(topic, response));
     this.#workingTopics.add(topic);
-    return deliveries.length > 0 ? { deliveries, supply: decodeSupply(response) } : NOTHING;
+    if (deliveries.length === 0) return NOTHING;
+    const supply = decodeSupply(response);
+    if (topic === this.#firstTopic && !isBatch(response)) this.#largeBacklog = supply.backlog;
+    return { deliveries, supply };
   }
+}
+
+/** @param {Response} response */
+function isBatch({ headers }) {
+  return headers['content-type']?.startsWith('application/json') ?? false;
 }
 
 /**
@@ -144,7 +158,7 @@ function decodeSupply({ headers }) {
  */
 function decode(topic, response) {
   if (response.status === 204) return [];
-  if (!response.headers['content-type']?.startsWith('application/json')) return [decodeSingle(topic, response)];
+  if (!isBatch(response)) return [decodeSingle(topic, response)];
   /** @type {Record<string, any>[]} */
   const messages = JSON.parse(response.body.toString()).messages;
   return messages.map((message) => ({

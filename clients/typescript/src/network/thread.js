@@ -46,7 +46,8 @@ const OUTCOME_BACKLOG = 1000;
 
 const { endpoint, topics, channel, capacity, timeoutMs } = /** @type {Setup} */ (workerData);
 const port = /** @type {import('node:worker_threads').MessagePort} */ (parentPort);
-const report = (/** @type {Report} */ message) => port.postMessage(message);
+/** @type {(message: Report, transfer?: ArrayBuffer[]) => void} */
+const report = (message, transfer) => port.postMessage(message, transfer);
 const log = (/** @type {string} */ message) => report({ kind: 'log', message });
 
 const stopping = new AbortController();
@@ -73,11 +74,21 @@ async function receive(count, free, ahead) {
     const { deliveries, supply } = stopping.signal.aborted ? NOTHING : await receiver.receive(count, free, ahead);
     for (const delivery of deliveries) leases.hold(delivery, ahead);
     const claims = ahead ? giveBackLater(deliveries.map(({ receipt }) => receipt)) : undefined;
-    report({ kind: 'received', deliveries, supply, claims, at: sharedNow() });
+    report({ kind: 'received', deliveries, supply, claims, at: sharedNow() }, deliveries.flatMap(ownMemory));
   } catch (error) {
     if (!(error instanceof QueueError)) throw error;
     report({ kind: 'refused', message: error.message, status: error.status, code: error.code });
   }
+}
+
+/**
+ * A large body has its memory to itself, so it can move to the main thread without a copy. Small ones share Node's pool.
+ *
+ * @param {import('./receiver.js').Delivery} delivery
+ */
+function ownMemory({ body }) {
+  const isOwn = typeof body !== 'string' && body.length > Buffer.poolSize && body.length === body.buffer.byteLength;
+  return isOwn ? [/** @type {ArrayBuffer} */ (body.buffer)] : [];
 }
 
 /**
