@@ -1,9 +1,9 @@
 """Counts the instructions that the Broker and the proxy spend on each job, so that the machine's noise decides nothing.
 
-The servers run under Callgrind, which counts user space only. The workers' loads are those of backlog.py. The others publish jobs
-of 1 KiB through the proxy to a Topic with a home, singly or 32 at a time, and with or without the libraries' request IDs.
-With --baseline, no count may be more than 3 % higher than that of the programs in that folder. The profiles stay in
-build/bench/instructions, for callgrind_annotate.
+The servers run under Callgrind, which counts user space only. Workers drain a backlog as in backlog.py. The other loads
+publish jobs of 1 KiB through the proxy, singly or 32 at a time, and with or without the libraries' request IDs. With --home, the
+Topic has a home. With --baseline, no count may be more than 3 % higher than that of the programs in that folder. The profiles
+stay in build/bench/instructions, for callgrind_annotate.
 """
 import argparse, contextlib, http.client, re, shlex, shutil, struct, subprocess, sys, uuid
 from collections.abc import Iterator
@@ -17,18 +17,18 @@ from tests.support.waiting import need
 
 FOLDER = run.OUT / "instructions"
 MORE_AT_MOST = 1.03
-SHARE_OF_JOBS = 0.1  # Callgrind is about fifty times slower.
 HOME = '[[topics]]\nname = "t"\nhome = 1\n'
 
 
 class Publishes(NamedTuple):
     batch: int
     request_ids: bool
-    requests: int = 1500
+    requests: int = 1000
 
 
 LOADS: dict[str, backlog.Load | Publishes] = {
-    **{name: load for name, load in backlog.LOADS.items() if not load.https},
+    "single-broker": backlog.Load(False, 0, 64, 4000), "single-proxy": backlog.Load(True, 0, 64, 4000),
+    "batch-broker": backlog.Load(False, 100, 2, 20_000), "batch-proxy": backlog.Load(True, 100, 2, 20_000),  # More would time out.
     "publish-1": Publishes(1, False), "publish-1-ids": Publishes(1, True),
     "publish-32": Publishes(32, False), "publish-32-ids": Publishes(32, True)}
 
@@ -70,19 +70,19 @@ def publish(server: Server, load: Publishes) -> None:
             need((response := connection.getresponse()).read() and response.status == 200, "a publish was refused")
 
 
-def count(programs: Path, load: backlog.Load | Publishes, folder: Path) -> Figures:
-    publishes = isinstance(load, Publishes)
-    with backlog.one_broker(under_callgrind(programs, folder), HOME if publishes else "") as cluster:
+def count(programs: Path, load: backlog.Load | Publishes, folder: Path, home: bool) -> Figures:
+    with backlog.one_broker(under_callgrind(programs, folder), HOME if home else "") as cluster:
         servers: dict[str, Server] = {"Broker": cluster.brokers[0]}
         if isinstance(load, Publishes) or load.proxied:
             servers["proxy"] = cluster.complete().proxy
         if isinstance(load, Publishes):
+            publish(cluster.proxy, load._replace(requests=10))  # The first ones set up OpenSSL and the Topic's files.
             with counting(servers, folder, load.requests * load.batch) as figures:
                 publish(cluster.proxy, load)
         else:
-            backlog.fill(cluster.brokers[0], jobs := round(load.jobs * SHARE_OF_JOBS))
-            with counting(servers, folder, jobs) as figures:
-                backlog.drain(servers, load, jobs)
+            backlog.fill(cluster.brokers[0], load.jobs)
+            with counting(servers, folder, load.jobs) as figures:
+                backlog.drain(servers, load, load.jobs)
     return figures
 
 
@@ -91,6 +91,7 @@ def main() -> int:
     parser.add_argument("cases", nargs="*", metavar="CASE", help=", ".join(LOADS))
     parser.add_argument("--programs", type=lambda path: Path(path).absolute(), default=run.ROOT / "build/release/bin")
     parser.add_argument("--baseline", type=lambda path: Path(path).absolute(), help="a folder of programs to compare them with")
+    parser.add_argument("--home", action="store_true", help="give the Topic a home")
     options, met = parser.parse_intermixed_args(), True
     if unknown := set(options.cases) - set(LOADS):
         parser.error(f"there is no case {min(unknown)}; the cases are {', '.join(LOADS)}")
@@ -99,9 +100,9 @@ def main() -> int:
     host.end_on_signals()
     run.build_programs([("pull_load", ["-lssl", "-lcrypto"])])
     for name in options.cases or LOADS:
-        show(name, ours := count(options.programs, LOADS[name], FOLDER / name))
+        show(name, ours := count(options.programs, LOADS[name], FOLDER / name, options.home))
         if options.baseline:
-            show(f"{name}, baseline", theirs := count(options.baseline, LOADS[name], FOLDER / f"{name}-baseline"))
+            show(f"{name}, baseline", theirs := count(options.baseline, LOADS[name], FOLDER / f"{name}-baseline", options.home))
             print(goal := Goal(f"{name}, of the baseline", sum(ours.values()) / sum(theirs.values()), MORE_AT_MOST), flush=True)
             met &= goal.met
     return 0 if met else MISSED
