@@ -43,19 +43,22 @@ std::vector<std::string> late_owners(const Resource& resource, const Seen& seen)
 
 Step next_step(const Resource& resource, const Seen& seen, std::uint64_t fences) {
   const Operation& operation = *resource.operation;
-  const auto is_done = [&](const std::string& owner) { return contains(operation.done, owner); };
-  const auto next = std::ranges::find_if_not(resource.owners, is_done);
-  if (next == resource.owners.end()) return {.what = Step::What::finish};
+  const SeenBroker* next = nullptr;
+  const std::string* left = nullptr;
   for (const std::string& owner : resource.owners) {
-    if (is_done(owner)) continue;
+    if (contains(operation.done, owner)) continue;
     const SeenBroker* broker = seen.broker(owner);
-    if (broker == nullptr)
-      return {.what = Step::What::fail,
-              .text = fmt::format("E_OWNER_LEFT: the Broker {} has left the cluster; try again to go on without it", owner)};
-    if (!broker->trouble.empty()) return wait_for(fmt::format("waits: the Broker {} {}", owner, broker->trouble));
+    if (broker == nullptr && left == nullptr) left = &owner;
+    if (broker != nullptr && !broker->trouble.empty())
+      return wait_for(fmt::format("waits: the Broker {} {}", owner, broker->trouble));
+    if (next == nullptr) next = broker;
   }
+  if (next == nullptr && left == nullptr) return {.what = Step::What::finish};
+  if (next == nullptr)  // I3
+    return {.what = Step::What::fail,
+            .text = fmt::format("E_OWNER_LEFT: the Broker {} has left the cluster; try again to go on without it", *left)};
   if ((operation.act == Act::create || operation.act == Act::remove) && seen.fences != fences) return wait_for({});
-  return {.what = Step::What::ask, .broker = seen.broker(*next)};
+  return {.what = Step::What::ask, .broker = next};
 }
 
 std::string manage_body(const Resource& resource, const SeenBroker& broker, std::uint64_t registry_revision) {

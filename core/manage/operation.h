@@ -2,6 +2,8 @@
 //
 //  I1 A Broker that is recorded as done is never asked again.
 //  I2 Nothing is made or deleted before every Broker knows which names are fenced.
+//  I3 An owner that has left fails an operation only when all others are done. One of them may have begun it, and that Broker
+//     blocks the Topic until it is asked again.
 #pragma once
 
 #include <cstdint>

@@ -241,9 +241,10 @@ TEST_F(Decisions, AnOperationReachesAnOwnerThatAppearsWhileItRuns) {
 
 TEST_F(Decisions, AnOwnerThatLeftTheClusterIsReportedAndARetryGoesOnWithoutIt) {
   seen.brokers = {broker("a", 1, 1)};
-  Resource resource = configured({"a"});
-  resource.owners = {"a", "b"};
-  const Step step = next_step(resource, seen, 0);
+  Resource resource = configured({});
+  resource.owners = {"b", "a"};
+  EXPECT_EQ(next_step(resource, seen, 0).broker, seen.broker("a")) << "it may have begun the operation";
+  const Step step = next_step(with_done(resource, "a", 2), seen, 0);
   ASSERT_EQ(step.what, Step::What::fail);
   EXPECT_TRUE(step.text.starts_with("E_OWNER_LEFT: the Broker b"));
   has(with_failure(resource, step.text, 2));
