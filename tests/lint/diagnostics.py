@@ -2,7 +2,7 @@
 
     scripts/check --fix    regenerates the tables, and without --fix they are only compared
 
-The texts are in core/diagnosis/findings.toml and core/log_events.toml. The names are read from the sources, without a build.
+The texts are in core/findings.toml and core/log_events.toml. The names are read from the sources, without a build.
 """
 import collections
 import re
@@ -18,7 +18,7 @@ from tests.support.report import Report
 type Files = Mapping[str, str]  # the text of each file, by its path
 type Entry = Mapping[str, Any]  # one row of a table
 
-FINDINGS, ALERTS_PAGE = "core/diagnosis/findings.toml", "docs/reference/alerts.md"
+FINDINGS, ALERTS_PAGE = "core/findings.toml", "docs/reference/alerts.md"
 EVENTS, LOGS_PAGE = "core/log_events.toml", "docs/reference/logs.md"
 RULES, KODO_PAGE = "helm/rustqueue/templates/_alerts.tpl", "docs/operations/kodo.md"
 
