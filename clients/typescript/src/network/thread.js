@@ -47,7 +47,7 @@ const OUTCOME_BACKLOG = 1000;
 const { endpoint, topics, channel, capacity, timeoutMs } = /** @type {Setup} */ (workerData);
 const port = /** @type {import('node:worker_threads').MessagePort} */ (parentPort);
 /** @type {(message: Report, transfer?: ArrayBuffer[]) => void} */
-const report = (message, transfer) => port.postMessage(message, transfer);
+const report = (message, transfer = []) => port.postMessage(message, transfer);
 const log = (/** @type {string} */ message) => report({ kind: 'log', message });
 
 const stopping = new AbortController();
