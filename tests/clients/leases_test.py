@@ -110,7 +110,8 @@ def test_rule_6_jobs_whose_ttl_ends_do_not_harm_the_others_of_an_overloaded_topi
     worker.wait_for("done", name="afterwards")
     assert set(worker.count("start").values()) == {1} and len(worker.events("done")) > 50
     # On a busy disk the Broker can miss the proxy's one-second limit for a receive. That has nothing to do with a TTL.
-    warnings = re.sub(r"HTTP 503 E_UNAVAILABLE \(no response from \S+ timed out\) \(retrying\)", "", worker.warnings())
+    missed = r"HTTP 503 E_UNAVAILABLE \((no response from \S+ timed out|no Broker has answered)\) \(retrying\)"
+    warnings = re.sub(missed, "", worker.warnings())
     assert "retrying" not in warnings and "unknown" not in warnings
 
 
