@@ -14,7 +14,7 @@ SHARED = {
     "suite": (*(stage.name for stage in stages.SUITE), "as-nsqd", "screenshots", "workflows"),
     "long": ("kubernetes", "ui-long", "compat-long", "cluster-load", "library-install", "dashboard", "bench", "release", "plants-all"),
     "load": ("soak", "sick-broker", "volume-long", "applications-long", "oncall-scale", "migration-scale", "pull-long",
-             "https-storm"),
+             "https-storm", "unique-ids-full"),
     "releases": ("gaps-full", "channel-cuts", "producers", "upgrade", "library-trials"),
     "simulator": ("sim-long", "hashes"),
     "assets": ("install", "package", "harmless"),

@@ -178,6 +178,8 @@ GATE = (
           prepare="build release rustqueued", needs="go"),
     Stage("oncall-scale", Load.WAITS, pytest(f"tests/oncall/{{scale,limits,millions,secured_workers,cancelled}}_test.py {RELEASE}"),
           prepare="build release rustqueued rustqueue-discovery rustqueue-proxy rustqueuectl"),
+    Stage("unique-ids-full", Load.WAITS, pytest(f"tests/cluster/unique_ids_test.py -m gate {RELEASE}"),
+          prepare="build release rustqueued rustqueue-discovery rustqueue-proxy", needs="volumes"),
     Stage("upgrade", Load.WAITS, ("scripts/upgrade", *pytest(f"tests/upgrade/ctl_output_test.py {OLDER}",
                                                              f"tests/cluster/sick_broker_test.py {OLDER}",
                                                              f"tests/cluster/homes_test.py -m gate {OLDER}",
