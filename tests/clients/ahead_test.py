@@ -179,7 +179,14 @@ def test_rule_1_large_jobs_arrive_three_at_a_time_but_only_for_free_slots(start,
     rig = start()
     large = numbered("large", 9)
     rig.put(*(name.ljust((1 << 20) + 1) for name in large))
-    rig.relay.fault = lambda request: time.sleep(0.2) if request.verb == "receive" else None
+    gather = rig.relay.gathering("receive", most)
+
+    def overlap(request):
+        if request.verb == "receive":
+            if request.query["wait"] == "0":
+                gather(request)
+            time.sleep(0.2)  # One receive too many would arrive meanwhile.
+    rig.relay.fault = overlap
     worker = rig.worker(concurrency=concurrency)
     done = worker.wait_for("done", len(large))
     assert {event["name"]: event["attempts"] for event in done} == once_each(large)

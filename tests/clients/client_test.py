@@ -311,7 +311,7 @@ def test_rule_13_a_missing_topic_is_named_once(start, workspace):
     worker.wait_for_warning('the Topic "jbos" does not exist')
     asked = len(rig.relay.requests("receive"))
     until("it asks twice more", lambda: len(rig.relay.requests("receive")) > asked + 2)
-    assert worker.warnings().count("jbos") == 1
+    assert worker.unexplained_warnings().count("jbos") == 1
     workspace.file("topics.toml", "topics = []\n")
     until("the Broker takes the Topic", lambda: rig.broker.post("/v1/receive?topic=jbos&channel=workers&wait=0", want=204) and rig.broker.topic("jbos"))
     rig.put("found", topic="jbos")
@@ -366,16 +366,17 @@ def test_rule_13_a_warning_returns_after_a_minute(start, workspace):
     assert time.monotonic() - rig.relay.log[0].began >= 60
 
 
-def start_with_https(start, workspace):
+def start_with_https(start, workspace, **options):
     """The rig, and the settings that lead a client to its proxy's HTTPS port."""
     subprocess.run([ROOT / "scripts/dev-certs", workspace.folder], check=True, capture_output=True)
     certificate, key, ca_file = (str(workspace.folder / name) for name in ("node-1.pem", "node-1.key", "ca.pem"))
-    rig = start(brokers=2, config={"security.tls": {"certificate_file": certificate, "private_key_file": key}})
+    rig = start(brokers=2, config={"security.tls": {"certificate_file": certificate, "private_key_file": key}}, **options)
     return rig, {"url": "https://" + rig.add_https_proxy(certificate, key, ca_file).address, "ca_file": ca_file}
 
 
 def test_a_producer_and_a_worker_use_the_proxys_https_port(start, workspace):
-    rig, https = start_with_https(start, workspace)
+    # With few deliveries, nothing is received ahead. Such a job can go back, and would then count twice.
+    rig, https = start_with_https(start, workspace, deliveries=4)
     rig.producer(**https).value("publish_many", bodies=[b"secret-%d" % number for number in range(50)])
     rig.worker(**https).wait_for("done")
     rig.wait_until_empty()

@@ -1,5 +1,5 @@
 """Starts the programs of drivers/, and reads what they print."""
-import base64, collections, functools, json, subprocess, sys
+import base64, collections, functools, json, re, subprocess, sys
 
 from tests.compat import build
 from tests.support import ROOT
@@ -12,6 +12,8 @@ HANDLER_KINDS = (*CLIENT_KINDS, "python-async")
 UNAWAITED = ("typescript", "python-asyncio")  # Elsewhere, calls that run at once have no order.
 DRIVERS = ROOT / "tests/clients/drivers"
 ENVIRONMENT = {"PYTHONPATH": str(ROOT / "clients/python"), "RUSTQUEUE_URL": "", "RUSTQUEUE_TOKEN": "", "RUSTQUEUE_CA_FILE": ""}
+MISSED_RECEIVE = re.compile(
+    r"receive failed .*HTTP 503 E_UNAVAILABLE \((no response from \S+ timed out|no Broker has answered)\) \(retrying\)")
 
 
 @build.one_at_a_time
@@ -48,6 +50,10 @@ class Driver(Program):
 
     def warnings(self):
         return "\n".join(line for line in self.output().splitlines() if not line.startswith('{"'))
+
+    def unexplained_warnings(self):
+        """On a busy machine, a Broker can miss the proxy's one-second limit for a receive. A worker is right to warn of that."""
+        return "\n".join(line for line in self.warnings().splitlines() if not MISSED_RECEIVE.search(line))
 
     def wait_for_warning(self, text):
         self.wait_until(f"warns of {text!r}", lambda: text in self.warnings())

@@ -99,7 +99,8 @@ def test_rule_22_a_resend_does_not_retry_a_job_that_has_failed_again(start: Star
         return None
     rig.relay.fault = lose_the_first_response
     change(producer, "retry", id)
-    assert len(rig.relay.requests("retry")) == 2 and worker.count("start") == {"job": 2} and rig.total("depth") == 0
+    rig.wait_until_empty()
+    assert len(rig.relay.requests("retry")) == 2 and worker.count("start") == {"job": 2}
     [job] = page(producer)["jobs"]
     assert (job["id"], job["key"]) == (id, "customer-7") and job["dead_letter_id"] != first
 
@@ -107,13 +108,13 @@ def test_rule_22_a_resend_does_not_retry_a_job_that_has_failed_again(start: Star
 def test_rule_22_a_list_says_when_a_broker_is_missing_and_catches_up_later(start: Start) -> None:
     rig = start(3)
     jobs = fail(rig, *numbered("job", 12))
-    producer = rig.producer(patience=2)
+    producer, impatient = rig.producer(), rig.producer(patience=2)
     ids = {job["body"]: job["id"] for job in page(producer)["jobs"]}
     rig.broker.kill()
     first = page(producer, limit=3)
     assert (first["partial"], first["total"], len(first["missing"]), len(first["jobs"])) == (True, 8, 1, 3)
     until("discovery has dropped it", lambda: "not listed by discovery" in page(producer)["missing"][0])
-    assert producer.call("typed_retry", channel="workers", value=[ids["job-0"]])["status"] == 503
+    assert impatient.call("typed_retry", channel="workers", value=[ids["job-0"]])["status"] == 503
     assert change(producer, "discard", first["jobs"][0]["id"]) == 1
 
     rig.broker.start().wait_ready()

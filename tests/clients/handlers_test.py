@@ -31,7 +31,7 @@ def test_rule_1_a_worker_takes_only_the_jobs_that_it_can_start(start):
     assert receives[0].query["max"] == "4" and {each.query["wait"] for each in receives} == {"1000"}
     assert all(earlier.ended <= following.began for earlier, following in itertools.pairwise(receives))
     assert socket.gethostname() in receives[0].headers["User-Agent"]
-    assert worker.warnings() == ""
+    assert worker.unexplained_warnings() == ""
 
 
 def test_rule_1_jobs_that_finish_together_share_a_request(start):
@@ -74,6 +74,8 @@ def test_rule_2_an_empty_topic_is_skipped_for_a_moment_and_an_idle_worker_waits_
 def test_rule_2_an_idle_worker_asks_many_topics_at_once(start):
     topics = numbered("topic", 100)
     rig = start(topics=topics)
+    gather = rig.relay.gathering("receive", 4)
+    rig.relay.fault = lambda request: gather(request) if request.query["topic"] in topics[50:60] else None
     worker = rig.worker(topics=topics)
     rig.put("last", topic=topics[-1])
     worker.wait_for("done")

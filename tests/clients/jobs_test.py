@@ -73,7 +73,7 @@ def test_rule_3_a_snooze_uses_no_attempt(start):
     rig.release()
     worker.wait_for("done")
     assert {each["attempts"] for each in worker.events("start")} == {1} and second["time"] - first["time"] >= 0.19
-    assert not worker.events("error") and worker.warnings() == ""
+    assert not worker.events("error") and worker.unexplained_warnings() == ""
 
 
 def test_rule_3_an_error_says_why_and_leaks_nothing(start, language):

@@ -1,5 +1,5 @@
 """What the libraries do to keep a key's jobs in order, and to pause a key."""
-import base64, json, time
+import base64, json, threading, time
 
 import pytest
 
@@ -32,13 +32,23 @@ def stored_names(rig):
 
 @pytest.mark.parametrize(("job", "attempts"), [("first once throttled 2", 2), ("first backoff 2", 1)])
 def test_rule_3_a_handler_can_pause_its_key(limited, job, attempts):
+    """The other key's job is already there, so the worker gets it as soon as the pause has begun."""
     rig = limited(5)
-    worker = rig.worker()
+
+    def wait_for_the_pause():
+        until("it is requeued", lambda: any(each.status == 200 for each in rig.relay.requests("requeue")))
+
+    def take_turns(request):
+        if request.verb == "requeue":
+            rig.release()
+        elif any(each.status == 200 for each in rig.relay.requests("receive")):
+            wait_for_the_pause()
+    rig.relay.fault = take_turns
     put(rig, "a", job)
-    until("it is requeued", lambda: rig.total("deferred_count") == 1)
-    rig.release()
-    put(rig, "a", "second")
     put(rig, "b", "other")
+    worker = rig.worker(concurrency=1)
+    wait_for_the_pause()
+    put(rig, "a", "second")
     rig.wait_until_empty()
     first, again = worker.events("start", "first")
     assert worker.events("start", "second")[0]["time"] >= first["time"] + 2 and again["attempts"] == attempts
@@ -51,6 +61,8 @@ def test_rule_3_a_broker_that_refuses_the_pause_still_gets_the_retry(limited):
     worker = rig.worker()
     put(rig, "a", "first once throttled 0.1")
     worker.wait_for("done")
+    # The job can run again before the relay has the response to its requeue.
+    until("the relay has the responses", lambda: all(each.status for each in rig.relay.requests("requeue")))
     assert [each.status for each in rig.relay.requests("requeue")] == [400, 200]
 
 
@@ -61,13 +73,14 @@ def test_rule_6_a_job_whose_lease_has_run_out_never_starts(limited):
     worker = rig.worker()
     put(rig, "other", "retried once retry 0.01")
     worker.wait_for("done")
+    until("it reports", lambda: rig.relay.requests("finish"))
     rig.relay.fault = lambda request: CUT if request.verb != "receive" else None
     put(rig, "a", "old", "new")
     until("the worker has the job", lambda: rig.total("in_flight_count") + rig.total("timeout_count") >= 2)
     rig.relay.fault = lambda request: CUT
     ran = []
     while "new" not in ran:
-        for job in json.loads(rig.broker.post("/v1/receive" + NAMES + "&max=2&wait=20000")[1])["messages"]:
+        for job in json.loads(rig.broker.post("/v1/receive" + NAMES + "&max=2&wait=20000&lease=60000")[1])["messages"]:
             ran.append(job["body"])
             rig.broker.post(f"/v1/finish{NAMES}&receipt={job['receipt']}")
     until("it gives the job back", lambda: "false" in [each.query.get("attempt") for each in rig.relay.requests("requeue")], 20)
@@ -76,8 +89,14 @@ def test_rule_6_a_job_whose_lease_has_run_out_never_starts(limited):
 
 def test_rule_6_a_job_that_has_waited_through_its_brokers_crash_never_starts(limited):
     """As above, but the lease would still have most of its minute."""
-    rig = limited(1)
-    rig.relay.fault = lambda request: CUT if request.verb == "finish" else None
+    rig, crashed = limited(1), threading.Event()
+
+    def cut_after_the_crash(request):
+        """Earlier failures would lengthen the worker's pauses, and its next try could then come after its wait."""
+        if request.verb == "finish":
+            crashed.wait(60)
+            return CUT
+    rig.relay.fault = cut_after_the_crash
     worker = rig.worker()
     put(rig, "other", "retried once retry 0.01")
     worker.wait_for("done")
@@ -85,6 +104,7 @@ def test_rule_6_a_job_that_has_waited_through_its_brokers_crash_never_starts(lim
     put(rig, "a", "old", "new")
     until("the worker has the job", lambda: sum(each.status == 200 for each in rig.relay.requests("receive")) == 3)
     rig.broker.kill()
+    crashed.set()
     until("it gives the job back", lambda: "false" in [each.query.get("attempt") for each in rig.relay.requests("requeue")], 20)
     assert not worker.events("start", "old")
 

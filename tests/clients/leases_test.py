@@ -1,5 +1,5 @@
 """How a worker keeps its jobs through long handlers, shutdowns and outages."""
-import re, signal, threading, time, urllib.parse
+import itertools, re, signal, threading, time, urllib.parse
 
 import pytest
 
@@ -11,6 +11,11 @@ from tests.support.waiting import until
 pytestmark = pytest.mark.side_by_side(9)
 
 LEASE = {"message_timeout_ms": 4500}
+
+
+def first_delivery(rig):
+    """A time before the worker had any job. Lower bounds count from here, because the relay may notice a request late."""
+    return next(each.ended for each in rig.relay.requests("receive") if each.status == 200)
 
 
 @pytest.mark.parametrize("language", HANDLER_KINDS)
@@ -26,7 +31,7 @@ def test_rule_5_leases_are_renewed_while_a_handler_blocks(start):
     assert worker.count("start") == once_each(jobs) and rig.total("timeout_count") == 0
     id = worker.events("start", "blocks")[0]["id"]
     renewals = [each for each in rig.relay.requests("extend") if any(receipt.startswith(id) for receipt in each.receipts)]
-    assert 3 <= len(renewals) <= 1 + (renewals[-1].began - renewals[0].began) / 1.1
+    assert 3 <= len(renewals) <= (renewals[-1].began - first_delivery(rig)) / 1.2
 
 
 def test_rule_5_a_lease_is_renewed_until_its_outcome_is_acknowledged(start):
@@ -106,12 +111,17 @@ def test_rule_6_jobs_whose_ttl_ends_do_not_harm_the_others_of_an_overloaded_topi
         rig.put(*numbered(f"job-{second}", 80, "sleep 0.05 " + "x" * 20_000))
         time.sleep(0.1)
     rig.wait_until_empty()
-    rig.put("afterwards")
-    worker.wait_for("done", name="afterwards")
+    numbers = itertools.count()
+
+    def runs_a_new_job():
+        """That job has a TTL too, and the worker may still be pausing after a missed receive."""
+        [name] = rig.put(f"afterwards-{next(numbers)}")
+        rig.wait_until_empty()
+        return worker.events("done", name)
+    until("the worker goes on", runs_a_new_job, 10)
     assert set(worker.count("start").values()) == {1} and len(worker.events("done")) > 50
-    # On a busy disk the Broker can miss the proxy's one-second limit for a receive. That has nothing to do with a TTL.
-    missed = r"HTTP 503 E_UNAVAILABLE \((no response from \S+ timed out|no Broker has answered)\) \(retrying\)"
-    warnings = re.sub(missed, "", worker.warnings())
+    # A short lease must leave its request a whole second. A Broker on a busy disk can miss even that.
+    warnings = re.sub(r".*(finish|extend|requeue) failed .*\(timed out after (1s|1000 ms)\).*", "", worker.unexplained_warnings())
     assert "retrying" not in warnings and "unknown" not in warnings
 
 
@@ -144,7 +154,7 @@ def test_rule_8_a_shutdown_lets_short_jobs_finish_and_gives_the_others_back(star
 
 @pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGINT], ids=["SIGTERM", "SIGINT"])
 def test_rule_8_the_open_receive_completes_and_its_job_runs(start, number):
-    rig, held, proceed = start(), threading.Event(), threading.Event()
+    rig, held, proceed = start(proxy=False), threading.Event(), threading.Event()
 
     def hold(request):
         if request.verb == "receive":
@@ -155,6 +165,7 @@ def test_rule_8_the_open_receive_completes_and_its_job_runs(start, number):
     worker.wait_until("receives", held.is_set)
     worker.process.send_signal(number)
     rig.put("last sleep 0.5")
+    worker.wait_until("has taken the signal", lambda: re.search(r"^ShdPnd:\s+0+$", worker.proc("status"), re.MULTILINE))
     time.sleep(1)
     proceed.set()
     assert worker.wait() == 0
@@ -186,7 +197,7 @@ def test_rule_9_work_resumes_after_an_outage_that_outlasts_the_leases(start):
     assert not worker.events("cancelled"), "a failed renewal must not cancel a handler"
     tries = [each for each in rig.relay.requests("receive") if each.began > began]
     assert 3 <= len(tries) <= 10 + (time.monotonic() - began) / 2.5
-    assert worker.warnings().count("receive failed") == 1
+    assert worker.unexplained_warnings().count("receive failed") == 1
 
     rig.relay.heal()
     jobs += rig.put("after")
@@ -206,14 +217,16 @@ def test_rule_9_a_lost_response_is_no_reason_to_warn_of_a_repeat(start):
     assert worker.count("done") == {"quick": 1} and "lost its lease" not in worker.warnings()
 
 
-@pytest.mark.parametrize("deliveries, least, most", [(4, 1051, 1150), (15, 500, 1250)], ids=["plain", "ahead"])
-def test_rule_9_a_full_queue_of_outcomes_pauses_receives_and_drops_nothing(start, deliveries, least, most):
-    """A worker that receives ahead may hold 100 more jobs. It may also give them back, and those outcomes fill the queue too."""
+@pytest.mark.parametrize("deliveries, most", [(4, 1150), (15, 1275)], ids=["plain", "ahead"])
+def test_rule_9_a_full_queue_of_outcomes_pauses_receives_and_drops_nothing(start, deliveries, most):
+    """A worker may ask for 100 jobs ahead while 75 still wait. It may also give them back, which fills the queue too."""
     rig = start(deliveries=deliveries, message_timeout_ms=300_000)
     rig.relay.fault = lambda request: 503 if request.verb == "finish" else None
     jobs = rig.put(*numbered("job", 1500))
     worker = rig.worker(concurrency=50)
-    worker.wait_for("done", least)
+    worker.wait_until("has filled its queue", lambda: rig.total("in_flight_count") > 1050)
+    if deliveries == 4:
+        worker.wait_for("done", 1051)
     time.sleep(2)
     assert len(worker.events("done")) <= most
     rig.relay.heal()
@@ -227,7 +240,8 @@ def test_rule_9_outcomes_get_through_a_firewall_that_limits_the_query(start):
     jobs = rig.put(*numbered("job", 100))
     worker = rig.worker(size=100)
     rig.wait_until_empty()
-    assert worker.count("start") == once_each(jobs) and rig.relay.requests("finish")[0].status == 403
+    # The first request can leave with only a few of the batch's outcomes.
+    assert worker.count("start") == once_each(jobs) and 403 in [each.status for each in rig.relay.requests("finish")]
 
 
 def test_rule_9_a_silent_broker_delays_no_other(start):
@@ -249,9 +263,12 @@ def test_rule_11_a_silent_receive_is_retried_with_twice_the_patience(start):
     rig = start()
     rig.relay.mistreat("receive", HANG, HANG)
     rig.put("patient")
+    began = time.monotonic()  # The relay may notice a request late, so the lower bounds count from here.
     rig.worker().wait_for("done")
     first, second, third, *_ = rig.relay.requests("receive")
-    assert 10 <= first.ended - first.began < 20 <= second.ended - second.began < 40
+    until("the relay has seen both end", lambda: first.ended and second.ended)
+    assert first.ended - began >= 11 and second.ended - began >= 11 + 21
+    assert first.ended - first.began < min(20, second.ended - second.began) and second.ended - second.began < 40
     assert len({first.connection, second.connection, third.connection}) == 3
 
 
@@ -263,5 +280,7 @@ def test_rule_11_a_silent_finish_is_retried_on_a_new_connection(start, lease_ms,
     worker = rig.worker()
     rig.wait_until_empty()
     first, second = rig.relay.requests("finish")
-    assert seconds - 1 <= first.ended - first.began < 2 * seconds and first.connection != second.connection
+    until("the relay has seen the first end", lambda: first.ended)
+    assert first.ended - first_delivery(rig) >= seconds - 0.1 and first.ended - first.began < 2 * seconds
+    assert first.connection != second.connection
     assert worker.count("start") == {"quick": 1}

@@ -51,6 +51,16 @@ class Relay:
         left = list(faults)
         self.fault = lambda request: left.pop(0) if request.verb == verb and left else None
 
+    def gathering(self, verb, count):
+        """A fault that holds each request for up to 3 s, until that many with this verb have been open at once."""
+        gathered = threading.Event()
+
+        def hold(request):
+            if sum(not each.ended for each in self.requests(verb)) >= count:
+                gathered.set()
+            gathered.wait(3)
+        return hold
+
     def heal(self):
         self.fault = lambda request: None
 

@@ -65,7 +65,14 @@ def test_rule_15_a_caller_who_gives_up_stays_only_in_a_request_that_may_be_store
     producer = rig.producer()
     producer.send("cancel_every_other", bodies=[name.encode() for name in numbered("job", 20)])
     producer.wait_for("cancelled")
-    rig.relay.heal()
+    late = set()
+
+    def refuse_a_late_try(request):
+        """One try of each request may have been on its way when the callers gave up."""
+        if first == 429 and re.search(rb"job-1?[13579](?!\d)", request.body) and request_id(request) not in late:
+            late.add(request_id(request))
+            return 429
+    rig.relay.fault = refuse_a_late_try
     ids = producer.wait_for("result")[0]["value"]
     stored = rig.waiting()
     assert [stored[id] for id in ids] == numbered("job", 20)[::2]

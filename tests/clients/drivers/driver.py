@@ -95,9 +95,11 @@ def conclude(job, action, argument):
     elif action == "crash":
         raise KeyboardInterrupt("the job crashed")
     elif action == "fork":
-        child = multiprocessing.get_context("fork").Process(target=time.sleep, args=[600])
+        context = multiprocessing.get_context("fork")
+        running = context.Event()
+        child = context.Process(target=lambda: (running.set(), time.sleep(600)))
         child.start()
-        time.sleep(0.2)
+        running.wait()  # Python forgets a signal that arrives before the child has run.
         child.terminate()
         child.join()
     elif action == "die":
