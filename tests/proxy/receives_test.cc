@@ -101,6 +101,20 @@ TEST_F(Receiving, TheOnlyBrokerGetsMoreTimeUntilItsMessageArrives) {
   EXPECT_EQ(receive().status, 200);
 }
 
+TEST_F(Receiving, ASlowBrokerKeepsItsTimeWhileItIsOffTheList) {
+  begin_with({Mood::backlog, Mood::empty});
+  servers[0]->late_ns = [this] { return servers[0]->heads.back().starts_with("POST ") ? 3 * kSecond : 0; };
+  sim::HttpReply reply;
+  for (int i = 0; i < 3 && reply.status != 200; ++i) {
+    front().set({brokers[1]}, {brokers[1]});
+    EXPECT_EQ(receive().status, 204);
+    world.run_for(Line::kRestAfterTimeoutNs);
+    front().set(brokers, brokers);
+    reply = receive();
+  }
+  EXPECT_EQ(reply.status, 200);
+}
+
 TEST_F(Receiving, OneOfManyReceivesCreatesAMissingTopicOnOneBroker) {
   begin_with({Mood::no_topic, Mood::no_topic});
   servers[0]->late_ns = [] { return 100 * kMillisecond; };

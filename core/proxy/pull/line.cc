@@ -10,12 +10,30 @@
 #include "core/wire/error_body.h"
 
 namespace rq::proxy {
+namespace {
 
+constexpr std::size_t kSlowUnlistedMax = 16;
+
+bool is_unused(const Line::Broker& broker) {
+  return !broker.listed && broker.watch == http::CallId::none && !broker.poll && broker.in_flight == 0;
+}
+
+}  // namespace
+
+// A slow read can get its Broker off the list as stalled. If it came back with the shortest limit, that read would time out
+// again, and so on forever. So the limit outlasts the absence.
 void Line::set_brokers(std::span<const std::string> addresses) {
   for (Broker& each : brokers_) each.listed = std::ranges::binary_search(addresses, each.address);
-  std::erase_if(brokers_, [](const Broker& each) {
-    return !each.listed && each.watch == http::CallId::none && !each.poll && each.in_flight == 0;
-  });
+  std::vector<Broker> kept;
+  std::size_t slow = 0;
+  for (Broker& each : brokers_) {
+    if (!is_unused(each)) {
+      kept.push_back(std::move(each));
+    } else if (each.head_ns > kHeadNsMin && ++slow <= kSlowUnlistedMax) {
+      kept.push_back({.address = std::move(each.address), .listed = false, .head_ns = each.head_ns});
+    }
+  }
+  brokers_ = std::move(kept);
   for (const std::string& address : addresses) {
     const auto at = std::ranges::lower_bound(brokers_, address, {}, &Broker::address);
     if (at == brokers_.end() || at->address != address) brokers_.insert(at, Broker{address});
