@@ -157,6 +157,21 @@ TEST(DeliveryBudget, ALeaseThatEndsBeforeTheBodyIsReadUsesNoAttempt) {
   EXPECT_EQ(w.shard().deliveries[1].attempts, 1);
 }
 
+TEST(DeliveryBudget, ABodyThatTakesLongerToReadThanItsLeaseArrivesWithAWholeLease) {
+  EngineWorld w(71, uncached(1 << 20, 1 << 19));
+  fill(w, "t", 1, 1'000);
+  const ConsumerId consumer = w.subscribe("t", "c", 0, {.message_timeout_ms = 1'000});
+  w.world.run_for(kSecond);
+  w.disk.faults.latency_ns_min = w.disk.faults.latency_ns_max = 2'500 * kMillisecond;
+  w.engine().set_ready(consumer, 1);
+  w.process->poke();
+  ASSERT_TRUE(w.wait_deliveries(1));
+  EXPECT_EQ(w.shard().deliveries[0].attempts, 1);
+  EXPECT_EQ(w.engine().metrics().payload_reads, 1u);
+  w.world.run_for(900 * kMillisecond);
+  EXPECT_EQ(w.engine().metrics().timed_out_messages, 0u);
+}
+
 TEST(DeliveryBudget, AFullReadQueueGivesNothingNowAndEverythingLater) {
   EngineOptions options = uncached(1 << 20, 1 << 19);
   options.payload_read_queue = 1;

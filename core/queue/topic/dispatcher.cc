@@ -27,6 +27,20 @@ void remove_turn(ChannelLane& lane, const Consumer& consumer) {
   lane.consumers.erase(found);
   if (consumer.is_lease()) --lane.pulls.leases;
 }
+
+// Another read would be no faster, so starting over would never deliver a body that takes longer to read than its lease lasts.
+void prolong(Fetch& fetch, std::int64_t lease_ns, Now now) {
+  ChannelLane& lane = *fetch.lane;
+  const std::int64_t ns = (now.mono - fetch.leases_end) + lease_ns;
+  fetch.leases_end = fetch.leases_end + ns;
+  for (const Fetch::Item& item : fetch.items) {
+    const MessageMeta& message = item.reservation.message;
+    if (lane.channel().holder(message.id) != fetch.consumer) continue;
+    lane.channel().prolong(message.id, ns);
+    if (lane.topic().policy().ttl_discard) lane.cap_lease_at_ttl(message.id, message.timestamp_ns, now);
+  }
+}
+
 }  // namespace
 
 void Dispatcher::mark(ChannelLane& lane) {
@@ -233,8 +247,11 @@ Position Dispatcher::lowest_fetched() const {
 
 void Dispatcher::expire(ChannelLane& lane, Now now) {
   topic_.expiry.pump_if_due(now);
-  for (const auto& fetch : fetches_)
-    if (fetch->lane == &lane && fetch->leases_end <= now.mono) put_back(*fetch);
+  for (const auto& fetch : fetches_) {
+    if (fetch->lane != &lane || now.mono < fetch->leases_end) continue;
+    const bool waits_for_the_budget = fetch->held_bytes() == 0;
+    waits_for_the_budget ? put_back(*fetch) : prolong(*fetch, shared_.consumers.find(fetch->consumer)->lease_ns(), now);
+  }
   std::vector<Channel::Released> released;
   std::optional<storage::WalCommand> command;
   const std::uint64_t timeouts = lane.channel().expire(now, released, command, topic_.expiry.cutoff_ns(now));
