@@ -170,6 +170,10 @@ void Client::withdraw(CallId id, std::int64_t ns, Now now) {
   call->connection->touch();
 }
 
+void Client::stop_repeating(CallId id) {
+  if (ClientCall* call = find(id)) call->stop_repeating();
+}
+
 void Client::time_out_if_silent(CallId id, Instant since) {
   ClientCall* call = find(id);
   if (call != nullptr && !call->over() && call->silent_since(since)) time_out(*call);

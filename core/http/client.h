@@ -142,6 +142,7 @@ class Client {
   // Closes our half of the connection, which tells the server that nobody waits any more. An answer that crosses that is still
   // told, for `ns` at most. If the server cannot have the whole request yet, the call fails with kTimedOut now.
   void withdraw(CallId id, std::int64_t ns, Now now);
+  void stop_repeating(CallId id);  // It is no longer `repeatable`.
   // The call fails with kTimedOut now, unless it has started or moved a byte after `since`.
   void time_out_if_silent(CallId id, Instant since);
 

@@ -55,6 +55,7 @@ class ClientCall final : public DeadlineNode, private BodySink {
   bool closes() const { return closes_ || withdrawn_; }
   void withdraw(Instant until);
   bool withdrawn() const { return withdrawn_; }
+  void stop_repeating() { repeatable_ = false; }
   bool can_be_sent_again() const;
   void start_again(Now now);
   bool again() const { return again_; }  // it wants a new connection
@@ -90,7 +91,8 @@ class ClientCall final : public DeadlineNode, private BodySink {
   const CallLimits limits_;
   const std::size_t head_bytes_max_;
   const std::uint32_t gather_bytes_max_;
-  const bool repeatable_, closes_, to_head_, chunked_;
+  bool repeatable_;
+  const bool closes_, to_head_, chunked_;
   std::deque<CallEvent>& events_;
 
   std::vector<Slice> pieces_;  // of the request, from its head on unless dropped_

@@ -40,6 +40,7 @@ void Poster::use_headers(http::Headers headers) {
   by_default("Content-Type", "application/octet-stream");
   by_default("User-Agent", "rustqueuectl consume");
   model_.headers = std::move(headers);
+  for (const auto& [id, post] : posts_) http_.stop_repeating(id);  // A repeat would carry the old token.
 }
 
 // The client repeats a request at once if a kept connection ends, since the server may just have closed it as idle. That would
