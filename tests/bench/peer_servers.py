@@ -1,5 +1,5 @@
 """The servers of peers.py: what each one's acknowledgement of a publish promises, and how it is started on loopback with a fresh directory."""
-import contextlib, dataclasses, os, pathlib, socket, subprocess, sys, time
+import contextlib, dataclasses, json, os, pathlib, shutil, socket, subprocess, sys, time
 from collections.abc import Callable, Iterator
 
 from tests.bench import run
@@ -7,7 +7,6 @@ from tests.support.broker import BASE_CONFIG, Config, merge, toml
 from tests.support.ports import free_port, release
 
 SYNCED, WRITTEN, MEMORY = "synced", "written", "in memory"
-RABBITMQ = "rabbitmq-server"      # scripts/bench puts it on PATH ahead of Debian's wrapper, which takes the system's user and directories
 
 
 class Place:
@@ -72,6 +71,12 @@ def rustqueued(program: str, mode: str, base: Config = BASE_CONFIG) -> Start:
     return start
 
 
+def version(package: str) -> str:
+    """Of a server from conda-forge, which scripts/bench has put on PATH."""
+    prefix = pathlib.Path(shutil.which(package) or sys.exit(f"Error: {package} is not on PATH; scripts/bench installs it")).parents[1]
+    return str(json.loads(next(prefix.glob(f"conda-meta/{package}-*.json")).read_text())["version"])
+
+
 def nsqd(*flags: str) -> Start:
     return lambda at: at.start(run.OUT / "nsqd", f"-tcp-address=127.0.0.1:{at.port}", f"-http-address=127.0.0.1:{at.another_port()}", *flags)
 
@@ -93,7 +98,7 @@ def rabbitmq(at: Place) -> None:
     names = at.another_port()
     at.start("epmd", "-address", "127.0.0.1", "-port", names)       # one that Erlang starts by itself stays for ever
     at.wait_for(names)
-    at.start(RABBITMQ, HOME=at.directory, ERL_EPMD_PORT=names, RABBITMQ_NODENAME="bench@localhost", RABBITMQ_DIST_PORT=at.another_port(),
+    at.start("rabbitmq-server", HOME=at.directory, ERL_EPMD_PORT=names, RABBITMQ_NODENAME="bench@localhost", RABBITMQ_DIST_PORT=at.another_port(),
              RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS="-kernel inet_dist_use_interface {127,0,0,1}",
              RABBITMQ_CONFIG_FILE=at.file("rabbitmq.conf", f"listeners.tcp.1 = 127.0.0.1:{at.port}\n"),
              RABBITMQ_ENABLED_PLUGINS_FILE=at.file("plugins", "[]."), RABBITMQ_MNESIA_BASE=at.directory, RABBITMQ_LOG_BASE=at.directory,

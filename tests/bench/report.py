@@ -23,11 +23,12 @@ def checked_out() -> str:
 
 
 def versions() -> dict[str, str]:
-    packages = {"rabbitmq-quorum": "rabbitmq-server", "redis-always": "redis-server", "beanstalkd-always": "beanstalkd"}
     sources = {"rustqueued": ("version.txt", ""), "nsqd": ("tests/bench/nsqd/go.mod", "nsqio/nsq v"),
                "nats-always": ("tests/bench/nats-server/go.mod", "nats-server/v2 v"),
-               **{name: (f"build/unpacked/control/{package}", r"\nVersion: (?:\d+:)?") for name, package in packages.items()}}
-    return {name: re.findall(before + r"([\d.]+)", (ROOT / file).read_text())[0] for name, (file, before) in sources.items()} | river.versions()
+               "beanstalkd-always": ("build/unpacked/control/beanstalkd", r"\nVersion: ")}
+    found = {name: re.findall(before + r"([\d.]+)", (ROOT / file).read_text())[0] for name, (file, before) in sources.items()}
+    return found | river.versions() | {"rabbitmq-quorum": peer_servers.version("rabbitmq-server"),
+                                       "redis-always": peer_servers.version("redis-server")}
 
 
 def folder_of(program: Path, short: bool) -> Path:

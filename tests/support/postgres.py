@@ -1,5 +1,5 @@
 """A throwaway Postgres, which listens only on a socket in a private folder."""
-import contextlib, os, signal, subprocess, tempfile
+import contextlib, os, shutil, signal, subprocess, tempfile
 from collections.abc import Iterator, Mapping
 from pathlib import Path
 
@@ -10,6 +10,9 @@ USER = "queue"
 
 
 def programs() -> Path:
+    """The benchmarks put a newer Postgres on PATH, where Debian's never is."""
+    if on_path := shutil.which("postgres"):
+        return Path(on_path).resolve().parent
     for root in ROOT / "build/unpacked", Path("/"):
         if found := sorted(root.glob("usr/lib/postgresql/*/bin/postgres")):
             return found[-1].parent
