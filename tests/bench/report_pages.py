@@ -31,7 +31,8 @@ def caveat(results: Results) -> str:
 def run_block(results: Results) -> str:
     words = "The commit is {commit}, and the machine has {machine}.".format_map(results.run)
     if results.run["rounds"] > 1:
-        words += f" The rates of the next two sections, and of single jobs and batches over HTTP, are the median of {results.run['rounds']} rounds."
+        words += (f" The rates of the next two sections, and of single jobs and batches over HTTP, are the median of {results.run['rounds']} rounds."
+                  " Brackets give the lowest and the highest round.")
     if results.missing:
         words += f" The run lacks {len(results.missing)} of its {len(results.run['parts'])} parts."
     return caveat(results) + textwrap.fill(words, 130)
@@ -40,21 +41,23 @@ def run_block(results: Results) -> str:
 def peers_block(results: Results) -> str:
     return run.lines(["Server", "Acknowledges after fsync", "1 producer (/s)", "64 producers (/s)", "Consumers (/s)", "Delivery p50 (ms)"], [
         [f"{title} {results.run['versions'][name]}", "Yes" if name in results.run["fsync"] else "No",
-         *(number(results.value(f"peers-{name}", key)) for key in (*PANELS, "p50"))] for name, title in PEERS.items()])
+         *(results.with_spread(f"peers-{name}", key) for key in (*PANELS, "p50"))] for name, title in PEERS.items()])
+
+
+def compared(results: Results, ours: tuple[str, str], theirs: tuple[str, str]) -> list[str]:
+    """Each figure is named by its part and its key."""
+    return [results.with_spread(*ours), results.with_spread(*theirs), number(results.value(*ours) / results.value(*theirs))]
 
 
 def rate_rows(results: Results) -> list[list[str]]:
-    def compared(ours: float, theirs: float) -> list[str]:
-        return [number(ours), number(theirs), number(ours / theirs)]
-
-    def row(work: str, disk: str, part: str, *keys: str) -> list[str]:
-        rates, cpu = ([results.value(f"{part}-{name}", key) for name in SERVERS] for key in keys)
-        return [TITLES[work], disk, *compared(*rates), *map(number, cpu)]
+    def row(work: str, disk: str, part: str, rate: str, cpu: str) -> list[str]:
+        return [TITLES[work], disk, *compared(results, *((f"{part}-{name}", rate) for name in SERVERS)),
+                *(number(results.value(f"{part}-{name}", cpu)) for name in SERVERS)]
     rows = [row("pub-1", "local", "peers", "one", "one_cpu"),
             *(row(work, disk, f"throughput-{work}-{disk}", run.RATE, run.CPU) for work, disk, _ in WORKS),
             row("sub", "local", "peers", "consume", "consume_cpu")]
     return rows + [[f"Consume 200 B, 1 default {library} consumer", "gp3",
-                    *compared(*(results.value("cliffs-consumers", f"{library} {name}") for name in SERVERS)), "", ""]
+                    *compared(results, *(("cliffs-consumers", f"{library} {name}") for name in SERVERS)), "", ""]
                    for library in ("go-nsq", "pynsq")]
 
 
@@ -63,11 +66,9 @@ def throughput_block(results: Results) -> str:
 
 
 def finishes_block(results: Results) -> str:
-    theirs = results.value("finishes-rate-nsqd", "per second")
-    rates = {unsynced: results.value(f"finishes-rate-{unsynced}", "per second") for unsynced in finishes.SETTINGS}
     return run.lines(["`queue.unsynced_finishes`", *RATES[2:], "Messages repeated after a crash"], [
-        [str(unsynced), *map(number, (ours, theirs, ours / theirs)), count(results.value(f"finishes-crash-{unsynced}", "repeated"))]
-        for unsynced, ours in rates.items()])
+        [str(unsynced), *compared(results, *((f"finishes-rate-{name}", "per second") for name in (unsynced, "nsqd"))),
+         count(results.value(f"finishes-crash-{unsynced}", "repeated"))] for unsynced in finishes.SETTINGS])
 
 
 def delays_block(results: Results) -> str:

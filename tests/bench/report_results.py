@@ -17,10 +17,17 @@ class Results:
         self.run: dict[str, Any] = self.parts.pop("run")
         self.missing = [name for name in self.run["parts"] if name not in self.parts]
 
+    def rounds(self, part: str, key: str) -> list[float]:
+        """A part's rounds are named PART.1 and so on."""
+        return [saved["figures"][key] for name, saved in self.parts.items() if name.partition(".")[0] == part]
+
     def value(self, part: str, key: str) -> float:
-        """The median of the part's rounds, which are named PART.1 and so on. Without any it is not a number."""
-        values = [saved["figures"][key] for name, saved in self.parts.items() if name.partition(".")[0] == part]
-        return statistics.median(values) if values else math.nan
+        """The median of the rounds. Without any it is not a number."""
+        return statistics.median(self.rounds(part, key) or [math.nan])
+
+    def with_spread(self, part: str, key: str) -> str:
+        rounds = self.rounds(part, key)
+        return number(self.value(part, key)) + (f" ({number(min(rounds))} to {number(max(rounds))})" if len(rounds) > 1 else "")
 
 
 def number(value: float) -> str:

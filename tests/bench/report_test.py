@@ -20,13 +20,13 @@ def saved(folder: Path, figures: dict[str, rig.Figures], planned: list[str] | No
     return Results(folder)
 
 
-def test_the_page_gives_the_median_and_keeps_its_prose(tmp_path: Path) -> None:
+def test_the_page_gives_the_median_and_the_spread_and_keeps_its_prose(tmp_path: Path) -> None:
     rates = {"rustqueued.1": 9000, "rustqueued.2": 1000, "rustqueued.3": 2004, "nsqd.1": 8000}
     results = saved(tmp_path, {f"throughput-pub-1-gp3-{name}": {run.RATE: rate, run.CPU: 1} for name, rate in rates.items()})
     report_pages.write(results, tmp_path)
     for page in report_pages.PAGES:
         text = (tmp_path / page).read_text()
-        assert "| Publish 1 KiB, 1 producer | gp3 | 2,000 | 8,000 | 0.25 |" in text
+        assert "| Publish 1 KiB, 1 producer | gp3 | 2,000 (1,000 to 9,000) | 8,000 | 0.25 |" in text
         assert "| Publish 1 KiB, 16 producers | local | n/a | n/a | n/a |" in text
         assert report_pages.BLOCK.sub("", text) == report_pages.BLOCK.sub("", (ROOT / page).read_text())
     assert all(words in " ".join(text.split()) for words in ("0123abcd", "2 x Z80", "The run lacks"))
