@@ -63,7 +63,8 @@ test('a repeated webhook is pushed once, in order, and a throttled shop holds up
   let refusals = 4; // More than its three deliveries.
   const jobs = await start(t, {
     async push({ event }) {
-      if (event === 'a1' && refusals-- > 0) return new Response(null, { status: 429, headers: { 'Retry-After': '0' } });
+      const isThrottled = event === 'a1' && (refusals-- > 0 || !pushed.includes('b1'));
+      if (isThrottled) return new Response(null, { status: 429, headers: { 'Retry-After': '0' } });
       pushed.push(event);
       return new Response();
     },
