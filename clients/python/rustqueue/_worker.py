@@ -2,14 +2,10 @@
 
 import asyncio
 import concurrent.futures
-import contextlib
-import os
-import signal
-import threading
-from collections.abc import Callable, Iterator
 
 from ._run import Run
 from ._settings import Settings
+from ._signals import on_signals
 from ._threads import spawn
 from ._transport import Transport
 
@@ -57,7 +53,7 @@ class Worker(_BaseWorker):
             Error: The queue refused the worker at startup, or `concurrency` handlers are stuck. Let the process exit,
                 because only a restart gets rid of stuck threads.
         """
-        with _on_signals(self.stop):
+        with on_signals(self.stop):
             self._begin(None).until_stopped()
 
 
@@ -84,24 +80,3 @@ def _run_into(run: Run, ended: concurrent.futures.Future[None]) -> None:
         ended.set_exception(error)
     else:
         ended.set_result(None)
-
-
-@contextlib.contextmanager
-def _on_signals(stop: Callable[[], None]) -> Iterator[None]:
-    """Only the main thread can handle signals, so this does nothing on any other."""
-    pid = os.getpid()
-
-    def on_signal(number: int, _: object) -> None:
-        if os.getpid() == pid:
-            stop()
-        else:  # A handler has forked, for example with multiprocessing, and its child must stay killable.
-            signal.signal(number, signal.SIG_DFL)
-            signal.raise_signal(number)
-
-    numbers = (signal.SIGINT, signal.SIGTERM) if threading.current_thread() is threading.main_thread() else ()
-    previous = {number: signal.signal(number, on_signal) for number in numbers}
-    try:
-        yield
-    finally:
-        for number, handler in previous.items():
-            signal.signal(number, signal.SIG_DFL if handler is None else handler)

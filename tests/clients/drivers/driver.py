@@ -95,13 +95,12 @@ def conclude(job, action, argument):
     elif action == "crash":
         raise KeyboardInterrupt("the job crashed")
     elif action == "fork":
-        context = multiprocessing.get_context("fork")
-        running = context.Event()
-        child = context.Process(target=lambda: (running.set(), time.sleep(600)))
-        child.start()
-        running.wait()  # Python forgets a signal that arrives before the child has run.
-        child.terminate()
-        child.join()
+        for delay in [0] * 10 + [0.2]:  # before the child has run, and while it's in code that ignores Python's handlers
+            child = multiprocessing.get_context("fork").Process(target=sum, args=[range(10**11)])
+            child.start()
+            time.sleep(delay)
+            child.terminate()
+            child.join()
     elif action == "die":
         os._exit(9)
     elif action == "exit":
