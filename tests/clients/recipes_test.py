@@ -83,7 +83,7 @@ def test_fastapi_handles_jobs_on_its_own_pool_and_a_refused_row_blocks_no_other(
                SELECT 'invoices', 'import-' || n, json_build_object('order', n), 'bulk', now() FROM generate_series(1000, 3999) n RETURNING id)
                INSERT INTO pins SELECT min(id) FROM added""")
     web.wait_until("has failed twice", lambda: web.output().count("will try again") >= 2)
-    rig.sql("DROP TABLE pins")
+    rig.sql("LOCK outbox; DROP TABLE pins")  # The relay locks them in this order, and the other one can deadlock.
     until("it is published", lambda: rig.sql("SELECT count(*) FROM outbox") == [2])
     assert published() == [("bulk", number) for number in range(1000, 4000)]
 
