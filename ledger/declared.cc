@@ -37,10 +37,11 @@ void Ledger::note_droppable(std::uint32_t ref) {
   for (const Record& record : messages_) {
     const Publish& publish = publishes_[record.publish];
     last_sent = std::max(last_sent, publish.sent.mono);
-    if (publish.topic == ref && publish.answer != Answer::refused)
-      stored.emplace_back(
-          publish.answer == Answer::ok ? publish.ended.mono : Instant::never(),
-          record.bytes + record.bytes_beside + kFramingBytes + (record.key.empty() ? 0 : kEnvelopeBytes + record.key.size()));
+    const Instant latest = publish.answer == Answer::ok ? publish.ended.mono : Instant::never();
+    // What is droppable already would sort last, and could not move the mark.
+    if (publish.topic != ref || publish.answer == Answer::refused || latest <= topic.droppable) continue;
+    const std::uint64_t key_bytes = record.key.empty() ? 0 : kEnvelopeBytes + record.key.size();
+    stored.emplace_back(latest, record.bytes + record.bytes_beside + kFramingBytes + key_bytes);
   }
   std::sort(stored.rbegin(), stored.rend());
   std::uint64_t bytes = 0;
